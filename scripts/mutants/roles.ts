@@ -79,14 +79,14 @@ export const ROLES: readonly Mutant[] = [
     becomes: ''
   },
   {
-    id: 'role-hypervisor-counts-unreachable-copies', rows: ['R2'], file: 'hypervisor/images/keep.ts',
+    id: 'role-hypervisor-counts-unreachable-copies', rows: ['R2'], file: 'hypervisor/images/retention.ts',
     bug: 'a node deletes its copy of an image although the other copies are on unreachable nodes',
     text: '({ reachable, images }) => reachable && images.includes(sha256)',
     becomes: '({ images }) => images.includes(sha256)'
   },
   {
     id: 'role-hypervisor-ignores-the-start-period', rows: ['R3'],
-    file: 'hypervisor/drivers/container/running/health-rules.ts',
+    file: 'hypervisor/drivers/container/health/rules.ts',
     bug: 'checks that fail during the start period make a container unhealthy',
     text: 'atMs >= startMs &&',
     becomes: 'startMs >= 0 &&'

@@ -24,8 +24,8 @@ const inPackage = (name: string, files: string): string[] =>
 const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('cli', 'completion'),
   ...inPackage('role-dns', 'challenges dynamic-update resolver resolvers secondary'),
-  ...inPackage('role-hypervisor', `archives forwarding guest-image image-pull image-stores images machines migration
-    journald network-site qemu replicas strangers transfer volume-copies`),
+  ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images hypervisor/qemu/machines hypervisor/qemu/migration
+    hypervisor/containers/journald hypervisor/networks/network-site hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer hypervisor/volumes/volume-copies`),
   ...inPackage('role-nginx', 'grpc')
 ]
 
@@ -58,8 +58,8 @@ const WAITING: readonly string[] = [
   ...inPackage('role', 'scaffold lease'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'user-data machine-namespaces'),
-  ...inPackage('role-hypervisor', `container-programs container-images containers placement/disks/kept-disks networks node-trouble
-    volume-moves volumes backup-jobs protected-volumes standby-transfers forged-streams`),
+  ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks hypervisor/guests/node-trouble
+    hypervisor/volumes/volume-moves hypervisor/volumes/volumes hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers hypervisor/standbys/forged-streams`),
   ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
     websockets`)

@@ -7,7 +7,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { lacksForGuests } from '../../packages/roles/hypervisor/test/guest-image.ts'
+import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
 import { get } from '../applications/load.ts'
 import { APP, DB, migrationsAt, Shop } from '../applications/shop.ts'
 import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'

@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { lacksForGuests } from '../../packages/roles/hypervisor/test/guest-image.ts'
+import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
 import { unavailable } from '../support/cleanup.ts'
 import { run } from '../support/fleet.ts'
 import { endsOf, otherEnds } from '../support/why.ts'

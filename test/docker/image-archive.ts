@@ -1,7 +1,7 @@
 /** Packs a folder as an image that Docker, skopeo and hivemind read. A builder would copy it several times. */
 import { createHash } from 'node:crypto'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dockerArchive } from '../../packages/roles/hypervisor/test/tar-archive.ts'
+import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { runSystem } from '../support/cleanup.ts'
 
 /** @param config - as in https://github.com/opencontainers/image-spec/blob/main/config.md */

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { chmodSync, chownSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { push, type Registry, startRegistry } from '../../packages/roles/hypervisor/test/registry.ts'
+import { push, type Registry, startRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { type Cleanup, runSystem } from '../support/cleanup.ts'
 import { copyPackages } from '../support/debian-root.ts'
 import { HOST, type Project, REGISTRY_PORT } from './engines/engine.ts'

@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFile
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
-import { dockerArchive } from '../../packages/roles/hypervisor/test/tar-archive.ts'
+import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { runSystem, unavailable } from '../support/cleanup.ts'
 import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'

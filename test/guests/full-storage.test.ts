@@ -7,7 +7,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { lacksForGuests } from '../../packages/roles/hypervisor/test/guest-image.ts'
+import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
 import { runSystem, unavailable } from '../support/cleanup.ts'
 import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
 

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Agent, expectOk, Fleet, until } from '../support/fleet.ts'
 
-const DRIVER = fileURLToPath(import.meta.resolve('../../packages/roles/hypervisor/test/killing-driver.ts'))
+const DRIVER = fileURLToPath(import.meta.resolve('../../packages/roles/hypervisor/test/support/killing-driver.ts'))
 const NAME = 'web'
 
 interface Definition {

@@ -5,7 +5,9 @@ import { join } from 'node:path'
 import type { Test } from 'tap'
 import { container } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/driver.ts'
 import { readRun } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/run-record.ts'
-import { begin, ContainerNode, ended, shell, until } from '../../packages/roles/hypervisor/test/container-node.ts'
+import {
+  begin, ContainerNode, ended, shell, until
+} from '../../packages/roles/hypervisor/test/support/container-node.ts'
 import { CACHED } from '../support/container.ts'
 
 export async function checkSystemdGuest (t: Test): Promise<void> {

@@ -1,7 +1,7 @@
 /** Debian's nginx as an image that behaves like Docker Hub's `nginx:alpine`: the same paths, port and signal. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { dockerArchive } from '../../packages/roles/hypervisor/test/tar-archive.ts'
+import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { runSystem } from '../support/cleanup.ts'
 import { copyPackages } from '../support/debian-root.ts'
 

@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { lacksForRegistry } from '../../packages/roles/hypervisor/test/registry.ts'
+import { lacksForRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { appsUnavailable } from '../support/app-hosts.ts'
 import { unavailable } from '../support/cleanup.ts'

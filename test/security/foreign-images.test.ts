@@ -9,7 +9,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, write
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import t from 'tap'
-import { dockerArchive, type TarEntry, tarArchive } from '../../packages/roles/hypervisor/test/tar-archive.ts'
+import { dockerArchive, type TarEntry, tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { unavailable } from '../support/cleanup.ts'
 import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { dockerArchive } from '../../../packages/roles/hypervisor/test/tar-archive.ts'
+import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../../../test/applications/load.ts'
 import { AppHosts, HOSTS } from '../../../test/support/app-hosts.ts'
 import type { Cleanup } from '../../../test/support/cleanup.ts'

@@ -2,8 +2,8 @@
 import { counter, gauge, type Metric } from '@hivemind/role'
 import type { GuestFact } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
-import type { Usage } from './drivers/driver.ts'
-import { MIB } from './storages.ts'
+import type { Usage } from './driver.ts'
+import { MIB } from './os/files.ts'
 
 export const guestMetrics = (guests: ReadonlyArray<readonly [name: string, Usage]>): readonly Metric[] => [
   counter('guest_cpu_seconds', 'CPU time of a guest since it has started on this node.',

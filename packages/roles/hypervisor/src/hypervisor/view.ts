@@ -1,25 +1,22 @@
 /**
- * What a hypervisor sees of the cluster: the guests that concern it, networks, images and the other hypervisors.
+ * What a hypervisor sees of the cluster: the guests that concern it, networks, images and the other hypervisors. Pure.
  *
- * Pure. There may be thousands of guests, of which few concern a node, so only changes are looked at.
+ * A cluster may have thousands of guests, of which few concern one node, so the view is updated from changes and never
+ * rebuilt. What other nodes report about their guests, keys and services changes often and matters only to the
+ * networks, so it has a tracker of its own.
  */
-import { BACKUP_JOB } from '@hivemind/contracts'
-import { addressesOf, type MemberRow, type ResourceRow, type StateChanges, type StateTracker } from '@hivemind/role'
+import { BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport } from '@hivemind/contracts'
+import {
+  addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
+} from '@hivemind/role'
 import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
-import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
+import { type Image, IMAGE_KIND, readImage } from '../shared/image.ts'
 import {
-  NETWORK_KIND,
-  type Network,
-  NODE_ADDRESS_KIND,
-  type NodeAddress,
-  readNetwork,
-  readNodeAddress
+  type Network, NETWORK_KIND, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
-import { readVm, VM_KIND } from '../shared/vm.ts'
-import { TrackedLog } from './kept/tracked-log.ts'
-import { NetworkTracker, type NetworkView, NO_NETWORK_VIEW } from './networks/network-view.ts'
+import { readVm, type Vm, VM_KIND } from '../shared/vm.ts'
 
 /**
  * A capability that release 0.1.2 does not declare. The log has it once `upgrade finish` has run, and so no node can
@@ -198,3 +195,75 @@ function otherNode (
     images: hashesOf('images'), tickets: hashesOf('tickets')
   }
 }
+
+export interface NetworkView {
+  /**
+   * Whether the log has the manifest of this release, with these topics. After an upgrade, that is when it was
+   * finished, and so every node understands them.
+   */
+  readonly isUpgraded: boolean
+  readonly members: readonly MemberRow[]
+  /** By the id of the hypervisor. */
+  readonly reports: ReadonlyMap<string, GuestNetworksReport>
+  readonly services: readonly FeedRow[]
+}
+
+export const NO_NETWORK_VIEW: NetworkView = { isUpgraded: false, members: [], reports: new Map(), services: [] }
+
+export class NetworkTracker {
+  readonly #reports = new Map<string, GuestNetworksReport>()
+  readonly #services = new Map<string, FeedRow>()
+  #view: NetworkView | null = null
+
+  apply ({ members, feeds }: StateChanges): void {
+    const isOurs = ({ topic }: Pick<FeedRow, 'topic'>): boolean => topic === SERVICES || topic === GUEST_NETWORKS.name
+    const [put, drop] = [feeds.put.filter(isOurs), feeds.drop.filter(isOurs)]
+    if (members.put.length + members.drop.length + put.length + drop.length > 0) this.#view = null
+    for (const { topic, origin } of [...drop, ...put])
+      (topic === SERVICES ? this.#services : this.#reports).delete(origin)
+    for (const row of put) {
+      if (row.topic === SERVICES) this.#services.set(row.origin, row)
+      const report = row.topic === SERVICES ? undefined : GUEST_NETWORKS.schema.safeParse(row.facts).data
+      if (report !== undefined) this.#reports.set(row.origin, report)
+    }
+  }
+
+  /** @returns the same object while nothing has changed */
+  view (members: ReadonlyMap<string, MemberRow>, self: string): NetworkView {
+    this.#view ??= {
+      isUpgraded: members.get(self)?.publishes?.includes(GUEST_NETWORKS.name) === true,
+      members: [...members.values()], reports: new Map(this.#reports), services: [...this.#services.values()]
+    }
+    return this.#view
+  }
+}
+
+export class TrackedLog {
+  lineage = ''
+  readonly #byId = new Map<string, ResourceRow>()
+  readonly #byName = new Map<string, ResourceRow>()
+
+  apply ({ resources, lineage = this.lineage }: Pick<StateChanges, 'resources' | 'lineage'>): void {
+    this.lineage = lineage
+    const rows = resources.put.filter(({ kind }) => kind === IMAGE_KIND || kind === NETWORK_KIND)
+    for (const id of [...resources.drop, ...rows.map(row => row.id)]) this.#drop(id)
+    for (const row of rows) {
+      this.#byId.set(row.id, row)
+      this.#byName.set(`${row.kind}/${row.name}`, row)
+    }
+  }
+
+  /** The image and the networks of a guest, as far as the log has them. */
+  needsOf (vm: Vm): readonly ResourceRow[] { return neededNames(vm).flatMap(name => this.#byName.get(name) ?? []) }
+
+  #drop (id: string): void {
+    const row = this.#byId.get(id)
+    if (row === undefined) return
+    this.#byId.delete(id)
+    if (this.#byName.get(`${row.kind}/${row.name}`) === row) this.#byName.delete(`${row.kind}/${row.name}`)
+  }
+}
+
+/** As `image/debian`. */
+export const neededNames = ({ image, networks }: Vm): readonly string[] =>
+  [...new Set([`${IMAGE_KIND}/${image}`, ...networks.map(({ network }) => `${NETWORK_KIND}/${network}`)])]

@@ -13,7 +13,7 @@ import { replicaOf } from './replica-order.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-guests-'))
 /** The path goes into the settings. */
-const driver = fileURLToPath(import.meta.resolve('../sleeper-driver.ts'))
+const driver = fileURLToPath(import.meta.resolve('../support/sleeper-driver.ts'))
 const self = { id: 'A', name: 'a' }
 const storages = { san: { path: join(directory, 'san'), shared: true } }
 process.chdir(directory) // As the agent starts a role.

@@ -1,6 +1,6 @@
 /** What users see of a move, how they end it, and in which order guests come back after a power cut. */
 import t from 'tap'
-import { StartPace } from '../../src/hypervisor/power/start-pace.ts'
+import { StartPace } from '../../src/hypervisor/controllers/start-order.ts'
 import { FailedMoves } from '../../src/placement/guests/failed-moves.ts'
 import { factName } from '../../src/shared/facts.ts'
 import { newVm } from '../../src/shared/vm.ts'

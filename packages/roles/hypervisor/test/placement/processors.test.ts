@@ -1,6 +1,6 @@
 /** Which processor, firmware and disks `placement` gives to a virtual machine, and which nodes can have it then. */
 import t from 'tap'
-import { candidatesFor } from '../../src/hypervisor/drivers/qemu/accelerator.ts'
+import { candidatesFor } from '../../src/hypervisor/drivers/qemu/capabilities.ts'
 import { restoreVm, startDefinition, withDefinition } from '../../src/shared/vm.ts'
 import { Cluster } from './placement-cluster.ts'
 

@@ -6,8 +6,8 @@ import { createGunzip, createGzip } from 'node:zlib'
 import type { ReadEntry } from 'tar'
 import * as z from 'zod'
 import { ARCHIVE_FILES, type Description, description, entriesOf } from '../../shared/archive.ts'
-import { copyToFile } from '../images/copy-file.ts'
-import { packFiles } from '../transfer/tree.ts'
+import { copyToFile } from '../os/files.ts'
+import { packFiles } from '../os/tar.ts'
 
 const DESCRIPTION_BYTES_MAX = 262_144
 /** In base64 it fits into one value of an answer. */

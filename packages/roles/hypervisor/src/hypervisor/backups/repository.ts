@@ -1,10 +1,17 @@
-/** What a node does with the restic repository of one subject. Reading takes no lock, so it writes nothing there. */
+/**
+ * Saves to and restores from one restic repository. Reading takes no lock, and so writes nothing to the repository.
+ *
+ * An image is stored as a node has it: its own file and the files of its layers, each named after its SHA-256.
+ */
 import type { Readable } from 'node:stream'
-import { type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
+import { type BackupJob, type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
 import { restic, resticMessages, resticStream } from '@hivemind/system/restic'
 import * as z from 'zod'
-import { copyToFile } from '../images/copy-file.ts'
+import { copyToFile } from '../os/files.ts'
 import { type Digest, limitBytes } from '@hivemind/system/transfer'
+import { rm } from 'node:fs/promises'
+import { dirname, relative } from 'node:path'
+import type { ImageStore } from '../images/image-store.ts'
 
 const count = z.number().min(0).default(0)
 const status = z.object({ bytes_done: count, files_done: count })
@@ -98,4 +105,26 @@ export class Repository {
       this.use
     )
   }
+}
+
+export async function saveImage (repository: Repository, sha256: string, images: ImageStore): Promise<BackupPart> {
+  const { signal, advance } = repository.use
+  const { path, layers = [] } = await images.get(sha256, signal, () => advance(1))
+  const directory = dirname(path)
+  const paths = [sha256, ...new Set(layers.map(layer => relative(directory, layer.path)))]
+  return await repository.save({ type: 'image', name: sha256, directory, paths })
+}
+
+export async function restoreImage (
+  repository: Repository, { sha256: image, snapshot }: BackupJob['restoreImages'][number], images: ImageStore
+): Promise<void> {
+  await images.restore(image, repository.use.signal, async ({ sha256, path }) => {
+    try {
+      const found = await repository.download(snapshot, sha256 === image ? image : `layers/${sha256}`, path)
+      if (found.sha256 !== sha256) throw new Error(`what the backup has is not the file ${sha256}`)
+    } catch (error) {
+      await rm(path, { force: true })
+      throw error
+    }
+  })
 }

@@ -3,10 +3,8 @@ import { join } from 'node:path'
 import { RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { isVolume, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type GuestPlace } from '../drivers/driver.ts'
-import type { Say } from '../guests/moves/progress.ts'
-import type { NodeServices } from '../guests/services.ts'
-import { removeTree } from '../images/copy-file.ts'
+import { DisksBusyError, type GuestPlace, type Say } from '../driver.ts'
+import { removeTree } from '../os/files.ts'
 import { pointOf } from '../volumes/driver.ts'
 import { writtenBytesAt } from '../volumes/file-system.ts'
 import { restoreDisks } from './machines.ts'
@@ -22,9 +20,14 @@ const SHOWN_BYTES_MIN = 16 * 1_048_576
 /** Later installations are empty, or begin with the image. */
 export const backupOf = ({ restored, install }: Vm): RestoredFrom | undefined => install === 1 ? restored : undefined
 
+/** What a restore reads from the cluster: the password of the repository, and whether the guest is still wanted. */
+interface Cluster {
+  readonly secret: (name: string) => Promise<string>
+  readonly find: (id: string) => Vm | null
+}
+
 export async function restoreGuest (
-  place: GuestPlace, { snapshot }: RestoredFrom, node: Pick<NodeServices, 'secret' | 'find'>, signal: AbortSignal,
-  say: Say
+  place: GuestPlace, { snapshot }: RestoredFrom, node: Cluster, signal: AbortSignal, say: Say
 ): Promise<void> {
   const { vm } = place
   if (!isVolume(vm) && vm.driver !== 'qemu') throw new Error(`guests of the driver ${vm.driver} have no backups`)

@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { Stats } from 'node:fs'
 import { chmod, lstat, opendir, readlink } from 'node:fs/promises'
-import { NAME_ENCODING, pathIn } from '../file-names.ts'
+import { NAME_ENCODING, pathIn } from '../os/untrusted-paths.ts'
 
 const BLOCK_BYTES = 4_096
 /** What btrfs needs for an inode and its name, about. */

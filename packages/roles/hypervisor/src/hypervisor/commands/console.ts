@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
 import { type Ask, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import type { GuestConsole, TerminalSize } from '../drivers/driver.ts'
+import type { GuestConsole, TerminalSize } from '../driver.ts'
+import { type ConsoleGuest } from '../guests/lookup.ts'
 
 /** Bytes of one value of the answer. */
 const PART_BYTES = 32_768
@@ -15,13 +16,6 @@ export const SHELL = { local: true, needs: 'admin', ownNode: true } as const
 
 const characters = z.int().min(1).max(65_535)
 export const terminalSize = z.strictObject({ rows: characters, columns: characters })
-
-/** A guest that runs on this node. */
-export interface ConsoleGuest {
-  readonly id: string
-  readonly name: string
-  readonly openConsole: () => Promise<GuestConsole>
-}
 
 /** @param find - throws when it does not run here */
 export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Record<string, Ask>> {

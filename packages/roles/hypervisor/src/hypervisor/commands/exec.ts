@@ -6,7 +6,7 @@ import { replicaFields } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
 import { argument } from '../../shared/run-options.ts'
-import type { Program, ProgramRequest } from '../drivers/driver.ts'
+import type { Program, ProgramRequest } from '../driver.ts'
 import type { View } from '../view.ts'
 import { SHELL, terminalSize } from './console.ts'
 

@@ -1,6 +1,6 @@
 /**
- * `hivemind image import` and `image pull`: the part that brings an image to one hypervisor. `placement` then writes
- * the resource.
+ * The part of `hivemind image import` and `image pull` that brings an image to one hypervisor, and the ask through
+ * which a client uploads files. `placement` then writes the image's resource.
  */
 import { readFile } from 'node:fs/promises'
 import { getCACertificates } from 'node:tls'
@@ -8,14 +8,12 @@ import { type Ask, type AskContext, type CommandInput, defineAsk, isGranted } fr
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import type { ImageStore } from '../images/image-store.ts'
-import { uploadImage } from '../images/layers/upload.ts'
-import { withProgress } from '../images/progress.ts'
-import type { RegistryAccess } from '../images/registry/client.ts'
+import { uploadImage } from '../images/sources/upload.ts'
+import { PART_BYTES, type Uploads, withProgress } from '../images/sources/client-files.ts'
+import { pullImage, type RegistryAccess } from '../images/registry/client.ts'
 import { credentialsFor, REGISTRY_SECRET } from '../images/registry/credentials.ts'
-import { pullImage } from '../images/registry/pull.ts'
 import { defaultName, parseReference, registryName } from '../images/registry/reference.ts'
-import { isFile } from '../images/source.ts'
-import type { Uploads } from '../images/uploads.ts'
+import { isFile } from '../images/sources/import.ts'
 import type { View } from '../view.ts'
 
 type Store = Pick<ImageStore, 'import' | 'make'>
@@ -148,3 +146,10 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind image pull nginx:1.27', 'hivemind image pull example.org:5000/team/app:v2 --name app-2']
   }
 }
+
+const part = z.strictObject({ id: z.uuid(), content: z.string().max(2 * PART_BYTES).nullable() })
+
+/** Only the caller of the other ask knows the ids. */
+export const uploadPartAsk = (uploads: Uploads): Ask => defineAsk(part,
+  ({ id, content }) => uploads.receive(id, content),
+  { local: true, needs: 'operator', ownNode: true, scoped: { app: null }, audit: false })

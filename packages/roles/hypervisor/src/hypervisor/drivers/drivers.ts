@@ -1,12 +1,15 @@
-/** The drivers of this node: the built-in ones, and modules that a team names in the settings. */
-
+/**
+ * The drivers of this node, with the Debian packages that they need. Three drivers are built in, and a team can name
+ * modules with more in the settings.
+ */
 import { pathToFileURL } from 'node:url'
 import { PROTECTION_FEATURE, VOLUME_DRIVER } from '../../shared/volume.ts'
 import { volume } from '../volumes/driver.ts'
-import { protectionProblem } from '../volumes/protected/btrfs.ts'
+import { protectionProblem } from '../volumes/btrfs.ts'
 import { container } from './container/driver.ts'
-import type { Driver } from './driver.ts'
+import type { Driver } from '../driver.ts'
 import { driver as qemu } from './qemu/driver.ts'
+import { ARCHITECTURES } from './qemu/command-line.ts'
 
 const BUILT_IN: Readonly<Record<string, Driver>> = { container, qemu, [VOLUME_DRIVER]: volume }
 
@@ -63,3 +66,10 @@ export class Drivers {
     return driver
   }
 }
+
+export const SYSTEM_PACKAGES = {
+  // Debian installs the QEMU of a machine's own architecture under this name.
+  'qemu-kvm': ARCHITECTURES[process.arch]?.program ?? 'qemu-system-x86_64', 'qemu-utils': 'qemu-img',
+  genisoimage: 'genisoimage', e2fsprogs: 'mkfs.ext4', runc: 'runc', conmon: 'conmon', iproute2: 'ip', nftables: 'nft',
+  'dnsmasq-base': 'dnsmasq', 'wireguard-tools': 'wg', tini: 'tini-static', 'btrfs-progs': 'btrfs', restic: 'restic'
+} as const

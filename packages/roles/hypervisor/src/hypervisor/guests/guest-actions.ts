@@ -1,21 +1,21 @@
-/** Does the steps that `step.ts` chooses for one guest. Each can be interrupted at any moment, and repeated. */
-
+/**
+ * Performs the steps that `step.ts` chooses for one guest, and notices a guest that keeps crashing. Each step can be
+ * interrupted at any moment, and is safe to repeat.
+ */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { isStandby, startDefinition, type Vm } from '../../shared/vm.ts'
 import { importOf, provision } from '../archives/restore.ts'
 import { backupOf, restoreGuest } from '../backups/restore.ts'
-import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
-import { unlessFull } from '../full-disk.ts'
-import { readStandby } from '../standbys/record.ts'
+import type { Driver, Guest, GuestPlace } from '../driver.ts'
+import { unlessFull } from '../os/files.ts'
+import { readStandby } from '../volumes/standby-record.ts'
 import type { GuestReport } from './guest-report.ts'
 import { recordStart } from './incidents.ts'
 import { startOnce } from './jobs.ts'
-import { Mover } from './mover.ts'
-import { GuestFile, type GuestRecord } from './record.ts'
-import { Restarts } from './restarts.ts'
+import { Mover } from './moves/mover.ts'
+import { GuestFile, type GuestRecord, writeInstallation } from './record.ts'
 import type { NodeServices } from './services.ts'
-import { writeInstallation } from './shared-disks.ts'
 import { ShutdownRequests } from './shutdown.ts'
 import type { Action, LocalGuest } from './step.ts'
 
@@ -194,5 +194,30 @@ export class GuestActions {
     for (const path of directories) if (existsSync(path)) rmSync(path, { recursive: true })
     this.file.forget()
     this.#report.publish(null)
+  }
+}
+
+/** A guest that has run for so long works. */
+const STABLE_MS = 600_000
+/** One restart may be an accident. */
+const RESTARTS_MIN = 2
+
+export class Restarts {
+  #last = { run: 0, atMs: 0, restarts: 0 }
+
+  /** It was started. For the same order as the last time, it must have ended in between. */
+  started ({ run }: Pick<Vm, 'run'>, atMs: number): void {
+    const isAgain = run === this.#last.run && atMs - this.#last.atMs < STABLE_MS
+    this.#last = { run, atMs, restarts: isAgain ? this.#last.restarts + 1 : 0 }
+  }
+
+  /** Its node restarts it on purpose, which is no crash. */
+  reset (): void { this.#last = { run: 0, atMs: 0, restarts: 0 } }
+
+  /** Empty if it does not keep ending, or somebody has ordered something else since. */
+  problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number): string {
+    const { run: last, atMs, restarts } = this.#last
+    const isPresent = run === last && wanted === 'running' && moveTo === '' && nowMs - atMs < STABLE_MS
+    return isPresent && restarts >= RESTARTS_MIN ? 'it keeps crashing, and is started again each time' : ''
   }
 }

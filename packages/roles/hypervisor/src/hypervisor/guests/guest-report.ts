@@ -1,7 +1,12 @@
-/** What a node tells others about one guest: its state, its problem, and how far its move is. */
+/**
+ * The facts that a node publishes about one guest: its state, its problem, the progress of its move, and whether its
+ * disks are kept.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import type { NodeServices } from './services.ts'
+import type { KeptFact } from '../../shared/kept.ts'
+import type { Vm } from '../../shared/vm.ts'
 
 const PROBLEM_MAX = 500
 /** Of a definition in a fact, which has at most 8 KiB. */
@@ -98,4 +103,25 @@ export function shortDefinition (
 ): Readonly<Record<string, unknown>> | null {
   const short = { ...definition, userData: undefined }
   return Buffer.byteLength(JSON.stringify(short)) > DEFINITION_BYTES_MAX ? null : short
+}
+
+/**
+ * @param vm - as the log has it
+ * @param startedWith - the definition of its last start here
+ */
+export function guestFactOf (
+  kept: KeptFact, vm: Vm | null, startedWith: Readonly<Record<string, unknown>>,
+  { self, unknownGuests }: Pick<NodeServices, 'self' | 'unknownGuests'>
+): GuestFact {
+  const { id, name, why, install, origin, run } = kept
+  const fact = { ...NO_FACT, kept }
+  if (vm !== null) {
+    const isAsked = vm.parent === self || vm.moveTo === self
+    const problem = isAsked ? `its disks on this node are kept, because ${why}; see hivemind vm disks` : ''
+    return { ...fact, state: 'unknown', problem, refused: isAsked && vm.moveTo !== '' ? vm.move : 0 }
+  }
+  if (run === null) return fact
+  const started = shortDefinition(startedWith)
+  const unknown = { id, name, definition: started ?? {}, adopt: unknownGuests() === 'adopt' && started !== null }
+  return { ...fact, state: 'running', install, origin, run, ...unknownGuests() === 'ignore' ? {} : { unknown } }
 }

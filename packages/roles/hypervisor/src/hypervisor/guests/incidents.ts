@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { GuestFact } from '../../shared/facts.ts'
-import type { GuestPlace } from '../drivers/driver.ts'
-import { unlessFull } from '../full-disk.ts'
-import { cgroupOf } from '../memory/cgroup-paths.ts'
-import { countKills, identityOf } from '../memory/controller.ts'
+import type { GuestPlace } from '../driver.ts'
+import { unlessFull } from '../os/files.ts'
+import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
+import { countKills, identityOf } from '../os/cgroups.ts'
 
 type Place = Pick<GuestPlace, 'vm' | 'directory'>
 

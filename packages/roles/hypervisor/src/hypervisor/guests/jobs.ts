@@ -7,8 +7,8 @@
  */
 import type { ExitFact } from '../../shared/run-options.ts'
 import type { Vm } from '../../shared/vm.ts'
-import type { Process } from '../drivers/driver.ts'
-import { unlessFull } from '../full-disk.ts'
+import type { Process } from '../driver.ts'
+import { unlessFull } from '../os/files.ts'
 import type { GuestFile } from './record.ts'
 import { lacksDisks } from './step.ts'
 

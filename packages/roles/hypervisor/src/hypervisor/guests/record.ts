@@ -1,11 +1,17 @@
-/** What a node remembers of a guest, in a file beside its sockets. */
-
-import { mkdirSync, readFileSync } from 'node:fs'
+/**
+ * What a node stores about a guest, so that it still knows it after a crash.
+ *
+ * Most of it is in `guest.json`, in the guest's directory on the node. Disks on a shared storage belong to no node, so
+ * the number of their installation is in a file beside them instead. That file also names the node that used the disks
+ * last, which is the one that deletes them when they are no longer needed.
+ */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { programExit } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
+import type { LocalGuest } from './step.ts'
 
 const FILE = 'guest.json'
 
@@ -80,4 +86,45 @@ function readRecord (path: string): GuestRecord | null {
     throw new Error(`cannot read ${path}, which says whether its disks are complete: ${(error as Error).message}. ` +
       'The disks stay as they are')
   }
+}
+
+interface Installation { readonly install: number, readonly node: string }
+
+const fileOf = (disks: string): string => `${disks}.install`
+
+/** @returns 0 as `install` when none is complete */
+export function readInstallation (disks: string): Installation {
+  try {
+    const [number, node = ''] = readFileSync(fileOf(disks), 'utf8').split(' ')
+    const install = Number(number)
+    return { install: Number.isSafeInteger(install) ? install : 0, node }
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { install: 0, node: '' }
+    throw error // It is there, and must not be installed again.
+  }
+}
+
+/** It is on the storage when this returns. */
+export const writeInstallation = (disks: string, install: number, node: string): void =>
+  replaceFileSync(fileOf(disks), `${install} ${node}`)
+
+/** This node has the guest now. */
+export function claimDisks (disks: string, self: string): void {
+  const { install, node } = readInstallation(disks)
+  if (install > 0 && node !== self) writeInstallation(disks, install, self)
+}
+
+/** The disks were deleted for good. */
+export const forgetInstallation = (disks: string): void => rmSync(fileOf(disks), { force: true })
+
+/** What is true of shared disks. While a guest is received, the memory of this node says whether it is complete. */
+export function sharedGuest (vm: Vm, self: string, local: LocalGuest, disks: string): LocalGuest {
+  if (vm.moveTo === self && local.copy === 'live' && local.origin === vm.move) return local
+  const { install, node } = readInstallation(disks)
+  const isUnmarked = install === 0 && node === ''
+  if (!isUnmarked || vm.parent !== self || local.install === 0 || !local.hasFiles)
+    return { ...local, install, origin: vm.moved }
+  // It was installed before its storage was shared.
+  writeInstallation(disks, local.install, self)
+  return { ...local, origin: vm.moved }
 }

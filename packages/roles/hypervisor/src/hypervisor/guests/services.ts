@@ -2,8 +2,32 @@
 
 import type { MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
-import type { Driver, GuestLink, GuestPlace, ImageFile, VolumeFile } from '../drivers/driver.ts'
-import type { LogAccess } from '../kept/verdict.ts'
+import type { Driver, GuestLink, GuestPlace, ImageFile, VolumeFile } from '../driver.ts'
+import { type Storage } from '../os/storages.ts'
+import { type DiskTarget } from '../transfer/protocol.ts'
+import type { ResourceRow } from '@hivemind/role'
+
+/** The log as a node has it now. */
+export interface Log {
+  readonly cluster: string
+  /** Changes with each recovery and restore. */
+  readonly lineage: string
+  /** Id of this node. */
+  readonly self: string
+  /** Whether it was read since this process has begun: a node starts with the log that it had. */
+  readonly hasCaughtUp: boolean
+}
+
+/** The log as the keeper needs it. */
+export interface LogAccess {
+  readonly now: () => Log
+  /** The resource of a guest, followed by those of its image and networks. */
+  readonly rowsOf: (vm: Vm) => readonly ResourceRow[]
+  /** Whether a restore has put another resource in the place of one that is gone. */
+  readonly isReplaced: (id: string) => boolean
+  /** Resolves when this node has all that was written before. */
+  readonly refresh: () => Promise<void>
+}
 
 export interface Images {
   /**
@@ -23,13 +47,6 @@ export interface Networks {
   readonly detach: (vm: Pick<Vm, 'id'>) => Promise<void>
 }
 
-/** Where the disks of a guest arrive. */
-export interface DiskTarget {
-  readonly directory: string
-  /** The file that this node would mount, and whether it is taken as release 0.1.2 sends it. */
-  readonly fileSystem?: { readonly name: string, readonly point: string, readonly mayBeWhole: boolean } | undefined
-}
-
 export interface Transfer {
   /**
    * Fetch the disks of a guest that is stopped at another node, into an empty directory. Of one that runs there, only
@@ -47,8 +64,6 @@ export interface MovePeer {
   /** Where it serves files. */
   readonly port: number
 }
-
-export interface Storage { readonly path: string, readonly isShared: boolean }
 
 export interface NodeServices {
   readonly self: string

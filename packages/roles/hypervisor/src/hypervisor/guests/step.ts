@@ -7,9 +7,10 @@
  */
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { type Process } from '../driver.ts'
 
 /** What is true on this node. */
-export interface LocalGuest {
+export interface LocalGuest extends Omit<Process, 'problem' | 'program'> {
   /** Number of the installation whose disks are complete here; 0 for none. */
   readonly install: number
   /** Whether it has files that this node made, complete or not. Another node may have some in the same directory. */
@@ -18,25 +19,6 @@ export interface LocalGuest {
   readonly origin: number
   /** How that move copied them: `live` from a running guest, `files` from one that was stopped. */
   readonly copy: '' | 'live' | 'files'
-  /**
-   * `incoming`: it receives a guest that still runs elsewhere. `sending`: it was interrupted while it sent one, which
-   * is paused. `held`: completely sent or received, and stopped until the log says where it goes on.
-   */
-  readonly process: 'none' | 'running' | 'incoming' | 'sending' | 'held'
-  /** Number of the start that the process is for. */
-  readonly run: number
-  /** Number of the start after which the guest shut itself down. */
-  readonly ended: number
-  /** Number of the move that the process is part of, if it does not run. */
-  readonly move: number
-  /** For a volume: how full it is. */
-  readonly usedPercent?: number
-  /** The real size of a volume, or of a disk that grows. */
-  readonly sizeMiB?: number
-  /** For a volume: whether it has btrfs. */
-  readonly isProtected?: boolean
-  /** For a standby that has a complete copy. */
-  readonly received?: GuestFact['received']
 }
 
 /** What else the decision depends on. */

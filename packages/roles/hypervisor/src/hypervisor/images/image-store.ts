@@ -1,24 +1,27 @@
 /**
- * The images on the disk of this node, as files with their SHA-256 as names. Each one is fetched once, however many
- * guests wait for it. The file of an image with layers only names them, and counts as complete when they are here.
+ * The images on the disk of this node, as files that are named after their SHA-256. Each image is fetched once, however
+ * many guests wait for it. The file of an image with layers only lists them, and gets its name once they are all here.
+ *
+ * A disk holds only its differences from an image. Before an image is deleted, the disks themselves are searched for
+ * its hash, so that no mistake elsewhere can delete the image below a disk.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs'
+import {
+  closeSync, existsSync, mkdirSync, openSync, readdirSync, readSync, rmSync, statSync, utimesSync
+} from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TokenScope } from '@hivemind/role'
 import { coversImage, type Image, layerId, receiptOf } from '../../shared/image.ts'
-import type { ImageFile } from '../drivers/driver.ts'
-import type { Images } from '../guests/services.ts'
+import type { ImageFile } from '../driver.ts'
 import type { ImageRequest } from '../transfer/peer-transfer.ts'
-import { checkSpace, keepFile } from './copy-file.ts'
-import { examine } from './examine.ts'
-import { type ImageFacts, type Imported, type ImportRequest, importImage } from './import-image.ts'
-import { type ImageNode, type ImagesHere, imagesToAnnounce, imagesToFetch, unusedImages } from './keep.ts'
-import { unpackKernel } from './kernel-image.ts'
-import type { LayerTools } from './layers/assemble.ts'
-import { LayerStore, manifestIn } from './layers/layer-store.ts'
-import type { Layer, Manifest } from './layers/manifest.ts'
-import { usedImages } from './used-images.ts'
+import { checkSpace, keepFile } from '../os/files.ts'
+import { examine } from './formats/examine.ts'
+import { type ImageFacts, type Imported, type ImportRequest, importImage } from './sources/import.ts'
+import { type ImageNode, type ImagesHere, imagesToAnnounce, imagesToFetch, unusedImages } from './retention.ts'
+import { unpackKernel } from './formats/kernel-image.ts'
+import type { LayerTools } from './sources/assemble.ts'
+import { LayerStore, manifestIn } from './layer-store.ts'
+import type { Layer, Manifest } from './formats/manifest.ts'
 import { PartialFile } from '@hivemind/system/transfer'
 
 const HASH = /^[0-9a-f]{64}$/
@@ -55,7 +58,7 @@ async function formatOf (path: string): Promise<ImageFile['format']> {
   return type === 'qcow2' || type === 'rootfs' ? type : 'raw'
 }
 
-export class ImageStore implements Images {
+export class ImageStore {
   readonly #node: ImageNeeds
   readonly #layers: LayerStore
   readonly #fetching = new Map<string, Fetching>()
@@ -282,4 +285,29 @@ export class ImageStore implements Images {
     this.#node.log('info', `deleted the image ${sha256}, which no guest here needs`)
     this.#node.changed()
   }
+}
+
+/** A disk has the path of its image in its first cluster; what drivers note besides is shorter. */
+const HEAD_BYTES = 65_536
+/** Disks, notes and snapshots of a guest are so deep in its directory. Deeper are the own files of containers. */
+const DEPTH = 3
+
+/** @throws when something cannot be read: then it is unknown what is needed */
+export function usedImages (directories: readonly string[], images: readonly string[]): ReadonlySet<string> {
+  const found = new Set<string>()
+  const buffer = Buffer.alloc(HEAD_BYTES)
+  const look = (directory: string, depth: number): void => {
+    for (const entry of readdirSync(directory, { withFileTypes: true })) {
+      const path = join(directory, entry.name)
+      if (entry.isDirectory() && depth < DEPTH) look(path, depth + 1)
+      if (!entry.isFile()) continue
+      const file = openSync(path, 'r')
+      try {
+        const head = buffer.subarray(0, readSync(file, buffer, 0, HEAD_BYTES, 0))
+        for (const sha256 of images) if (head.includes(sha256)) found.add(sha256)
+      } finally { closeSync(file) }
+    }
+  }
+  for (const directory of directories) look(directory, 0)
+  return found
 }

@@ -6,9 +6,8 @@
 import { open } from 'node:fs/promises'
 import type { LogRequest } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
-import { decodeOutput } from '../drivers/container/running/output.ts'
-import type { OutputPiece } from '../drivers/driver.ts'
-import { LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } from '../drivers/output-files.ts'
+import { decodeOutput, LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } from './output-files.ts'
+import type { OutputPiece } from '../driver.ts'
 import { endOf, type Segment } from './segments.ts'
 
 /** Several records fit, since conmon writes at most 8 KiB of text in one. */

@@ -1,8 +1,11 @@
-/** Reads and changes the network of this node with ip(8), bridge(8) and nft(8). */
-
+/**
+ * Reads and changes the network of this node with ip(8), bridge(8), nft(8) and sysctl files. It also announces where a
+ * guest is, with gratuitous ARP (RFC 5227 3).
+ */
 import { readFile, writeFile } from 'node:fs/promises'
 import { type ProgramError, run as runProgram } from '@hivemind/system'
 import * as z from 'zod'
+import { numberOf } from '../../shared/subnet.ts'
 
 const linkList = z.array(z.looseObject({
   ifindex: z.int(), ifname: z.string(), mtu: z.int(), address: z.string().optional(), master: z.string().optional(),
@@ -116,4 +119,22 @@ export async function enableIpv6 (device: string): Promise<void> {
       ? new Error('encryption needs a kernel that was not started with ipv6.disable=1')
       : error
   })
+}
+
+/** A request whose sender and target are the same address, as an Ethernet frame in hexadecimal digits. */
+export function announcement (address: string, mac: string): string {
+  const from = mac.toLowerCase().replaceAll(':', '')
+  const ip = (numberOf(address) ?? 0).toString(16).padStart(8, '0')
+  return `${'f'.repeat(12)}${from}08060001080006040001${from}${ip}${'0'.repeat(12)}${ip}`
+}
+
+/** Node has no raw sockets, and Perl is on every Debian: an AF_PACKET socket, and a struct sockaddr_ll. */
+const SEND = `
+my $index = shift;
+socket my $packet, 17, 3, 0 or die "$!\\n";
+for my $frame (@ARGV) { send $packet, pack('H*', $frame), 0, pack('SnlSCCx8', 17, 0, $index, 0, 0, 6) or die "$!\\n" }`
+
+/** Send frames from a device, by its index. */
+export async function sendFrames (device: number, frames: readonly string[]): Promise<void> {
+  await runProgram('perl', ['-e', SEND, String(device), ...frames], { timeoutMs: 10_000 })
 }

@@ -4,6 +4,7 @@
  * Nodes that share a network namespace, as in a lab, also share the bridges of their cluster.
  */
 import { createHash } from 'node:crypto'
+import type { GuestLink } from '../driver.ts'
 
 const hash = (text: string, length: number): string =>
   BigInt(`0x${createHash('sha256').update(text).digest('hex')}`).toString(36).slice(-length)
@@ -63,3 +64,6 @@ export function otherPorts (devices: Iterable<string>, node: string, vms: Iterab
   const known = new Set([...vms].map(guestHash))
   return [...devices].filter(name => name.startsWith(`${nodePrefix(node)}p`) && !known.has(guestPart(name)))
 }
+
+/** The port of a guest, and what the guest may use. */
+export interface GuestPort extends Pick<GuestLink, 'mac' | 'address'> { readonly port: string }

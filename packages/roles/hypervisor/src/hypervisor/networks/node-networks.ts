@@ -1,29 +1,29 @@
 /**
- * Connects this node and its guests to the networks of the cluster: a bridge for each network, and a VXLAN between the
- * bridges of all nodes (RFC 7348), in which frames for everybody are sent to each node.
+ * Connects this node and its guests to the networks of the cluster. Each network has a bridge on every node, and a
+ * VXLAN (RFC 7348) between these bridges, which sends a copy of each broadcast to every node.
  */
-
 import { getServers } from 'node:dns'
 import PQueue from 'p-queue'
 import { type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
-import type { Driver, GuestLink } from '../drivers/driver.ts'
-import type { Networks } from '../guests/services.ts'
+import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
-import { announcement, sendFrames } from './announcement.ts'
+import {
+  announcement, changeFilter, changeLinks, disableIpv6, type Links, listLinks, sendFrames, setFlooding, setIpv4,
+  setPorts
+} from './links.ts'
 import { Batches } from './batches.ts'
-import { ATTEMPTS_MAX, changeDevices, configure, planCard } from './devices.ts'
+import {
+  type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
+  planRemoval, underlayOf
+} from './plan.ts'
 import {
   aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
-} from './filter.ts'
+} from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
-import { changeFilter, changeLinks, type Links, listLinks, setPorts } from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
 import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
-import {
-  type ConnectedTunnel, type LocalNetwork, localNetworks, overlapProblem, planNetwork, planRemoval, underlayOf
-} from './plan.ts'
-import type { Forward } from './ports/forwards.ts'
+import type { Forward } from './published-ports.ts'
 import { Resolvers } from './resolver/resolvers.ts'
 import {
   type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
@@ -47,7 +47,7 @@ export interface NetworkState {
 
 interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
 
-export class NodeNetworks implements Networks {
+export class NodeNetworks {
   readonly #state: () => NetworkState
   /** Changes happen one after the other, because each begins with what is there. */
   readonly #turns = new PQueue({ concurrency: 1 })
@@ -303,4 +303,32 @@ export class NodeNetworks implements Networks {
     const { links, local } = await this.#join() // Their network may be gone already.
     await this.#serve(local, links)
   }
+}
+
+/**
+ * Another node in the same network namespace may change the same devices at the same time, and those of a container
+ * vanish some moments after its end.
+ */
+export const ATTEMPTS_MAX = 3
+
+export async function changeDevices (plan: (links: Links) => readonly string[]): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const commands = plan(await listLinks())
+    try { return await changeLinks(commands) } catch (error) { if (attempt === ATTEMPTS_MAX) throw error }
+  }
+}
+
+/** What ip(8) does not set. */
+export async function configure ({ network, devices, hosts, tunnel }: LocalNetwork): Promise<void> {
+  const { bridge, vxlan, gateway, gatewayPort } = devices
+  await setFlooding(vxlan, hosts, tunnel)
+  await disableIpv6(bridge) // This node would believe a guest that says it is a router.
+  // Each address answers with the MAC of its own device: the gateway's is the same on all nodes, and the node's is not.
+  await setIpv4(`conf/${bridge}/arp_ignore`, 1)
+  await setIpv4(`conf/${bridge}/arp_announce`, 2)
+  await setPorts([{ mac: GATEWAY_MAC, port: gatewayPort }], 'static')
+  await setIpv4(`conf/${gateway}/arp_ignore`, 1)
+  // What guests send arrives at the gateway's device, and what they get leaves from the bridge.
+  await setIpv4(`conf/${gateway}/rp_filter`, 2)
+  if (network.gateway !== '') await setIpv4('ip_forward', 1)
 }

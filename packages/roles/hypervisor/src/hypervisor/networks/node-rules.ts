@@ -5,7 +5,7 @@
 import { resolverAddress, subnetText } from '../../shared/network.ts'
 import { clusterPrefix, nodePrefix } from './names.ts'
 import type { LocalNetwork } from './plan.ts'
-import { closedRule, type Forward, forwardRule } from './ports/forwards.ts'
+import { closedRule, type Forward, forwardRule } from './published-ports.ts'
 import type { Resolver } from './resolver/resolvers.ts'
 import { RESOLVER_PORTS, redirection } from './resolver/scopes.ts'
 

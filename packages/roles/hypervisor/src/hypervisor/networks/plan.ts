@@ -6,8 +6,11 @@ import { type Network, resolverAddress } from '../../shared/network.ts'
 import { areNeighbours, contains } from '../../shared/subnet.ts'
 import type { NetworkNode } from '../view.ts'
 import type { Links } from './links.ts'
-import { clusterPrefix, isGuestPort, isTunnel, type NetworkDevices, networkDevices, networkPart } from './names.ts'
+import {
+  type CardDevices, clusterPrefix, isGuestPort, isTunnel, type NetworkDevices, networkDevices, networkPart
+} from './names.ts'
 import type { Tunnel } from './tunnel.ts'
+import type { Driver, GuestLink } from '../driver.ts'
 
 /** Ethernet, IPv4, UDP and VXLAN headers. */
 const VXLAN_HEADER = 50
@@ -157,4 +160,21 @@ export function planRemoval (
     // The other end of a veth pair goes with its port.
     .filter(name => name.startsWith(clusterPrefix(cluster)) && !isUsed(name) && !/^.{6}g/.test(name))
     .map(name => `link delete ${name}`)
+}
+
+/** Commands of ip(8) that connect a card to its bridge. */
+export function planCard (
+  device: Driver['device'], { port, end }: CardDevices, bridge: string, { mac, mtu }: GuestLink, links: Links
+): readonly string[] {
+  const isThere = device === 'tap'
+    ? links.get(port)?.linkinfo?.info_kind === 'tun'
+    : links.get(port)?.linkinfo?.info_kind === 'veth' && links.has(end)
+  return [
+    ...(links.has(port) && !isThere ? [`link delete ${port}`] : []),
+    ...(isThere
+      ? []
+      : [device === 'tap' ? `tuntap add dev ${port} mode tap` : `link add ${port} type veth peer name ${end}`]),
+    ...(device === 'tap' ? [] : [`link set ${end} address ${mac} mtu ${mtu}`]),
+    `link set ${port} master ${bridge} mtu ${mtu} up`
+  ]
 }

@@ -1,21 +1,23 @@
 /**
- * Shuts down all guests of a node whose agent has stopped. It needs neither the log nor a quorum, and changes no order:
- * the next agent starts them again.
+ * Shuts down all guests of a node whose agent has stopped. This needs neither the log nor a quorum, and changes no
+ * order, so the next agent starts the guests again. No agent can supply the role's settings then, so the role saves
+ * them in a file of its working directory.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { restoreVm } from '../../shared/vm.ts'
 import { preferChosenRunc } from '../drivers/container/runc/program.ts'
-import type { Driver, GuestPlace } from '../drivers/driver.ts'
+import type { Driver, GuestPlace } from '../driver.ts'
 import { Drivers } from '../drivers/drivers.ts'
-import { unlessFull } from '../full-disk.ts'
-import { Directories } from '../guests/directories.ts'
+import { unlessFull } from '../os/files.ts'
+import { Directories } from '../os/directories.ts'
 import { GuestFile } from '../guests/record.ts'
 import { ShutdownRequests } from '../guests/shutdown.ts'
-import { sharedCgroupOf } from '../memory/cgroup-paths.ts'
-import { removeGroup } from '../memory/controller.ts'
-import { readSettings } from './settings.ts'
+import { sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
+import { removeGroup } from '../os/cgroups.ts'
+import { readIfAny, replaceFileSync } from '@hivemind/system'
+import { type Config, config } from '../config.ts'
 
 const LOOK_MS = 100
 /** Besides the time that a guest has to shut down. A storage that hangs must not keep the node from rebooting. */
@@ -79,3 +81,12 @@ async function askUntilEnded (place: GuestPlace, driver: Driver, limitMs: number
   }
   return false
 }
+
+const FILE = 'settings.json'
+
+export function saveSettings ({ drivers, storages, shutdownSeconds }: Config): void {
+  const text = JSON.stringify({ drivers, storages, shutdownSeconds })
+  if (readIfAny(FILE) !== text) unlessFull(() => replaceFileSync(FILE, text))
+}
+
+export const readSettings = (): Config => config.parse(JSON.parse(readIfAny(FILE) ?? '{}'))

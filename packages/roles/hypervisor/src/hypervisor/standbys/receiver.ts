@@ -3,16 +3,16 @@ import { randomUUID } from 'node:crypto'
 import { STANDBY_SECONDS_MIN } from '@hivemind/contracts'
 import { backoffMs } from '@hivemind/system'
 import { isStandby, type Standby, type Vm } from '../../shared/vm.ts'
-import type { GuestPlace } from '../drivers/driver.ts'
+import type { GuestPlace } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
-import { Waker } from '../guests/waker.ts'
+import { Waker } from '../os/waker.ts'
 import type { PeerTransfer, Source } from '../transfer/peer-transfer.ts'
 import type { OtherNode } from '../view.ts'
 import { volumeFile } from '../volumes/driver.ts'
-import { inTurn } from '../volumes/file-system.ts'
-import { requestPath, ticketHash } from './protocol.ts'
-import { type Journal, readStandby } from './record.ts'
+import { inTurn, inTurns } from '../os/file-lock.ts'
+import { requestPath, ticketHash } from '../transfer/standby-protocol.ts'
+import { type Journal, readStandby } from '../volumes/standby-record.ts'
 import { promote } from './standby-file.ts'
 import { isFaultOfFile, Transfer } from './transfer.ts'
 
@@ -45,9 +45,6 @@ function wholeGroups (standbys: readonly Standby[]): ReadonlyMap<string, readonl
 const handoversOf = ({ standbys }: Group): string => standbys.map(({ follows }) => follows.handover).join(' ')
 const intervalMsOf = ({ standbys }: Group): number =>
   1_000 * Math.min(...standbys.map(({ standbySeconds = STANDBY_SECONDS_MIN }) => standbySeconds))
-
-const inTurns = async <Result>([first, ...rest]: readonly string[], work: () => Promise<Result>): Promise<Result> =>
-  first === undefined ? await work() : await inTurn(first, async () => await inTurns(rest, work))
 
 export class Receiver {
   readonly #node: ReceiverNeeds

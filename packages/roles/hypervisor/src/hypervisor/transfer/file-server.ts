@@ -8,25 +8,45 @@ import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { readRequest, STALL_MS, STANDBY_PATH } from '../standbys/protocol.ts'
+import { readRequest, STALL_MS, STANDBY_PATH, type StandbyRequest } from './standby-protocol.ts'
 import { sizeMiBOf } from '../volumes/file-system.ts'
-import { isProtected } from '../volumes/protected/btrfs.ts'
-import { dataRanges } from './data-ranges.ts'
-import { sendFileSystem } from './file-systems.ts'
-import type { OfferedDisks, SendStream, TransferNeeds } from './peer-transfer.ts'
-import { type DiskList, HASH_TRAILER, IDLE_MS, readPath } from './protocol.ts'
-import { serverOptions } from './secure-channel.ts'
-import { packTree } from './tree.ts'
+import { isProtected } from '../volumes/btrfs.ts'
+import { dataRanges } from '../os/data-ranges.ts'
+import { sendFileSystem } from './disks.ts'
+import { type DiskCopy, type DiskList, HASH_TRAILER, IDLE_MS, readPath, serverOptions } from './protocol.ts'
+import { packTree } from '../os/tar.ts'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+
+export interface OfferedDisks {
+  readonly directory: string
+  /** Of the guest on this node, for mount points. */
+  readonly guestDirectory: string
+  /** Then the disks change, and only the directories beside them can be read. */
+  readonly isRunning: boolean
+  /** Name of the file that is also offered as the files in it. */
+  readonly fileSystem?: string | undefined
+}
+
+/** Sends the answer to a request. The signal closes the connection, however slowly the other node reads. */
+export type SendStream = (content: AsyncIterable<Buffer>, signal: AbortSignal) => Promise<void>
 
 const CONNECTIONS_MAX = 256
 const OFFER_MS = 1_000
 
-type Files = Pick<TransferNeeds, 'imageFile' | 'disksOf' | 'answerStandby' | 'log'>
+/** Finds what this node offers to others. */
+export interface ServedFiles {
+  /** The file with this hash, complete; null when the node does not have it. */
+  readonly imageFile: (sha256: string) => string | null
+  /** Null when the guest does not move to that node now. */
+  readonly disksOf: (copy: DiskCopy) => OfferedDisks | null
+  /** @throws unless the request comes from the node of those standbys */
+  readonly answerStandby?: (request: StandbyRequest, send: SendStream, signal: AbortSignal) => Promise<void>
+  readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
+}
 
 class NotHere extends Error {}
 
-export function makeFileServer (files: Files, key: () => Buffer | null): Server {
+export function makeFileServer (files: ServedFiles, key: () => Buffer | null): Server {
   const server = createServer(serverOptions(key), (request, response) => {
     answer(request, response, files).catch((error: Error) => {
       if (response.headersSent || response.destroyed) return void response.destroy()
@@ -45,7 +65,7 @@ export function makeFileServer (files: Files, key: () => Buffer | null): Server 
  * `?ranges` tells where a file has data, and `?tree` is the archive of a directory or a file system. All else is read
  * in parts.
  */
-async function answer ({ url = '', headers }: IncomingMessage, response: ServerResponse, files: Files): Promise<void> {
+async function answer ({ url = '', headers }: IncomingMessage, response: ServerResponse, files: ServedFiles): Promise<void> {
   const { pathname, search } = new URL(url, 'https://node')
   const end = new AbortController()
   // A complete answer is closed too, and that comes before `pipeline` has seen its end.
@@ -67,7 +87,7 @@ async function answerStandby (
   search: string,
   response: ServerResponse,
   closed: AbortSignal,
-  files: Files
+  files: ServedFiles
 ): Promise<void> {
   if (files.answerStandby === undefined) throw new NotHere('this node serves no standbys')
   response.setTimeout(STALL_MS)
@@ -78,7 +98,7 @@ async function answerStandby (
 
 /** Its container cannot start meanwhile. So this ends with the move, however slowly the other node reads. */
 async function sendFilesIn (
-  file: string, pathname: string, response: ServerResponse, signal: AbortSignal, files: Files
+  file: string, pathname: string, response: ServerResponse, signal: AbortSignal, files: ServedFiles
 ): Promise<void> {
   const { copy = null, name } = readPath(pathname) ?? {}
   const isOffered = (): boolean => {
@@ -98,7 +118,7 @@ async function sendFilesIn (
 }
 
 /** @returns a file or a directory, or all disks of a guest */
-function find (pathname: string, isTree: boolean, files: Files): string | OfferedDisks {
+function find (pathname: string, isTree: boolean, files: ServedFiles): string | OfferedDisks {
   const { image = null, copy = null, name = '' } = readPath(pathname) ?? {}
   const file = image === null ? null : files.imageFile(image)
   if (file !== null) return file

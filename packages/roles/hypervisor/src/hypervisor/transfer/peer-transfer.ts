@@ -5,14 +5,11 @@ import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import PQueue from 'p-queue'
 import type { Vm } from '../../shared/vm.ts'
-import type { DiskTarget, Transfer } from '../guests/services.ts'
-import { STALL_MS, type StandbyRequest } from '../standbys/protocol.ts'
-import { fetchDisks } from './fetch-disks.ts'
-import { fetchFile } from './fetch-file.ts'
-import { FileClient } from './file-client.ts'
-import { makeFileServer } from './file-server.ts'
-import { diskPath, imagePath } from './protocol.ts'
-import { deriveKey } from './secure-channel.ts'
+import { deriveKey, diskPath, type DiskTarget, imagePath } from './protocol.ts'
+import { STALL_MS } from './standby-protocol.ts'
+import { fetchDisks } from './disks.ts'
+import { fetchFile, FileClient } from './file-client.ts'
+import { makeFileServer, type ServedFiles } from './file-server.ts'
 import { fetchFromAny } from '@hivemind/system/transfer'
 
 /** A hypervisor that serves files. */
@@ -29,43 +26,13 @@ export interface ImageRequest {
   readonly progress?: (doneBytes: number, bytes: number) => void
 }
 
-/** What another node asks for. */
-export interface DiskCopy {
-  /** Id of the guest. */
-  readonly vm: string
-  readonly install: number
-  readonly move: number
-  /** The node that the guest moves to. */
-  readonly node: string
-}
-
-export interface OfferedDisks {
-  readonly directory: string
-  /** Of the guest on this node, for mount points. */
-  readonly guestDirectory: string
-  /** Then the disks change, and only the directories beside them can be read. */
-  readonly isRunning: boolean
-  /** Name of the file that is also offered as the files in it. */
-  readonly fileSystem?: string | undefined
-}
-
-/** Sends the answer to a request. The signal closes the connection, however slowly the other node reads. */
-export type SendStream = (content: AsyncIterable<Buffer>, signal: AbortSignal) => Promise<void>
-
 /** What it needs of the node. */
-export interface TransferNeeds {
+export interface TransferNeeds extends ServedFiles {
   readonly self: () => string
   /** The secret that all hypervisors have. */
   readonly secret: () => Promise<Buffer>
-  /** The file with this hash, complete; null when the node does not have it. */
-  readonly imageFile: (sha256: string) => string | null
   /** Other nodes that have the image. */
   readonly imageSources: (sha256: string) => readonly Source[]
-  /** Null when the guest does not move to that node now. */
-  readonly disksOf: (copy: DiskCopy) => OfferedDisks | null
-  /** @throws unless the request comes from the node of those standbys */
-  readonly answerStandby?: (request: StandbyRequest, send: SendStream, signal: AbortSignal) => Promise<void>
-  readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
   /** The port has changed. */
   readonly changed: () => void
 }
@@ -74,7 +41,7 @@ const SERVER_PURPOSE = 'files'
 /** Others wait, so that those which were begun end sooner. */
 const FETCHES_MAX = 4
 
-export class PeerTransfer implements Transfer {
+export class PeerTransfer {
   readonly #needs: TransferNeeds
   readonly #queue = new PQueue({ concurrency: FETCHES_MAX })
   #server: Server | null = null

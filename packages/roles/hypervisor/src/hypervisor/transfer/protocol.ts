@@ -1,6 +1,23 @@
-/** What the server and the client of files have in common. */
+/**
+ * How hypervisors fetch files from each other: the paths and messages of HTTP, and the encryption below it.
+ *
+ * Instead of certificates, the connection uses a key that only the hypervisors of the cluster have. It is TLS 1.3 with
+ * a pre-shared key and a Diffie-Hellman exchange (RFC 8446, psk_dhe_ke), so a key that leaks later decrypts no traffic
+ * that was recorded before.
+ */
 import * as z from 'zod'
-import type { DiskCopy } from './peer-transfer.ts'
+import { hkdfSync } from 'node:crypto'
+import type { TlsOptions } from 'node:tls'
+
+/** What another node asks for. */
+export interface DiskCopy {
+  /** Id of the guest. */
+  readonly vm: string
+  readonly install: number
+  readonly move: number
+  /** The node that the guest moves to. */
+  readonly node: string
+}
 
 export const imagePath = (sha256: string): string => `/images/${sha256}`
 
@@ -46,3 +63,35 @@ export const diskList = z.array(z.object({
   isProtected: z.boolean().optional()
 })).max(10_000)
 export type DiskList = z.output<typeof diskList>
+
+/** Where the disks of a guest arrive. */
+export interface DiskTarget {
+  readonly directory: string
+  /** The file that this node would mount, and whether it is taken as release 0.1.2 sends it. */
+  readonly fileSystem?: { readonly name: string, readonly point: string, readonly mayBeWhole: boolean } | undefined
+}
+
+const IDENTITY = 'hypervisor'
+const KEY_BYTES = 32
+
+/** A pre-shared key is tied to the hash function of the cipher suite, which is SHA-256 in these. */
+const SUITES = {
+  minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256'
+} as const satisfies TlsOptions
+
+/** A key for one purpose: who learns it learns neither the secret nor other keys. */
+export const deriveKey = (secret: Uint8Array, purpose: string): Buffer =>
+  Buffer.from(hkdfSync('sha256', secret, '', `hivemind hypervisor: ${purpose}`, KEY_BYTES))
+
+/** @param key - the present one; null while there is none, and then nobody is let in */
+export const serverOptions = (key: () => Buffer | null): TlsOptions => ({
+  ...SUITES, pskCallback: (_socket, identity) => identity === IDENTITY ? key() : null
+})
+
+export const clientOptions = (psk: Buffer) => ({
+  ...SUITES,
+  pskCallback: () => ({ identity: IDENTITY, psk }),
+  // Only called when the server has chosen a certificate instead of the key.
+  checkServerIdentity: () => new Error('the other side does not have the key of the hypervisors'),
+  maxCachedSessions: 0 // Each connection proves that both sides have the present key.
+})

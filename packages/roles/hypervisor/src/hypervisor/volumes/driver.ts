@@ -5,15 +5,16 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { needsProtection, type Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
-import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
-import { readStandby } from '../standbys/record.ts'
+import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
+import { readStandby } from './standby-record.ts'
 import {
-  deviceOf, type Fill, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
+  deviceOf, fileSystemProblem, type Fill, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
 } from './file-system.ts'
+import { inTurn } from '../os/file-lock.ts'
 import { thawLeftOver } from './freeze.ts'
 import { floorProblem } from './growth.ts'
-import { isProtected, type VolumePlace } from './protected/btrfs.ts'
-import { unmountConversion } from './protected/convert.ts'
+import { isProtected, type VolumePlace } from './btrfs.ts'
+import { unmountConversion } from './protected/conversion.ts'
 import { unmountAbandoned } from './protected/held-mounts.ts'
 import { giveUpSnapshots, hasSnapshots, sweepSnapshots } from './protected/snapshots.ts'
 

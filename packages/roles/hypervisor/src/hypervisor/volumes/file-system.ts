@@ -15,7 +15,7 @@ import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
 import { protectedFileMiB, protectedSizeMiB, SIZE_MIN_MIB } from '../../shared/volume.ts'
-import { exists } from '../own-paths.ts'
+import { exists } from '../os/untrusted-paths.ts'
 import {
   BTRFS_MOUNT,
   btrfsFill,
@@ -24,10 +24,10 @@ import {
   readBtrfs,
   runMounted,
   SUBVOLUME
-} from './protected/btrfs.ts'
+} from './btrfs.ts'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+import { MIB } from '../os/files.ts'
 
-const MIB = 1_048_576
 const BLOCK_BYTES = 4_096
 /** ext4 leaves out a last group of blocks that is too small. */
 const UNUSED_MIB_MAX = 8
@@ -58,15 +58,6 @@ export function fileSystemProblem (): string | null {
   const missing = Object.entries(PACKAGES).find(([program]) => findProgram(program) === undefined)
   if (missing !== undefined) return `this node lacks ${missing[0]}: apt-get install ${missing[1]}`
   return existsSync('/dev/loop-control') ? null : 'this node has no loop devices: modprobe loop'
-}
-
-const turns = new Map<string, Promise<unknown>>()
-
-/** One user of a file at a time: two loop devices for it would destroy its content. */
-export async function inTurn<Result> (file: string, work: () => Promise<Result>): Promise<Result> {
-  const turn = (turns.get(file) ?? Promise.resolve()).then(work, work)
-  turns.set(file, turn)
-  try { return await turn } finally { if (turns.get(file) === turn) turns.delete(file) }
 }
 
 export interface Format { readonly sizeMiB: number, readonly isProtected?: boolean | undefined }

@@ -6,8 +6,9 @@
  */
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { type ProgramError, run } from '@hivemind/system'
-import { type Holder, startHolder } from '../holder.ts'
-import { deviceOf, inTurn, mountAt, mountPointOf, unmountAt } from './file-system.ts'
+import { type Holder, startHolder } from '../os/holder.ts'
+import { deviceOf, mountAt, mountPointOf, unmountAt } from './file-system.ts'
+import { inTurn, inTurns } from '../os/file-lock.ts'
 
 /**
  * Its directory keeps the file system mounted. It exits with 0 only if that was frozen until its input has ended.
@@ -33,10 +34,6 @@ function freeze ({ point, device }: Mount, seconds: number, thawed: AbortControl
   return freezer
 }
 
-/** Nobody mounts, moves or deletes these files meanwhile. Always in the same order, so that two callers get on. */
-const holding = async ([first, ...rest]: readonly string[], work: () => Promise<void>): Promise<void> =>
-  first === undefined ? await work() : await inTurn(first, async () => await holding(rest, work))
-
 /**
  * @param work - its signal says that the time is over
  * @throws when they did not stay frozen until it was done
@@ -44,7 +41,7 @@ const holding = async ([first, ...rest]: readonly string[], work: () => Promise<
 export async function whileFrozen (
   files: readonly string[], seconds: number, work: (signal: AbortSignal) => Promise<void>
 ): Promise<void> {
-  await holding([...new Set(files)].sort(), async () => {
+  await inTurns([...new Set(files)].sort(), async () => {
     const mounts = mountsInUse(files)
     // Writes would wait for that too.
     for (const { point } of mounts.values()) await run('sync', ['--file-system', point])

@@ -5,20 +5,13 @@
 import { statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { formatSize } from '@hivemind/system'
-import type { VolumeFile } from '../drivers/driver.ts'
-import { exists } from '../own-paths.ts'
-import { MIB } from '../storages.ts'
+import type { VolumeFile } from '../driver.ts'
+import { exists } from '../os/untrusted-paths.ts'
 import {
-  deviceOf,
-  type Fill,
-  fileMiBFor,
-  fileSystemMiB,
-  growsInUse,
-  inTurn,
-  percentUsed,
-  reserve,
-  sizeMiBFor
+  deviceOf, fileMiBFor, fileSystemMiB, type Fill, growsInUse, percentUsed, reserve, sizeMiBFor
 } from './file-system.ts'
+import { inTurn } from '../os/file-lock.ts'
+import { MIB } from '../os/files.ts'
 
 /** From here on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart. */
 export const URGENT_PERCENT = 80

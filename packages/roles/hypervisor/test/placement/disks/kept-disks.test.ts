@@ -14,7 +14,7 @@ import { readSaved, savedFacts } from '../../../src/shared/kept.ts'
 import { randomFrom } from '../../model/random.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-kept-'))
-const sleeper = fileURLToPath(import.meta.resolve('../../sleeper-driver.ts'))
+const sleeper = fileURLToPath(import.meta.resolve('../../support/sleeper-driver.ts'))
 const self = { id: 'A', name: 'a' }
 const storages = { san: { path: join(directory, 'san'), shared: true } }
 process.chdir(directory) // As the agent starts a role.

@@ -1,7 +1,7 @@
 /** Aliases, services, published ports and encrypted networks: what `placement` accepts, and where such guests go. */
 import t from 'tap'
-import { closedPorts, planForwards } from '../../../src/hypervisor/networks/ports/forwards.ts'
-import { parseSockets } from '../../../src/hypervisor/networks/ports/node-ports.ts'
+import { closedPorts, planForwards } from '../../../src/hypervisor/networks/published-ports.ts'
+import { parseSockets } from '../../../src/hypervisor/networks/node-ports.ts'
 import { clearNetworkProblems } from '../../../src/placement/security-warnings.ts'
 import { parsePort } from '../../../src/placement/commands/definition-options.ts'
 import { portText } from '../../../src/shared/exposure.ts'

@@ -1,28 +1,33 @@
-/** Writes what runc starts a container from: its configuration, and its files. */
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+/**
+ * Writes the OCI bundle that runc starts a container from: its configuration, and its root directory. The image is
+ * untrusted, so no link in that directory is followed to a file of the node.
+ *
+ * runc 1.1 follows a link at `/dev` as root of the node, and replaces files at its target (CVE-2026-41579). So no mount
+ * point for the kernel's file systems may be a link of the image.
+ */
+import {
+  chmodSync, lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, unlinkSync, writeFileSync
+} from 'node:fs'
+import { basename, dirname, isAbsolute, join } from 'node:path'
 import * as z from 'zod'
 import { sizeOf } from '../../../shared/volume.ts'
-import { cgroupOf } from '../../memory/cgroup-paths.ts'
-import { mountVolumes } from '../../volumes/container-mounts.ts'
-import type { Guest, GuestPlace } from '../driver.ts'
-import { type ContainerFiles, mountFiles } from './files.ts'
-import { addDockerFiles, readInRoot } from './images/root-files.ts'
-import { ensureMountPoints } from './mount-points.ts'
+import { cgroupOf } from './cgroup-paths.ts'
+import { mountVolumes } from './mounts/volumes.ts'
+import type { Guest, GuestPlace } from '../../driver.ts'
+import { type ContainerFiles, mountFiles } from './mounts/root.ts'
 import { writeEtc } from './network/etc-files.ts'
 import { findNamespace, ownedGroup } from './network/namespace.ts'
 import { findTini, hasSeccomp, openFilesMax } from './node-check.ts'
-import { bundleOf, existsInside } from './paths.ts'
-import { cloneRights } from './replicas/clone-rights.ts'
-import { mountPrivate } from './replicas/private-files.ts'
-import { mountProject } from './replicas/project-files.ts'
-import { findRights } from './replicas/rights.ts'
+import { bundleOf, directoryInside, existsInside, LINKS_MAX, readInside } from './paths.ts'
+import { cloneRights, mountPrivate, mountProject } from './mounts/replica.ts'
+import { findRights } from './spec/rights.ts'
 import { type Supervision, supervision } from './run-record.ts'
-import { isForClient } from './running/attach.ts'
-import { checkOf, servedPorts } from './running/health-rules.ts'
-import { commandOf, configText, runtimeConfig } from './runtime-config.ts'
-import { findSystemdGroup, isInit, SYSTEM_INIT, SYSTEMD_STOP_SIGNAL } from './systemd.ts'
-import { findIds, type Ids, withGroups } from './users.ts'
+import { isForClient } from './exec/attach.ts'
+import { checkOf, servedPorts } from './health/rules.ts'
+import { commandOf, configText, runtimeConfig } from './spec/runtime-config.ts'
+import { findSystemdGroup, isInit, SYSTEM_INIT, SYSTEMD_STOP_SIGNAL } from './spec/systemd.ts'
+import { findIds, type Ids, withGroups } from './spec/users.ts'
+import { unlessFull } from '../../os/files.ts'
 
 const CONFIG = 'config.json'
 const SUPERVISION = 'supervision.json'
@@ -83,3 +88,39 @@ const written = z.object({ root: z.object({ path: z.string() }) })
 /** Where the files of a container that runs are. */
 export const filesOf = (place: Pick<GuestPlace, 'directory'>): string =>
   written.parse(JSON.parse(readFileSync(join(bundleOf(place), CONFIG), 'utf8'))).root.path
+
+const MOUNT_POINTS = ['dev', 'proc', 'sys']
+
+/** @param files - of a container that does not run, and so cannot change them again */
+export function ensureMountPoints (files: string): void {
+  for (const path of MOUNT_POINTS.map(name => join(files, name))) {
+    if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== false) continue // runc makes a missing one.
+    unlinkSync(path)
+    mkdirSync(path)
+    chmodSync(path, 0o755) // Whatever the umask of the agent is.
+  }
+}
+
+/** Follows links as the container would, for which `root` is `/`. @returns an empty text if there is no such file */
+export function readInRoot (root: string, path: string, links = 0): string {
+  const directory = directoryInside(root, dirname(path))
+  if (directory === null || links > LINKS_MAX) return ''
+  const file = join(directory, basename(path))
+  if (lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() !== true)
+    return readInside(directory, basename(path)) ?? ''
+  const target = readlinkSync(file)
+  return readInRoot(root, isAbsolute(target) ? target : `${dirname(path)}/${target}`, links + 1)
+}
+
+const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined
+
+/** Programs look for `/.dockerenv` to learn that they are in a container, and older ones read `/etc/mtab`. */
+export function addDockerFiles (root: string): void {
+  const [marker, etc] = [join(root, '.dockerenv'), directoryInside(root, '/etc')]
+  unlessFull(() => {
+    if (etc !== null && isFree(join(etc, 'mtab'))) symlinkSync('/proc/mounts', join(etc, 'mtab'))
+    if (!isFree(marker)) return
+    writeFileSync(marker, '')
+    chmodSync(marker, 0o755)
+  })
+}

@@ -1,38 +1,35 @@
 /** The driver `container`: runs containers with runc. See docs/how-to/containers.md. */
-
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
-import { endPause } from '../../archives/pause.ts'
-import { unlessFull } from '../../full-disk.ts'
-import { cgroupOf } from '../../memory/cgroup-paths.ts'
-import { exists, ownEntries } from '../../own-paths.ts'
-import { fullDisk, ROOT_FILE, rootOf } from '../../volumes/container-mounts.ts'
-import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
+import { endPause } from './pause.ts'
+import { unlessFull } from '../../os/files.ts'
+import { cgroupOf } from './cgroup-paths.ts'
+import { exists, ownEntries } from '../../os/untrusted-paths.ts'
+import { fullDisk, ROOT_FILE, rootOf } from './mounts/volumes.ts'
+import type { Driver, Guest, GuestPlace, Process } from '../../driver.ts'
 import { readSupervision, writeBundle } from './bundle.ts'
-import { ContainerConsole } from './console.ts'
-import { createDisk, lowerOf, mayBeMounted, originOf, unmount, usedImages } from './files.ts'
+import { ContainerConsole } from './exec/console.ts'
+import { createDisk, lowerOf, mayBeMounted, originOf, unmount, usedImages } from './mounts/root.ts'
 import { UnpackedImages } from './images/unpack.ts'
-import { attachLinks, redirectResolver } from './network/links.ts'
-import { findNamespace, hasLostOwner } from './network/namespace.ts'
+import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
-import { prepareReplica } from './replicas/project-files.ts'
+import { prepareReplica } from './mounts/replica.ts'
 import { exitFactOf, isFinished, planRestart } from './restart.ts'
 import { type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, writeRun } from './run-record.ts'
-import { attach, endIfAbandoned, isForClient } from './running/attach.ts'
-import { execute } from './running/exec.ts'
-import { HealthChecks } from './running/health.ts'
-import { endLine, keepOutput, limitOutput, outputFiles } from './running/output.ts'
-import { handlesSignal } from './running/signals.ts'
-import { cgroupUsage } from './running/usage.ts'
+import { attach, endIfAbandoned, isForClient } from './exec/attach.ts'
+import { execute } from './exec/exec.ts'
+import { HealthChecks } from './health/checks.ts'
+import { endLine, keepOutput, limitOutput, outputFiles } from './output.ts'
+import { cgroupUsage } from '../../os/cgroups.ts'
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
-import { limitGroups } from './systemd.ts'
+import { limitGroups } from './spec/systemd.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 /** A program that ends sooner has not started. */
@@ -178,4 +175,24 @@ function runningStatus (place: GuestPlace, last: RunRecord): Process {
   const young = !isForClient(place) && Math.abs(Date.now() - startedAt) < YOUNG_MS
   const program = { ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last) }
   return { ...NONE, process: 'running', run, ...problem, program }
+}
+
+export async function runningOf (places: readonly GuestPlace[]): Promise<readonly GuestPlace[]> {
+  const running: GuestPlace[] = []
+  for (const place of places) if ((await container.status(place)).process === 'running') running.push(place)
+  return running
+}
+
+/** Empty if it has ended. */
+function statusOf (pid: number): string {
+  try { return readFileSync(`/proc/${pid}/status`, 'utf8') } catch { return '' }
+}
+
+export function handlesSignal (pid: number, number: number): boolean {
+  const status = statusOf(pid)
+  // A blocked one is read later, for example from a descriptor.
+  return ['SigCgt', 'SigBlk'].some(field => {
+    const mask = new RegExp(`^${field}:\\s*([0-9a-f]+)$`, 'm').exec(status)?.[1] ?? '0'
+    return (BigInt(`0x${mask}`) >> BigInt(number - 1) & 1n) === 1n
+  })
 }

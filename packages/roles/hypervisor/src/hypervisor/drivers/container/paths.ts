@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import type { GuestPlace } from '../driver.ts'
+import type { GuestPlace } from '../../driver.ts'
 
 const TEXT_MAX = 4_194_304
 export const LINKS_MAX = 40
@@ -71,3 +71,8 @@ export function existsInside (root: string, path: string): boolean {
   const directory = directoryInside(root, dirname(path))
   return directory !== null && lstatSync(join(directory, basename(path)), { throwIfNoEntry: false }) !== undefined
 }
+
+/** A directory of the node at a path of the container. */
+export interface BindMount { readonly source: string, readonly path: string, readonly readOnly: boolean }
+
+export const mountsOf = (place: Pick<GuestPlace, 'directory'>): string => join(bundleOf(place), 'mounts')

@@ -5,9 +5,15 @@ import { join } from 'node:path'
 import { replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
-import type { GuestPlace } from '../driver.ts'
+import type { GuestPlace } from '../../driver.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
-import { check } from './running/health-rules.ts'
+
+export const check = z.object({
+  command: z.array(z.string()).readonly(), intervalMs: z.number(),
+  timeoutMs: z.number(), retries: z.number(), startMs: z.number()
+})
+
+export type Check = z.output<typeof check>
 
 const processId = z.object({
   /** The main process of a container; 0 while it has not begun. */

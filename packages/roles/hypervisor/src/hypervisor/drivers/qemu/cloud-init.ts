@@ -1,6 +1,6 @@
 /** What cloud-init reads in a guest: the files of its data source NoCloud. Pure. */
 import type { Vm } from '../../../shared/vm.ts'
-import type { Guest, GuestLink } from '../driver.ts'
+import type { Guest, GuestLink } from '../../driver.ts'
 
 /** The names of resources may contain more than those of hosts. */
 export const hostName = (name: string): string =>

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { PROCESSORS, type Processor, processorOf } from '../../../shared/processors.ts'
 import type { Vm } from '../../../shared/vm.ts'
-import type { Guest, GuestLink, ImageFile } from '../driver.ts'
+import type { Guest, GuestLink, ImageFile } from '../../driver.ts'
 import { hostName } from './cloud-init.ts'
 
 /** Names in the directory of a guest. QEMU is started there, since paths of sockets must be short. */

@@ -4,10 +4,10 @@ import { appendFileSync, closeSync, existsSync, openSync, readSync, renameSync, 
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { replaceFileSync } from '@hivemind/system'
-import { unlessFull } from '../../full-disk.ts'
-import type { GuestPlace, OutputFiles } from '../driver.ts'
+import { unlessFull } from '../../os/files.ts'
+import type { GuestPlace, OutputFiles } from '../../driver.ts'
 import { FILES } from './command-line.ts'
-import { connectSocket } from './sockets.ts'
+import { connectSocket } from './qemu-process.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 

@@ -1,20 +1,23 @@
 /**
- * The disks of a guest: qcow2 files, of which the first one begins as a copy of the image without copying it.
+ * The disks of a virtual machine: qcow2 files, of which the first has the image as its backing file. On x86, the
+ * variables of UEFI are one more such file, so they move with the guest and are part of its snapshots.
  *
- * On x86, the variables of UEFI move with the guest and are part of its snapshots.
+ * QEMU runs as root, and opens whatever a link or a qcow2 header names. So disks that another node may have written are
+ * checked first. See "Header" in qemu/docs/interop/qcow2.rst.
  */
-
-import { existsSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs'
+import {
+  closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, renameSync, rmSync, truncateSync
+} from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync, run, syncDirectory, syncFile } from '@hivemind/system'
 import * as z from 'zod'
-import { changedDisk } from '../../own-paths.ts'
-import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
-import { architecture } from './architecture.ts'
+import { changedDisk, exists, ownEntries } from '../../os/untrusted-paths.ts'
+import type { Guest, GuestPlace, ImageFile } from '../../driver.ts'
+import { architecture } from './capabilities.ts'
 import { diskPath, isDisk, VARIABLES } from './command-line.ts'
-import { ORIGIN, originOf } from './foreign-disks.ts'
+import { MIB } from '../../os/files.ts'
+import { QCOW2_HEADER_BYTES, referencesOf } from '../../images/formats/recognize.ts'
 
-const MIB = 1_048_576
 /** Size of a disk for which neither the definition nor the image has one. Only what is written takes space. */
 const DEFAULT_MIB = 1_024
 
@@ -130,4 +133,46 @@ function truncateFiles (directory: string): void {
     if (entry.isDirectory()) truncateFiles(join(directory, entry.name))
     else if (entry.isFile()) truncateSync(join(directory, entry.name))
   }
+}
+
+type Disks = Pick<GuestPlace, 'disks'>
+
+/** Says from which image the first disk was made: the file has only what is different. */
+export const ORIGIN = 'image.json'
+
+const origin = z.object({ disk: z.string(), sha256: z.string() })
+
+/** SHA-256 of the image that the guest was installed from; null when its disks were empty. */
+export function originOf ({ disks }: Disks): z.output<typeof origin> | null {
+  const path = join(disks, ORIGIN)
+  return exists('file', path) ? origin.parse(JSON.parse(readFileSync(path, 'utf8'))) : null
+}
+
+/**
+ * Covers snapshots and the variables of UEFI too. Only the disk that was made from an image may have a backing file,
+ * whose name is never believed: `attachImage` replaces it.
+ *
+ * @throws when a file could lead to another one of this node
+ */
+export function checkOwnDisks (place: Disks): void {
+  const from = originOf(place)
+  const check = (directory: string): void => {
+    for (const entry of ownEntries(directory)) {
+      const path = join(directory, entry.name)
+      if (entry.isDirectory()) check(path)
+      else if (entry.name.endsWith('.qcow2'))
+        checkHeader(path, from !== null && entry.name === `${from.disk}.qcow2`)
+    }
+  }
+  check(place.disks)
+}
+
+/** qemu-img cannot be asked: it opens a data file to describe the disk (CVE-2024-4467). */
+function checkHeader (path: string, isFromImage: boolean): void {
+  const head = Buffer.alloc(QCOW2_HEADER_BYTES)
+  const file = openSync(path, 'r')
+  try { readSync(file, head) } finally { closeSync(file) }
+  const { hasBackingFile, hasDataFile } = referencesOf(head)
+  if (hasDataFile) throw changedDisk(`${path} has its data in another file`)
+  if (hasBackingFile && !isFromImage) throw changedDisk(`${path} has a backing file, and was made from no image`)
 }

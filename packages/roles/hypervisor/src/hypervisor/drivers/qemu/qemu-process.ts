@@ -1,18 +1,20 @@
 /**
- * The QEMU process of a guest. It does not depend on this one, and is found again by its pid file, which QEMU locks: so
- * there is one process for each guest. One connection to it stays open, and its events say when to look again.
+ * Starts, finds and ends the QEMU process of a guest, and records in `run.json` which start it belongs to.
+ *
+ * QEMU outlives the role, and is found again by its pid file. It locks that file, so a guest never has two processes.
+ * One QMP connection to it stays open, whose events say when its state may have changed.
  */
-
 import { spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { commandLineOf, sendSignal } from '@hivemind/system'
-import type { GuestPlace } from '../driver.ts'
+import { commandLineOf, replaceFileSync, sendSignal } from '@hivemind/system'
+import type { GuestPlace } from '../../driver.ts'
 import { FILES } from './command-line.ts'
 import { Qmp } from './qmp.ts'
-import { connectSocket } from './sockets.ts'
+import { connect, type Socket } from 'node:net'
+import * as z from 'zod'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -141,4 +143,49 @@ export async function endProcess (place: Place): Promise<void> {
   // Its end may not have been read from the connection yet.
   const known = await open.get(place.directory)?.catch(() => null)
   known?.qmp.close()
+}
+
+/**
+ * The path of a unix socket has at most 107 bytes, and directories may have longer ones. So QEMU creates its sockets by
+ * a relative path, and this process reaches them through an open directory.
+ *
+ * @throws with the code ENOENT or ECONNREFUSED when nobody listens
+ */
+export async function connectSocket (directory: string, name: string): Promise<Socket> {
+  const opened = openSync(directory, 'r')
+  try {
+    return await new Promise((resolve, reject) => {
+      const socket = connect(`/proc/self/fd/${opened}/${name}`)
+      socket.once('error', reject)
+      socket.once('connect', () => {
+        socket.off('error', reject)
+        resolve(socket)
+      })
+    })
+  } finally { closeSync(opened) }
+}
+
+const FILE = 'run.json'
+
+const record = z.object({
+  /** Number of the start that the last process was for. */
+  run: z.int().default(0),
+  /** Number of the start after which the guest shut itself down; 0 for none. */
+  ended: z.int().default(0),
+  /** Number of the move that the process belongs to; 0 for none. */
+  move: z.int().default(0),
+  /** Memory that the process has besides that of its definition. */
+  paddingKiB: z.int().default(0)
+})
+export type RunRecord = z.output<typeof record>
+
+export function readRun ({ directory }: Pick<GuestPlace, 'directory'>): RunRecord {
+  try {
+    return record.parse(JSON.parse(readFileSync(join(directory, FILE), 'utf8')))
+  } catch { return record.parse({}) }
+}
+
+/** Change what is given. It is on the disk when this returns. */
+export function writeRun (place: Pick<GuestPlace, 'directory'>, change: Partial<RunRecord>): void {
+  replaceFileSync(join(place.directory, FILE), JSON.stringify({ ...readRun(place), ...change }))
 }

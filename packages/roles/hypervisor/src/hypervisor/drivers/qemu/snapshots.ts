@@ -9,15 +9,14 @@ import { basename, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { replaceFile, syncDirectory, syncFile } from '@hivemind/system'
 import * as z from 'zod'
-import { exists } from '../../own-paths.ts'
-import type { GuestPlace, Snapshot, Snapshots } from '../driver.ts'
-import { architecture } from './architecture.ts'
+import { exists } from '../../os/untrusted-paths.ts'
+import type { GuestPlace, Snapshot, Snapshots } from '../../driver.ts'
+import { architecture } from './capabilities.ts'
 import { blockFiles, diskPath } from './command-line.ts'
-import { createCopyTarget } from './disks.ts'
-import { checkOwnDisks } from './foreign-disks.ts'
-import { dropMirrors } from './migration/mirrors.ts'
+import { checkOwnDisks, createCopyTarget } from './disks.ts'
+import { dropJobs, JobEnds } from './block-jobs.ts'
 import { findProcess } from './qemu-process.ts'
-import type { Qmp, QmpEvent } from './qmp.ts'
+import type { Qmp } from './qmp.ts'
 
 type Disks = Pick<GuestPlace, 'disks'>
 
@@ -116,38 +115,7 @@ async function backUp ({ vm, disks }: GuestPlace, directory: string, qmp: Qmp): 
 
 /** End what QEMU still copies for a snapshot. This process may have ended in the middle of it. */
 export const dropCopies = async (qmp: Qmp): Promise<void> =>
-  await dropMirrors(qmp, async () => await delay(LOOK_AGAIN_MS), COPY)
-
-/** Waits for the ends of jobs, which may come before somebody waits. */
-class JobEnds {
-  readonly #events = new Map<string, PromiseWithResolvers<QmpEvent>>()
-  readonly #stop: () => void
-  readonly #qmp: Qmp
-
-  constructor (qmp: Qmp) {
-    this.#qmp = qmp
-    this.#stop = qmp.listen(event => {
-      if (event.event === 'BLOCK_JOB_COMPLETED' || event.event === 'BLOCK_JOB_CANCELLED')
-        this.#get(String(event.data['device'])).resolve(event)
-    })
-  }
-
-  #get (job: string): PromiseWithResolvers<QmpEvent> {
-    const present = this.#events.get(job) ?? Promise.withResolvers<QmpEvent>()
-    this.#events.set(job, present)
-    return present
-  }
-
-  /** @throws when the job has failed */
-  async of (job: string): Promise<void> {
-    const end = this.#qmp.closed.then(() => { throw new Error('the guest ended before the snapshot was complete') })
-    const { event, data } = await Promise.race([this.#get(job).promise, end])
-    const problem = data['error'] ?? (event === 'BLOCK_JOB_CANCELLED' ? 'it was cancelled' : undefined)
-    if (problem !== undefined) throw new Error(`could not copy a disk: ${problem}`)
-  }
-
-  stop (): void { this.#stop() }
-}
+  await dropJobs(qmp, async () => await delay(LOOK_AGAIN_MS), COPY)
 
 async function restore (place: GuestPlace, name: string): Promise<void> {
   const path = existing(place, name)

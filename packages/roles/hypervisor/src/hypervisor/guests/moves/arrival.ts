@@ -1,8 +1,8 @@
 /** What a node checks when a guest arrives. Root on the other node may have written all that it says and sends. */
 import { type Vm, withDefinition } from '../../../shared/vm.ts'
-import { type Driver, type GuestPlace, MoveRefusedError } from '../../drivers/driver.ts'
-import { ChangedDiskError } from '../../own-paths.ts'
-import { UnpackError } from '../../transfer/tree.ts'
+import { type Driver, type GuestPlace, MoveRefusedError } from '../../driver.ts'
+import { ChangedDiskError } from '../../os/untrusted-paths.ts'
+import { UnpackError } from '../../os/tar.ts'
 import type { MovePeer, NodeServices } from '../services.ts'
 
 /** @throws {MoveRefusedError} for disks that could lead to files of this node */

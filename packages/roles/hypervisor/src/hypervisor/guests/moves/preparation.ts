@@ -3,27 +3,18 @@
  * checks its space and tries the networks. A guest that cannot move while it runs is only shut down after that.
  */
 import { statfs } from 'node:fs/promises'
-import { formatSize, type ProgramError, run } from '@hivemind/system'
+import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
 import type { Vm } from '../../../shared/vm.ts'
-import { type GuestPlace, MoveRefusedError } from '../../drivers/driver.ts'
+import { type GuestPlace, MoveRefusedError } from '../../driver.ts'
 import { exchanged, type LocalGuest, type Step, type Surroundings } from '../step.ts'
-
-/** Then the size counts as unknown. */
-const MEASURE_MS = 30_000
+import { usedBytes } from '../../os/files.ts'
 
 /**
  * A replica with routes serves on until the balancers have had time to learn that they must hold its requests. Then it
  * is withdrawn, and finishes those that it has.
  */
 const HANDOVER_MS = { serving: 3_000, finishing: 3_000 } as const
-
-/** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
-export async function usedBytes (directory: string): Promise<number> {
-  const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS })
-    .catch((error: ProgramError) => error)
-  return (Number.parseInt(stdout, 10) || 0) * 1_024
-}
 
 /** @throws when the disks do not fit. What is here of them already is replaced, or a part of them */
 export async function checkSpace ({ vm, disks }: GuestPlace, bytes: number): Promise<void> {

@@ -4,8 +4,7 @@
  * Replicas that name their own name servers, or visit the network of another application, have a separate scope. Pure.
  */
 import { contains, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
-import type { GuestPort } from '../filter.ts'
-import { guestPart, nodePrefix } from '../names.ts'
+import { guestPart, type GuestPort, nodePrefix } from '../names.ts'
 
 export const ZONE = 'hive.internal'
 export const GUEST_ZONE = `guest.${ZONE}`

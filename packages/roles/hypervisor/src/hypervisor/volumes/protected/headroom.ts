@@ -6,8 +6,8 @@
  */
 import { readFileSync, statSync } from 'node:fs'
 import { protectedSizeMiB } from '../../../shared/volume.ts'
-import { MIB } from '../../storages.ts'
-import { readBtrfs, SYSFS } from './btrfs.ts'
+import { readBtrfs, SYSFS } from '../btrfs.ts'
+import { MIB } from '../../os/files.ts'
 
 export const LOOK_MS = 50
 export const SPACE_NEEDED = 'the service needs the space; enlarge the volume'

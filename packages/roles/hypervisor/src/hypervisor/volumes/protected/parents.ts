@@ -8,8 +8,8 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync, run } from '@hivemind/system'
-import { type Holder, startHolder } from '../../holder.ts'
-import { BTRFS_OPTIONS, type VolumePlace } from './btrfs.ts'
+import { type Holder, startHolder } from '../../os/holder.ts'
+import { BTRFS_OPTIONS, type VolumePlace } from '../btrfs.ts'
 import { Headroom, IS_LOW, LOOK_MS, SPACE_NEEDED } from './headroom.ts'
 
 const PREFIX = 'parent.'

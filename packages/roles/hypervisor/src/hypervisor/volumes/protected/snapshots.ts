@@ -1,18 +1,25 @@
 /**
- * Snapshots of protected volumes, each of which exists for one piece of work.
+ * Takes, sends and receives snapshots of protected volumes. Each snapshot exists for one backup, export, copy or move.
  *
- * A snapshot keeps every block that the service overwrites, so it is given up before the file is full, and never stays
- * without a process that watches it. Its holder deletes it when this process ends. After a power cut, the next look at
- * the mounted volume does.
+ * A snapshot keeps every block that the service overwrites. So it is given up before the file is full, and never stays
+ * without a process that watches it. A shell deletes it when this process ends; after a power cut, the next status
+ * check of the mounted volume does.
+ *
+ * A volume is copied as a stream of `btrfs send`, into a file system that the receiver makes. A copy of its file would
+ * have the same UUID, and Linux before 6.7 cannot mount both.
  */
 import { randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { type Holder, startHolder } from '../../holder.ts'
-import { deviceOf, inTurn, mountTopLevel, unmountAt } from '../file-system.ts'
-import { btrfs, expectNoNested, flush, SUBVOLUME, type VolumePlace } from './btrfs.ts'
+import { dirname, join } from 'node:path'
+import { type Holder, startHolder } from '../../os/holder.ts'
+import { deviceOf, mountTopLevel, unmountAt } from '../file-system.ts'
+import { inTurn } from '../../os/file-lock.ts'
+import { btrfs, expectNoNested, flush, SUBVOLUME, type VolumePlace } from '../btrfs.ts'
 import { Headroom, LOOK_MS, SPACE_NEEDED } from './headroom.ts'
 import { findParents, parentsOf } from './parents.ts'
+import type { Readable } from 'node:stream'
+import { changedDisk, ownEntries } from '../../os/untrusted-paths.ts'
+import { feed, outputOf } from '../../os/tar.ts'
 
 /** Only the snapshot for a backup can be changed. */
 type Purpose = 'backup' | 'export' | 'copy' | 'move'
@@ -150,4 +157,31 @@ export async function sweepSnapshots (volume: VolumePlace): Promise<void> {
     } finally { for (const point of leftOverIn(directory, file)) await unmountAt(point) }
     swept.add(file)
   })
+}
+
+export const sendSnapshot = (snapshot: VolumeSnapshot, signal: AbortSignal): AsyncGenerator<Buffer, void, void> =>
+  outputOf(['btrfs', 'send', '--quiet', snapshot.path], AbortSignal.any([signal, snapshot.signal]))
+
+/**
+ * Anybody may have written the stream. `--chroot` keeps its paths and links in one directory, and no device can be
+ * opened there. The program ends with this process, so it changes nothing after the next one has checked the result.
+ *
+ * @param point - the root of a mount, because btrfs looks for parents and for the sources of clones in the whole mount,
+ *   also outside of the chroot
+ */
+export async function receiveAt (stream: Readable, point: string, signal: AbortSignal): Promise<void> {
+  await feed(['btrfs', 'receive', '--quiet', '--chroot', point], stream, signal, ['setpriv', '--pdeathsig', 'KILL'])
+}
+
+/** @param root - the empty subvolume of a new file system, as `makeFileSystem` gives it; it is replaced */
+export async function receiveSnapshot (stream: Readable, root: string, signal: AbortSignal): Promise<void> {
+  const top = dirname(root)
+  await btrfs('subvolume', 'delete', root)
+  await receiveAt(stream, top, signal)
+  const [first, ...others] = ownEntries(top)
+  if (first === undefined || others.length > 0) throw changedDisk('the stream does not have exactly one snapshot')
+  const received = join(top, first.name)
+  if (received === root) throw changedDisk('the snapshot has the name of the volume')
+  await btrfs('subvolume', 'snapshot', received, root)
+  await btrfs('subvolume', 'delete', received)
 }

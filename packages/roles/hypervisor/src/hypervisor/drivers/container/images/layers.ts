@@ -9,7 +9,7 @@ import { chmodSync, chownSync, lstatSync, renameSync, type Stats, utimesSync } f
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
-import { namesIn, type Path, pathIn } from '../../../file-names.ts'
+import { namesIn, type Path, pathIn } from '../../../os/untrusted-paths.ts'
 import type { Listed } from './extract.ts'
 
 export const WHITEOUT = '.wh.'

@@ -5,11 +5,9 @@ import { join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
 import { dockerHostName } from '../../../networks/resolver/records.ts'
-import { mountsOf } from '../../../volumes/container-mounts.ts'
-import type { Guest, GuestLink } from '../../driver.ts'
-import { bundleOf } from '../paths.ts'
-import { DOCKER_RESOLVER, resolverLink } from './links.ts'
-import type { Namespace } from './namespace.ts'
+import { bundleOf, mountsOf } from '../paths.ts'
+import type { Guest, GuestLink } from '../../../driver.ts'
+import { DOCKER_RESOLVER, type Namespace, resolverLink } from './namespace.ts'
 
 type EtcFiles = Readonly<Record<'hostname' | 'hosts' | 'resolv.conf', string>>
 type Settings = Pick<ReplicaFields, 'hostname' | 'extraHosts' | 'runtime'>

@@ -5,10 +5,10 @@
  */
 import * as z from 'zod'
 import { processorOf } from '../../../../shared/processors.ts'
-import type { GuestPlace } from '../../driver.ts'
-import type { Accelerator } from '../accelerator.ts'
+import type { GuestPlace } from '../../../driver.ts'
+import type { Accelerator } from '../capabilities.ts'
 import type { Qmp } from '../qmp.ts'
-import { readRun } from '../run-record.ts'
+import { readRun } from '../qemu-process.ts'
 
 const PADDING_KIB = 8
 const FIXED_IN = 9

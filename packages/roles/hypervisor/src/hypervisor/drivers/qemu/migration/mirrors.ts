@@ -1,11 +1,8 @@
 /** Copies the disks of a running guest to another QEMU process, and all that it writes from then on. */
-import * as z from 'zod'
 import type { Disk } from '../../../../shared/vm.ts'
 import type { Qmp, QmpEvent } from '../qmp.ts'
-import { checkDiskServer } from './disk-server.ts'
-import { CREDENTIALS } from './keys.ts'
-
-const jobs = z.array(z.object({ device: z.string(), offset: z.int(), len: z.int(), ready: z.boolean() }))
+import { checkDiskServer, CREDENTIALS } from './connection.ts'
+import { dropJobs, listJobs } from '../block-jobs.ts'
 
 const OPEN_SECONDS = 5
 const PREFIX = 'move-'
@@ -62,7 +59,7 @@ export class Mirrors {
    * @throws when a copy has failed
    */
   async state (): Promise<{ readonly bytes: number, readonly allBytes: number, readonly isReady: boolean }> {
-    const present = await presentMirrors(this.#qmp)
+    const present = await listJobs(this.#qmp, PREFIX)
     this.#check()
     return {
       bytes: present.reduce((sum, { offset }) => sum + offset, 0),
@@ -91,34 +88,6 @@ export class Mirrors {
   stop (): void { this.#stop() }
 }
 
-async function presentMirrors (qmp: Qmp, prefix = PREFIX): Promise<z.output<typeof jobs>> {
-  return jobs.parse(await qmp.execute('query-block-jobs')).filter(({ device }) => device.startsWith(prefix))
-}
-
-async function removeNodes (qmp: Qmp, prefix = PREFIX): Promise<void> {
-  for (const name of await nodeNames(qmp, prefix)) await qmp.execute('blockdev-del', { 'node-name': name })
-}
-
-const nodes = z.array(z.object({ 'node-name': z.string().optional() }))
-
-async function nodeNames (qmp: Qmp, prefix: string): Promise<readonly string[]> {
-  const found = nodes.parse(await qmp.execute('query-named-block-nodes', { flat: true }))
-  return found.map(({ 'node-name': name = '' }) => name).filter(name => name.startsWith(prefix))
-}
-
-/**
- * End all copies, complete or not. The guest goes on with its own disks, even if the other node has stopped.
- *
- * @param prefix - what the names of their jobs and targets begin with
- */
-export async function dropMirrors (qmp: Qmp, wait: () => Promise<void>, prefix = PREFIX): Promise<void> {
-  const names = await nodeNames(qmp, prefix)
-  if (names.length === 0) return
-  // Close the connections: a job waits for answers to what it has sent.
-  const instances = names.map(name => ({ type: 'block-node', 'node-name': name }))
-  await qmp.execute('yank', { instances }).catch(() => {})
-  for (const { device } of await presentMirrors(qmp, prefix))
-    await qmp.execute('block-job-cancel', { device, force: true }).catch(() => {}) // It may have ended just now.
-  while ((await presentMirrors(qmp, prefix)).length > 0) await wait()
-  await removeNodes(qmp, prefix)
-}
+/** End all mirrors, complete or not. The guest continues with its own disks. */
+export const dropMirrors = async (qmp: Qmp, wait: () => Promise<void>): Promise<void> =>
+  await dropJobs(qmp, wait, PREFIX)

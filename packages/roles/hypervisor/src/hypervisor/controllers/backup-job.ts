@@ -1,0 +1,156 @@
+/** Carries out one backup job. It changes nothing of a guest, so it can be interrupted at any moment, and repeated. */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { BackupJob, BackupPart } from '@hivemind/contracts'
+import { isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
+import type { ArchiveNeeds } from './archives.ts'
+import { copyMachine } from '../archives/machines.ts'
+import type { VolumeFile } from '../driver.ts'
+import { removeTree, usedBytes } from '../os/files.ts'
+import { isProtected } from '../volumes/btrfs.ts'
+import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import { atOneMoment, type PauseUsers } from '../guests/local-volumes.ts'
+import { type Repository, restoreImage, saveImage } from '../backups/repository.ts'
+import { saveMachine } from '../backups/machines.ts'
+import { saveVolume } from '../backups/volumes.ts'
+
+const LOOK_MS = 100
+/** A role that has just begun has not looked at its guests, and a new volume is still being made. */
+const READY_MS = 30_000
+const MEASURE_MS = 10_000
+
+export interface JobNeeds extends ArchiveNeeds {
+  readonly pauseUsers: PauseUsers
+  /** Why a volume is not being converted; empty if it is. */
+  readonly conversionFailure: (volume: Volume) => string
+}
+
+export interface Saved { readonly at: number, readonly parts: BackupPart[] }
+
+/** Where jobs put together what restic reads. @param main - the directory of the role */
+export const backupsIn = (main: string): string => join(main, 'backups')
+
+export class Job {
+  readonly #node: JobNeeds
+  readonly #repository: Repository
+
+  constructor (node: JobNeeds, repository: Repository) {
+    this.#node = node
+    this.#repository = repository
+  }
+
+  async run ({ guests, images, restoreImages }: BackupJob): Promise<Saved> {
+    const repository = this.#repository
+    for (const image of restoreImages) await restoreImage(repository, image, this.#node.images)
+    const vms: Vm[] = []
+    for (const id of new Set(guests)) vms.push(await this.#awaitReady(id))
+    const machine = vms.find(vm => !isVolume(vm))
+    if (machine !== undefined && (machine.driver !== 'qemu' || vms.length > 1))
+      throw new Error(`${machine.name}: a backup has either volumes or one virtual machine`)
+    const { at, parts } =
+      await (machine === undefined ? this.#saveVolumes(vms.filter(isVolume)) : this.#saveMachine(machine))
+    for (const sha256 of images) parts.push(await saveImage(repository, sha256, this.#node.images))
+    return { at, parts: await repository.confirm(parts) }
+  }
+
+  /** @throws unless the log has it on this node, and means the disks that are here */
+  #find (id: string): Vm {
+    const [vm, node] = [this.#node.lookup.find(id), this.#node.services()]
+    if (vm?.parent !== node.self) throw new Error(`${vm?.name ?? id} is not on this node`)
+    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node`)
+    if (this.#node.worker(id)?.fact?.kept !== undefined)
+      throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
+    return vm
+  }
+
+  #isComplete (vm: Vm): boolean {
+    const { install, state } = this.#node.worker(vm.id)?.fact ?? {}
+    const isIdle = isVolume(vm) ? state === 'stopped' : state !== 'unknown'
+    return vm.installed && install === vm.install && isIdle && this.#node.services().isCurrent(vm)
+  }
+
+  #fileOf ({ id, volumeName }: Volume): VolumeFile {
+    this.#find(id) // A restore may have given its name to another one.
+    return this.#node.services().volume(volumeName)
+  }
+
+  /** The first backup of a volume waits for its conversion. */
+  async #awaitReady (id: string): Promise<Vm> {
+    const { signal, advance } = this.#repository.use
+    for (const endMs = performance.now() + READY_MS; ; await delay(LOOK_MS, undefined, { signal })) {
+      const vm = this.#find(id)
+      if (!this.#isComplete(vm)) {
+        if (performance.now() < endMs) continue
+        throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
+      }
+      if (!isVolume(vm) || isProtected(this.#fileOf(vm).file)) return vm
+      const failure = needsProtection(vm) ? this.#node.conversionFailure(vm) : 'it has no schedule for backups'
+      if (failure !== '') throw new Error(`the volume ${vm.volumeName} is not converted for backups: ${failure}`)
+      advance(1)
+    }
+  }
+
+  async #saveVolumes (volumes: readonly Volume[]): Promise<Saved> {
+    const snapshots = new Map<Volume, VolumeSnapshot>()
+    try {
+      for (const volume of volumes) snapshots.set(volume, await openSnapshot(() => this.#fileOf(volume), 'backup'))
+      const all = [...snapshots.values()]
+      const signal = AbortSignal.any([this.#repository.use.signal, ...all.map(one => one.signal)])
+      await Promise.all(all.map(one => one.flush()))
+      let at = 0
+      await atOneMoment(volumes, this.#node.pauseUsers, async () => {
+        at = Date.now()
+        await Promise.all(all.map(one => one.take()))
+      })
+      const parts: BackupPart[] = []
+      for (const [{ id, volumeName: name }, snapshot] of snapshots) {
+        parts.push(await this.#withWork(id, async work =>
+          await saveVolume(this.#repository, { name, snapshot, at, work }, signal)))
+        await snapshot.release()
+      }
+      return { at, parts }
+    } catch (cause) {
+      for (const [{ volumeName }, { signal }] of snapshots)
+        if (signal.aborted) throw new Error(`${volumeName}: ${(signal.reason as Error).message}`, { cause })
+      throw cause
+    } finally { await Promise.all([...snapshots.values()].map(one => one.release())) }
+  }
+
+  async #saveMachine (machine: Vm): Promise<Saved> {
+    const { signal } = this.#repository.use
+    const { images, driver } = this.#node.services()
+    return await this.#withWork(machine.id, async work => {
+      let at = 0
+      const { disks } = await this.#node.lookup.withSnapshots(machine.id, async guest => {
+        const sha256 = driver(machine.driver).imageOf?.(guest.place) ?? null
+        const image = sha256 === null ? null : await images.get(sha256, signal, () => {})
+        at = Date.now()
+        return await this.#whileFilling([guest.place.disks, work], copyMachine(guest, image, work, signal))
+      })
+      const now = this.#node.lookup.find(machine.id)
+      if (now?.install !== machine.install || !now.installed)
+        throw new Error(`${machine.name} was wiped while it was copied`)
+      return { at, parts: [await saveMachine(this.#repository, machine, disks, work)] }
+    })
+  }
+
+  /** A copy advances for as long as these directories grow. */
+  async #whileFilling<Result> (directories: readonly string[], copy: Promise<Result>): Promise<Result> {
+    let last = Infinity
+    const measure = async (): Promise<void> => {
+      const bytes = (await Promise.all(directories.map(usedBytes))).reduce((sum, one) => sum + one)
+      this.#repository.use.advance(Math.max(0, bytes - last))
+      last = bytes
+    }
+    const watch = setInterval(() => void measure(), MEASURE_MS)
+    try { return await copy } finally { clearInterval(watch) }
+  }
+
+  async #withWork<Result> (id: string, use: (directory: string) => Promise<Result>): Promise<Result> {
+    const directory = join(backupsIn(this.#node.directory()), id)
+    await removeTree(directory)
+    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    try { return await use(directory) } finally { await removeTree(directory) }
+  }
+}

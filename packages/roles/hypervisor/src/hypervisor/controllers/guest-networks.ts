@@ -1,0 +1,138 @@
+/**
+ * Connects the networks of this node with the role: what they need to know, and what others learn about them.
+ *
+ * Disabling the role removes only the networks that no guest uses.
+ */
+
+import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
+import { type Context, type Problem, SERVICES } from '@hivemind/role'
+import { findProgram } from '@hivemind/system'
+import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
+import { readVm, type Vm } from '../../shared/vm.ts'
+import type { Config } from '../config.ts'
+import type { Guests } from '../guests/guests.ts'
+import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
+import type { View } from '../view.ts'
+import { type NetworkState, NodeNetworks } from '../networks/node-networks.ts'
+import { closedPorts, type Forwards, planForwards } from '../networks/published-ports.ts'
+import { offeredPorts, readNodePorts } from '../networks/node-ports.ts'
+import {
+  type KnownGuest,
+  namedGuests,
+  type PresentGuest,
+  presentGuests,
+  serviceFacts,
+  withDyingWriters
+} from '../networks/presence.ts'
+import { applicationsHere, chosenServers, nameRecords } from '../networks/resolver/records.ts'
+
+export interface NetworkSources {
+  readonly context: () => Context<Config, View>
+  /** Null until the role has started. */
+  readonly guests: () => Guests | null
+  /** The cluster that devices are named after, if that is not the present one. */
+  readonly firstCluster?: (present: string) => string
+}
+
+const NO_FORWARDS: Forwards = { forwards: [], refused: new Map() }
+
+export class GuestNetworks {
+  readonly node = new NodeNetworks(() => this.#state)
+  readonly #sources: NetworkSources
+  #forwards = NO_FORWARDS
+  /** From what they were planned. */
+  #plannedFor = ''
+  /** The guests whose services were published last. */
+  #offered: readonly PresentGuest[] = []
+
+  constructor (sources: NetworkSources) { this.#sources = sources }
+
+  get #state (): NetworkState {
+    const { cluster, self, view } = this.#sources.context()
+    const { networks, networkNodes, net } = view
+    return {
+      cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
+      self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
+      networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
+      names: () => nameRecords(view, self), dns: () => chosenServers(view), applications: () => applicationsHere(view)
+    }
+  }
+
+  get known (): readonly KnownGuest[] {
+    const { view } = this.#sources.context()
+    return [...this.#sources.guests()?.all ?? []].flatMap(({ id, fact, move, startedWith }) => {
+      const row = view.vms.get(id)
+      const vm = row === undefined ? 'removed' : readVm(row)
+      return typeof vm === 'string' ? [] : [{ vm, fact, move, startedWith }]
+    })
+  }
+
+  get present (): readonly PresentGuest[] { return presentGuests(this.known, this.#sources.context().self.id) }
+
+  /** For the offer of this node. */
+  get features (): readonly string[] {
+    if (!this.#sources.context().view.net.isUpgraded) return []
+    return [NETWORKS_FEATURE, ...findProgram('wg') === undefined ? [] : [WIREGUARD_FEATURE]]
+  }
+
+  get ports (): NodePorts { return offeredPorts(readNodePorts(this.#sources.context().config.lowPorts ?? [])) }
+
+  /**
+   * Guests that need no network do not depend on it. Others say what is wrong.
+   *
+   * @param isRepair - also when nothing has changed in the cluster
+   */
+  async update (isRepair: boolean): Promise<void> {
+    const { view, log } = this.#sources.context()
+    const guests = this.#sources.guests()
+    if (guests === null) return // All devices and ports of guests would seem to be left over.
+    try {
+      this.#planForwards(isRepair)
+      await this.node.update(isRepair)
+      if (isRepair) await this.node.keepOnly(() => [...(this.#sources.guests() ?? guests).all].map(({ id }) => id))
+    } catch (error) {
+      if (view.networks.length > 0) log('warn', (error as Error).message)
+    }
+  }
+
+  /** Not for every change in the cluster: to list the sockets of a busy node takes long. */
+  #planForwards (isRepair: boolean): void {
+    const { self, view: { networks }, config: { lowPorts = [] } } = this.#sources.context()
+    const withPorts = (guests: ReadonlyArray<{ readonly vm: Vm }>): readonly Vm[] =>
+      guests.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
+    const known = this.known
+    const publishing = withPorts(presentGuests(known, self.id))
+    const idle = withPorts(known)
+      .filter(({ id, parent, moveTo }) => [parent, moveTo].includes(self.id) && !publishing.some(vm => vm.id === id))
+    const text = JSON.stringify([publishing, idle, networks, lowPorts])
+    if (!isRepair && text === this.#plannedFor) return
+    if (publishing.length + idle.length === 0) this.#forwards = NO_FORWARDS
+    else {
+      const node = readNodePorts(lowPorts)
+      const { forwards, refused } = planForwards(publishing, networks, node)
+      this.#forwards = { forwards: [...forwards, ...closedPorts(idle, networks, node, forwards)], refused }
+    }
+    this.#plannedFor = text
+  }
+
+  /** This node watches its own report, so a guest that starts or ends also leads to `update`. */
+  publish (): void {
+    const context = this.#sources.context()
+    if (!context.view.net.isUpgraded) return
+    const guests = this.present
+    publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey: this.node.publicKey })
+    const isDying = (id: string): boolean => !context.view.vms.has(id) && this.#sources.guests()?.get(id) !== undefined
+    this.#offered = withDyingWriters(guests, this.#offered, isDying)
+    context.publish(SERVICES, serviceFacts(this.#offered))
+  }
+
+  problems (): readonly Problem[] {
+    const { name: node } = this.#sources.context().self
+    const vms = new Map(this.known.map(({ vm }) => [vm.name, vm]))
+    return [
+      ...this.node.forwarding.isUnfiltered ? [forwardingProblem(node)] : [],
+      ...[...this.node.failures].map(([name, why]) => networkProblem(name, node, why)),
+      ...[...this.#forwards.refused].map(([name, why]) => refusedPortProblem(vms.get(name) ?? { name }, node, why))
+    ]
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Decides in which order the guests start after their node has booted. Only a few start at a time, so that they do not
+ * starve each other, and a replica starts after the services that it depends on. Pure.
+ */
+import type { ResourceRow } from '@hivemind/role'
+import type { Vm } from '../../shared/vm.ts'
+import type { NamedGuest, ReplicaFields } from '@hivemind/contracts'
+import type { NetworkView } from '../view.ts'
+import { namedGuests, type PresentGuest } from '../networks/presence.ts'
+
+/** How long a guest counts as one that boots. Nothing tells when it is ready. */
+const BOOT_MS = { machine: 5_000, other: 1_000 } as const
+/** Then a replica starts without the services that it depends on, whose node may be gone for good. */
+const DEPENDENCIES_MS = 180_000
+const AT_ONCE = { least: 2, most: 8 } as const
+
+export class StartPace {
+  /** Number of the start that each guest was running for, by its id. */
+  readonly #returning = new Map<string, unknown>()
+  readonly #atOnce: number
+  #bootsEndMs: number[] = []
+  readonly #beganMs: number
+
+  /** @param rows - the guests of this node when the role begins */
+  constructor (rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number, nowMs: number) {
+    this.#beganMs = nowMs
+    for (const { id, definition } of rows) this.#returning.set(id, definition['run'])
+    this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
+  }
+
+  /** Whether it is its turn. A guest that somebody has started since does not wait. */
+  mayStart (
+    { id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>,
+    nowMs: number,
+    areDependenciesUp: () => boolean
+  ): boolean {
+    if (this.#returning.get(id) !== run) return true
+    if (nowMs < this.#beganMs + DEPENDENCIES_MS && !areDependenciesUp()) return false
+    this.#bootsEndMs = this.#bootsEndMs.filter(endMs => endMs > nowMs)
+    if (this.#bootsEndMs.length >= this.#atOnce) return false
+    this.#bootsEndMs.push(nowMs + (driver === 'qemu' ? BOOT_MS.machine : BOOT_MS.other))
+    this.#returning.delete(id)
+    return true
+  }
+}
+
+/** A node's own report may be from before its power was cut, so it passes what it sees now. */
+export const runningGuests = (
+  { members, reports }: NetworkView, self: string, own: readonly PresentGuest[]
+): readonly NamedGuest[] => [
+  ...namedGuests(own),
+  ...members.flatMap(({ id, reachable }) => id !== self && reachable ? reports.get(id)?.guests ?? [] : [])
+]
+
+/** A service without a replica that should run is not waited for. @param rows - all guests of the cluster */
+export function areDependenciesUp (
+  { replica }: Pick<Vm, 'replica'>, rows: Iterable<ResourceRow>, findRunning: () => readonly NamedGuest[]
+): boolean {
+  if (replica?.after === undefined) return true
+  const running = findRunning()
+  const wanted = [...rows].flatMap(({ id, definition }) => {
+    const other = definition['replica'] as Partial<ReplicaFields> | null | undefined
+    return other?.application === replica.application && definition['wanted'] === 'running' ? { id, ...other } : []
+  })
+  return replica.after.every(({ service, mustBeHealthy }) => {
+    const ids = new Set(wanted.filter(other => other.service === service && !other.job).map(({ id }) => id))
+    return ids.size === 0 || running.some(({ id, isConfirmed }) => ids.has(id) && (isConfirmed || !mustBeHealthy))
+  })
+}

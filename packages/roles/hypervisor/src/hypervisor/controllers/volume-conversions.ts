@@ -1,0 +1,156 @@
+/**
+ * Converts the volumes of this node that have a backup schedule or a standby, and are still ext4.
+ *
+ * The space is reserved first, and then the replicas are stopped for the copy. Jobs and containers of `vm define` are
+ * never interrupted: the conversion waits until they have ended, and comes before their next start.
+ */
+
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Problem } from '@hivemind/role'
+import type { GuestFact } from '../../shared/facts.ts'
+import { isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
+import { DisksBusyError, type VolumeFile } from '../driver.ts'
+import type { Guests } from '../guests/guests.ts'
+import type { NodeServices } from '../guests/services.ts'
+import { conversionProblem } from '../problems.ts'
+import { RETRY_MS, unmountLimitMs, uses } from './volume-growth.ts'
+import { isProtected } from '../volumes/btrfs.ts'
+import { convertVolume, dropConversion, prepareConversion } from '../volumes/protected/conversion.ts'
+
+const LOOK_MS = 100
+const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
+
+type Node = Pick<NodeServices, 'self' | 'find' | 'volume' | 'shutdownMs' | 'log'>
+
+interface Conversion {
+  readonly volume: Volume
+  readonly end: AbortController
+  /** Its space is reserved, and it needs the volume unmounted. */
+  isPrepared: boolean
+  failure: string
+}
+
+/** A conversion begins again when one of these changes. */
+const keyOf = (volume: Volume): string => [volume.id, volume.name, volume.install, needsProtection(volume)].join(' ')
+
+export class Conversions {
+  readonly #node: Node
+  readonly #guests: Pick<Guests, 'get'>
+  readonly #signal: AbortSignal
+  /** One for each volume, by `keyOf`. For most, it only looks for what a crash has left. */
+  readonly #all = new Map<string, Conversion>()
+  /** By the id of a volume, so that a conversion waits until the one before it has cleaned up. */
+  readonly #work = new Map<string, Promise<void>>()
+  #vms: readonly Vm[] = []
+
+  constructor (node: Node, guests: Pick<Guests, 'get'>, signal: AbortSignal) {
+    this.#node = node
+    this.#guests = guests
+    this.#signal = signal
+  }
+
+  /** @param vms - the guests that the log puts on this node */
+  update (vms: readonly Vm[]): void {
+    this.#vms = vms.filter(vm => vm.parent === this.#node.self && vm.moveTo === '' && vm.follows === undefined)
+    const volumes = new Map(this.#vms.filter(isVolume).filter(one => one.installed).map(one => [keyOf(one), one]))
+    for (const [key, { end }] of this.#all) {
+      if (volumes.has(key)) continue
+      end.abort()
+      this.#all.delete(key)
+    }
+    for (const [key, volume] of volumes) {
+      if (this.#all.has(key)) continue
+      const conversion = { volume, end: new AbortController(), isPrepared: false, failure: '' }
+      const work: Promise<void> = this.#run(conversion, this.#work.get(volume.id))
+        .finally(() => { if (this.#work.get(volume.id) === work) this.#work.delete(volume.id) })
+      this.#all.set(key, conversion)
+      this.#work.set(volume.id, work)
+    }
+  }
+
+  /** Resolves when no file is written any more, after the signal was aborted. */
+  async ended (): Promise<void> { await Promise.all(this.#work.values()) }
+
+  /** Whether one of its volumes is converted now. */
+  needsStopped (vm: Vm): boolean {
+    return [...this.#all.values()].some(({ volume, isPrepared }) =>
+      isPrepared && uses(vm, volume) && this.#blockerOf(volume) === undefined)
+  }
+
+  /** Why a volume is not being converted; empty if it is, or need not be. */
+  failureOf (volume: Volume): string { return this.#all.get(keyOf(volume))?.failure ?? '' }
+
+  problems (node: string): readonly Problem[] {
+    return [...this.#all.values()].filter(({ failure }) => failure !== '')
+      .map(({ volume, failure }) => conversionProblem(volume, node, failure))
+  }
+
+  async #run (conversion: Conversion, before: Promise<void> | undefined): Promise<void> {
+    await before
+    const { volume, end } = conversion
+    const signal = AbortSignal.any([this.#signal, end.signal])
+    while (!signal.aborted) {
+      try {
+        await this.#attempt(conversion, signal)
+        return this.#settle(conversion, '')
+      } catch (error) {
+        const isWaiting = error instanceof DisksBusyError || !needsProtection(volume)
+        const pauseMs = conversion.isPrepared && !isWaiting ? RETRY_MS.afterRestart : RETRY_MS.usual
+        this.#settle(conversion, isWaiting ? '' : (error as Error).message)
+        await delay(pauseMs, undefined, { signal, ref: false }).catch(() => {})
+      }
+    }
+  }
+
+  async #attempt (conversion: Conversion, signal: AbortSignal): Promise<void> {
+    const { volume } = conversion
+    const find = (): VolumeFile => {
+      signal.throwIfAborted()
+      if (this.#guests.get(volume.id)?.fact?.kept !== undefined) throw new DisksBusyError('it is kept as it is')
+      if (this.#node.find(volume.id)?.name !== volume.name) throw new DisksBusyError('another volume has its name')
+      return this.#node.volume(volume.volumeName)
+    }
+    const found = find()
+    await dropConversion(found)
+    if (!needsProtection(volume) || isProtected(found.file)) return
+    try {
+      await prepareConversion(found)
+      this.#node.log('info', `${volume.name}: it is converted to btrfs, for which its replicas stop`)
+      conversion.isPrepared = true
+      this.#wake(volume)
+      await this.#convertOnceUnmounted(conversion, find, signal)
+      this.#node.log('info', `${volume.name}: it is converted`)
+    } finally { await dropConversion(found) }
+  }
+
+  /** @throws when the replicas have had their time, so that they do not wait for another user of the file */
+  async #convertOnceUnmounted (conversion: Conversion, find: () => VolumeFile, signal: AbortSignal): Promise<void> {
+    const { volume } = conversion
+    const limitMs = unmountLimitMs(this.#usersOf(volume), this.#node.shutdownMs())
+    for (let sinceMs = performance.now(); performance.now() < sinceMs + limitMs;) {
+      const blocker = this.#blockerOf(volume)
+      const hint = blocker?.type === 'container' ? `; restart it: hivemind vm reboot ${blocker.name}` : ''
+      conversion.failure = blocker === undefined ? '' : `${blocker.name} still uses it${hint}`
+      if (blocker !== undefined) sinceMs = performance.now()
+      else if (await convertVolume(find, signal)) return
+      await delay(LOOK_MS, undefined, { signal })
+    }
+    throw new Error('it stays mounted although its replicas were stopped')
+  }
+
+  #settle (conversion: Conversion, failure: string): void {
+    if (conversion.isPrepared) this.#wake(conversion.volume)
+    conversion.isPrepared = false
+    conversion.failure = failure
+  }
+
+  #usersOf (volume: Volume): readonly Vm[] { return this.#vms.filter(vm => uses(vm, volume)) }
+
+  /** A container that runs with it, and that this node does not interrupt. */
+  #blockerOf (volume: Volume): Vm | undefined {
+    return this.#usersOf(volume)
+      .find(({ id, replica }) => replica?.job !== false && HAS_PROCESS.has(this.#guests.get(id)?.fact?.state))
+  }
+
+  #wake (volume: Volume): void { for (const { id } of [volume, ...this.#usersOf(volume)]) this.#guests.get(id)?.wake() }
+}

@@ -1,0 +1,176 @@
+/**
+ * Watches the mounted volumes and disks that have `grows`, and enlarges them before they are full.
+ *
+ * Where the kernel does not let a mounted file system grow, the replicas that use it are restarted for that, but only
+ * when it is urgent. Jobs and containers of `vm define` are never interrupted.
+ */
+
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Problem } from '@hivemind/role'
+import { isVolume, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
+import { DisksBusyError } from '../driver.ts'
+import type { Guests } from '../guests/guests.ts'
+import type { NodeServices } from '../guests/services.ts'
+import { growthProblem } from '../problems.ts'
+import { ROOT_FILE, rootOf, volumePointOf } from '../drivers/container/mounts/volumes.ts'
+import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, isBtrfsAt } from '../volumes/file-system.ts'
+import { inTurn } from '../os/file-lock.ts'
+import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from '../volumes/growth.ts'
+
+/** How soon it is noticed that a file system is due. One that is far from that is looked at less often. */
+const LOOK_MS = 100
+/** Short, because the path of a file system that is being mounted still leads to the disk of the node. */
+const CALM_MS_MAX = 400
+/** The fastest writer for which that holds: 2 GiB a second. */
+const MIB_A_MS = 2
+/** Pauses after an attempt without growth. One that has cost a restart is rarely repeated. */
+export const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
+/** Besides the time that its replicas have to shut down. */
+const UNMOUNT_MS = 30_000
+
+/** A volume, or a replica with its own disk. */
+interface Disk {
+  readonly owner: Vm
+  /** The containers that should run with it, and where they have it mounted. */
+  readonly users: readonly Vm[]
+  readonly points: readonly string[]
+}
+
+interface Attempt { readonly retryAtMs: number, readonly failure: string }
+
+type Node = Pick<NodeServices, 'self' | 'volume' | 'storage' | 'shutdownMs' | 'log'>
+
+export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
+  ? vm.volumes?.some(({ name }) => resourceNameOf(name) === owner.name) === true
+  : vm.id === owner.id
+
+/** How long these containers may take to let go of a file system. */
+export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number =>
+  Math.max(shutdownMs, ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
+
+/** For how long the file system at a path cannot become due. */
+function calmMsAt (point: string): number {
+  try {
+    return Math.max(0, Math.floor(marginMiB(fillAt(point)) / MIB_A_MS))
+  } catch { return 0 } // Its container may start at any moment.
+}
+
+export class GrowthWatch {
+  readonly #node: Node
+  readonly #guests: Pick<Guests, 'get' | 'directoryOf'>
+  readonly #signal: AbortSignal
+  readonly #growsMounted = canGrowMounted()
+  /** By the id of the owner. */
+  #disks: ReadonlyMap<string, Disk> = new Map()
+  readonly #attempts = new Map<string, Attempt>()
+  /** Owners of the file systems that must be unmounted now. */
+  readonly #offline = new Set<Vm>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor (node: Node, guests: Pick<Guests, 'get' | 'directoryOf'>, signal: AbortSignal) {
+    this.#node = node
+    this.#guests = guests
+    this.#signal = signal
+  }
+
+  /** @param vms - the guests that the log puts on this node */
+  update (vms: readonly Vm[]): void {
+    const staying = vms.filter(({ parent, moveTo }) => parent === this.#node.self && moveTo === '')
+    this.#disks = new Map(staying.filter(({ grows }) => grows === true).map(owner => {
+      const users = staying.filter(vm => vm.wanted === 'running' && uses(vm, owner))
+      const points = users.map(({ id }) => ({ directory: this.#guests.directoryOf(id) }))
+        .map(place => isVolume(owner) ? volumePointOf(place, owner.volumeName) : rootOf(place))
+      return [owner.id, { owner, users, points }]
+    }))
+    for (const id of this.#attempts.keys()) if (!this.#disks.has(id)) this.#attempts.delete(id)
+    this.#look()
+  }
+
+  /** Whether one of its file systems waits to grow, for which it must not be mounted. */
+  needsStopped (vm: Vm): boolean { return [...this.#offline].some(owner => uses(vm, owner)) }
+
+  /** That a disk has reached the floor is reported by its driver, which also knows it while nothing is mounted. */
+  problems (node: string): readonly Problem[] {
+    return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
+      const { failure = '' } = this.#attempts.get(owner.id) ?? {}
+      if (failure === '' || !points.some(point => this.#needsSpace(point))) return []
+      return [growthProblem(owner, node, failure)]
+    })
+  }
+
+  #look (): void {
+    clearTimeout(this.#timer)
+    if (this.#signal.aborted || this.#disks.size === 0) return
+    let leastCalmMs = CALM_MS_MAX
+    for (const [id, disk] of this.#disks) {
+      const calmMs = Math.min(...disk.points.map(calmMsAt))
+      leastCalmMs = Math.min(leastCalmMs, calmMs)
+      if (calmMs > 0) continue
+      const { retryAtMs = 0, failure = '' } = this.#attempts.get(id) ?? {}
+      if (performance.now() < retryAtMs || !disk.points.some(point => this.#needsSpace(point))) continue
+      this.#attempts.set(id, { retryAtMs: Infinity, failure })
+      void this.#attempt(disk).then(attempt => this.#attempts.set(id, attempt))
+    }
+    this.#timer = setTimeout(() => this.#look(), leastCalmMs + LOOK_MS).unref()
+  }
+
+  #needsSpace (point: string): boolean {
+    try {
+      const fill = fillAt(point)
+      return isDue(fill) && (this.#growsMounted || fill.usedPercent >= URGENT_PERCENT || isBtrfsAt(point))
+    } catch { return false } // Its container does not run.
+  }
+
+  async #attempt (disk: Disk): Promise<Attempt> {
+    const { owner } = disk
+    const retry = (failure: string): Attempt => {
+      const pauseMs = failure !== '' && this.#offline.has(owner) ? RETRY_MS.afterRestart : RETRY_MS.usual
+      return { failure, retryAtMs: performance.now() + pauseMs }
+    }
+    try {
+      const file = this.#fileOf(owner)
+      if (deviceOf(file) === null || await planGrowth(file) === 0) return retry('')
+      if (!growsInUse(file)) await this.#takeOffline(disk, file)
+      await inTurn(file, async () => await this.#grow(owner))
+      return { retryAtMs: 0, failure: '' }
+    } catch (error) {
+      return retry(error instanceof DisksBusyError ? '' : (error as Error).message)
+    } finally {
+      this.#offline.delete(owner)
+      this.#wake(disk)
+    }
+  }
+
+  /** @throws unless it still belongs to this node */
+  #fileOf (owner: Vm): string {
+    if (!this.#disks.has(owner.id) || this.#guests.get(owner.id)?.fact?.kept !== undefined)
+      throw new DisksBusyError('it moves, or is kept as it is')
+    if (isVolume(owner)) return this.#node.volume(owner.volumeName).file
+    return join(this.#node.storage(owner.storage).path, owner.id, ROOT_FILE)
+  }
+
+  async #grow (owner: Vm): Promise<void> {
+    const file = this.#fileOf(owner)
+    const sizeMiB = await reserveGrowth(file)
+    const failure = await growFileSystem(file, sizeMiB)
+    if (failure !== '') throw new Error(failure)
+    if (sizeMiB > 0) this.#node.log('info', `${owner.name}: its disk has grown to ${sizeMiB} MiB`)
+  }
+
+  async #takeOffline (disk: Disk, file: string): Promise<void> {
+    const { owner, users } = disk
+    const other = users.find(({ replica }) => replica?.job !== false)
+    if (other !== undefined) throw new Error(`on this node it cannot grow while ${other.name} runs`)
+    this.#node.log('warn', `${owner.name}: on this node its disk cannot grow while it is in use, so these restart: ` +
+      users.map(({ name }) => name).join(', '))
+    this.#offline.add(owner)
+    this.#wake(disk)
+    const endMs = performance.now() + unmountLimitMs(users, this.#node.shutdownMs())
+    while (deviceOf(file) !== null && performance.now() < endMs)
+      await delay(LOOK_MS, undefined, { signal: this.#signal })
+  }
+
+  #wake ({ owner, users }: Disk): void { for (const { id } of [owner, ...users]) this.#guests.get(id)?.wake() }
+}

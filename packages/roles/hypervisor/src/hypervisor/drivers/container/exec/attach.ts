@@ -1,0 +1,39 @@
+/**
+ * The container of `hivemind app run`, whose program belongs to a client.
+ *
+ * Such a container is created, and never started: its first process is that of runc, which waits and keeps the
+ * namespaces. The program runs beside it once the client has come, like one of `app exec`. So it has the client's
+ * terminal from its first byte, runs only as fast as the client reads, and leaves no secrets in the node's logs.
+ */
+import { sendSignal } from '@hivemind/system'
+import { unlessFull } from '../../../os/files.ts'
+import type { GuestPlace, Program, TerminalSize } from '../../../driver.ts'
+import { isAlive, type RunRecord, readRun, writeRun } from '../run-record.ts'
+import { execute } from './exec.ts'
+
+/** Time for the client to come. */
+const ATTACH_MS = 60_000
+
+export const isForClient = ({ vm }: Pick<GuestPlace, 'vm'>): boolean => vm.replica?.attachHash !== undefined
+
+/** Run the program, and end the container with it. @throws if that has been done before */
+export function attach (place: GuestPlace, terminal: TerminalSize | undefined): Program {
+  const run = readRun(place)
+  if (run === null || !isAlive(run) || run.attachedBy !== undefined)
+    throw new Error(`${place.vm.name} does not wait for a client`)
+  writeRun(place, { ...run, attachedBy: process.pid })
+  const program = execute(place, { terminal })
+  program.exit.then(programCode => {
+    const last = readRun(place)
+    if (last === null || !isAlive(last)) return
+    unlessFull(() => writeRun(place, { ...last, programCode }))
+    sendSignal(last.pid, 'SIGKILL')
+  }).catch(() => {}) // The guest is being removed.
+  return program
+}
+
+/** End a running container whose client has not come, or has lost its connection with an earlier role process. */
+export function endIfAbandoned ({ pid, startedAt, attachedBy }: RunRecord): void {
+  const isAbandoned = attachedBy === undefined ? Date.now() - startedAt > ATTACH_MS : attachedBy !== process.pid
+  if (isAbandoned) sendSignal(pid, 'SIGKILL')
+}

@@ -1,0 +1,159 @@
+/**
+ * Runs the health checks of the containers of this node. A `CheckShell` starts the routine ones. runc starts each one
+ * that can change the state of a container, so no container becomes healthy or unhealthy by the word of its shell.
+ */
+import type { Readable } from 'node:stream'
+import { setTimeout as delay } from 'node:timers/promises'
+import { replaceFileSync } from '@hivemind/system'
+import type { GuestPlace, Process } from '../../../driver.ts'
+import { type Check, readRun, type RunRecord, writeRun } from '../run-record.ts'
+import { CheckShell } from './check-shell.ts'
+import { execute } from '../exec/exec.ts'
+import { afterCheck, type Health, isRoutine, postponed, type Stage, STARTING } from './rules.ts'
+import { failedCheckOf } from '../output.ts'
+import { stageOf } from './stage.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+/** How soon the result of a check is noticed. */
+const CHECKING_MS = 100
+/** So much is kept of each of its two outputs. The rest is read with pauses, because it may have no end. */
+const OUTPUT_BYTES_MAX = 4_096
+const SURPLUS_PAUSE_MS = 2
+
+interface Watched {
+  readonly startedAt: number
+  /** The same time, by a clock that nobody sets. */
+  readonly zeroMs: number
+  health: Health
+  wasHealthy: boolean
+  isChecking: boolean
+  readonly check: Check
+  /** `unfit` once a new shell has failed its first check: the image may have none, or the check may not work in it. */
+  shell: CheckShell | 'none' | 'unfit'
+}
+
+/** `failure` is empty if it has passed. Viewers read that, so it has nothing of the output, which may be secret. */
+interface Result { readonly failure: string, readonly output: string }
+
+export class HealthChecks {
+  readonly #watched = new Map<string, Watched>()
+
+  /** Begin a check if one is due. @returns what is known so far about a container that runs */
+  look (place: Place, run: RunRecord): Pick<Process, 'problem' | 'program'> {
+    const { check, startedAt, health: noted, wasHealthy = false, isAsked } = run
+    if (check === undefined) return {}
+    let watched = this.#watched.get(place.directory)
+    if (watched?.startedAt !== startedAt) {
+      this.forget(place)
+      const zeroMs = performance.now() - Math.max(0, Date.now() - startedAt)
+      watched = {
+        startedAt,
+        zeroMs,
+        health: { ...STARTING, state: noted ?? 'starting' },
+        wasHealthy,
+        isChecking: false,
+        check,
+        shell: 'none'
+      }
+      this.#watched.set(place.directory, watched)
+    }
+    const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
+    if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, watched)
+    const problem = `its health check fails${failure && `: ${failure}`}`
+    const program = { health: state, ...watched.wasHealthy && { wasHealthy: true } }
+    return { program, ...state === 'unhealthy' && { problem } }
+  }
+
+  /** Time until a check is due, or may have ended; undefined if there is no hurry. */
+  nextLookMs ({ directory }: Place): number | undefined {
+    const watched = this.#watched.get(directory)
+    if (watched === undefined || (watched.isChecking && isRoutine(watched.health, watched.check))) return undefined
+    const dueMs = watched.zeroMs + watched.health.nextMs - performance.now()
+    return watched.isChecking || dueMs <= 0 ? CHECKING_MS : Math.ceil(dueMs) + 1 // Timers may fire a little early.
+  }
+
+  /** It does not run any more. */
+  forget ({ directory }: Place): void {
+    const shell = this.#watched.get(directory)?.shell
+    if (shell instanceof CheckShell) shell.close()
+    this.#watched.delete(directory)
+  }
+
+  async #check (place: Place, { pid, ports }: RunRecord, watched: Watched): Promise<void> {
+    const { check } = watched
+    const findStage = (): Stage =>
+      ports === undefined || watched.health.state === 'healthy' ? 'serving' : stageOf(pid, ports)
+    const stage = findStage()
+    const later = postponed(watched.health, check, performance.now() - watched.zeroMs, stage)
+    if (later !== null) {
+      watched.health = later
+      return
+    }
+    watched.isChecking = true
+    const { failure, output } = await runCheck(place, watched)
+      .catch((error: Error) => ({ failure: error.message, output: '' }))
+    // A temporary server may have begun or ended during the check.
+    const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
+    watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs, isInitializing)
+    watched.wasHealthy ||= watched.health.state === 'healthy'
+    watched.isChecking = false
+    // So that a restart of the role does not make a healthy container `starting`.
+    const [record, { health: { state }, wasHealthy }] = [readRun(place), watched]
+    if (record?.startedAt !== watched.startedAt) return
+    try {
+      // A check that dies with its stopping container must not replace the output that says why it was stopped.
+      if (state === 'unhealthy' && !record.isAsked) replaceFileSync(failedCheckOf(place), output, { durable: false })
+      if (record.health !== state) writeRun(place, { ...record, health: state, wasHealthy })
+    } catch { /* The disk is full; the next check tries again. */ }
+  }
+}
+
+async function beginningOf (stream: Readable): Promise<string> {
+  let kept = Buffer.alloc(0)
+  for await (const chunk of stream) {
+    if (kept.length < OUTPUT_BYTES_MAX) kept = Buffer.concat([kept, chunk as Buffer])
+    else await delay(SURPLUS_PAUSE_MS)
+  }
+  return kept.toString('utf8', 0, OUTPUT_BYTES_MAX).trimEnd()
+}
+
+async function runCheck (place: Place, watched: Watched): Promise<Result> {
+  const failure = isRoutine(watched.health, watched.check) ? await runInShell(place, watched) : null
+  return failure === null ? await runWithRunc(place, watched.check) : { failure, output: '' }
+}
+
+/** @returns why it has failed; empty if it has passed; null if the shell has no answer */
+async function runInShell (place: Place, watched: Watched): Promise<string | null> {
+  const isNew = watched.shell === 'none'
+  if (isNew) watched.shell = await CheckShell.start(place).catch(() => 'unfit' as const)
+  const { shell, check } = watched
+  if (!(shell instanceof CheckShell)) return null
+  const { result: code, lateness } = await inTime(shell.run(check.command), check, shell)
+  if (code === 0) return ''
+  shell.close()
+  watched.shell = isNew ? 'unfit' : 'none'
+  return lateness || (code === null ? null : failureOf(code))
+}
+
+async function runWithRunc (place: Place, check: Check): Promise<Result> {
+  const program = execute(place, { command: check.command })
+  program.stdin.end()
+  const ended = Promise.all([program.exit, beginningOf(program.stdout), beginningOf(program.stderr)])
+  const { result: [code, ...texts], lateness } = await inTime(ended, check, program)
+  return { failure: lateness || failureOf(code), output: texts.filter(Boolean).map(text => `${text}\n`).join('') }
+}
+
+const failureOf = (code: number): string => code === 0 ? '' : `it has ended with exit code ${code}`
+
+/** Kills the program when the check's time is over. `lateness` then says so, and is otherwise empty. */
+async function inTime<Value> (ended: Promise<Value>, { timeoutMs }: Check, program: { kill: () => void }) {
+  let lateness = ''
+  const timer = setTimeout(() => {
+    lateness = `it did not end in ${timeoutMs / 1_000} s`
+    program.kill()
+  }, timeoutMs).unref()
+  const result = await ended
+  clearTimeout(timer)
+  return { result, lateness }
+}

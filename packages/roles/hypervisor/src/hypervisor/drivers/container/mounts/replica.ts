@@ -1,0 +1,125 @@
+/**
+ * The mounts that only replicas have.
+ *
+ * The files of the project are an image that all replicas share. What one of them writes there goes into an overlay on
+ * its own disk.
+ *
+ * Secret files, and the configuration of runc with the secret variables, are in a tmpfs that is made for each start and
+ * removed when the container ends.
+ *
+ * The replica of a clone gets no privilege, capability or device, and sees paths of its node only through overlays. A
+ * read-only mount would not do, because a socket in it still leads to its server.
+ */
+import { chmodSync, chownSync, mkdirSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { chmod, chown, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { run } from '@hivemind/system'
+import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
+import { type BindMount, findInside, mountsOf, unpackedOf } from '../paths.ts'
+import { mountChanges } from './volumes.ts'
+import type { Guest, ImageFile } from '../../../driver.ts'
+import { type ContainerFiles, lowerOf, mountOverlay, unmount } from './root.ts'
+import { UnpackedImages } from '../images/unpack.ts'
+import { type PrivatePart, privatePart } from '@hivemind/contracts'
+import { NO_RIGHTS, type Rights } from '../spec/rights.ts'
+
+/** Do what takes time while the replica before it still runs. */
+export async function prepareReplica (guest: Guest): Promise<void> {
+  if (guest.filesImage !== undefined) await lowerOf(guest, guest.filesImage)
+  try { await mountChanges(guest) } finally { await unmount(guest) }
+}
+
+/** Call it while no program of the container runs: that could turn a path into a link. */
+export async function mountProject (guest: Guest, { changes, isCopy }: ContainerFiles): Promise<readonly BindMount[]> {
+  const { filesImage, vm: { replica } } = guest
+  if (filesImage === undefined || replica === undefined) return []
+  const root = isCopy
+    ? await projectCopy(guest, filesImage, join(changes, 'project'))
+    : await projectOverlay(guest, filesImage, ownDirectory(changes, 'project'))
+  return replica.files.map(({ source, path, readOnly }) => {
+    const found = findInside(root, source)
+    if (found === null) throw new Error(`the files of its project have no ${source}, or that is a link that leaves them`)
+    return { source: found, path, readOnly }
+  })
+}
+
+async function projectOverlay (guest: Guest, image: ImageFile, own: string): Promise<string> {
+  return await mountOverlay(guest, await lowerOf(guest, image), own, join(mountsOf(guest), 'project'))
+}
+
+async function projectCopy (guest: Guest, image: ImageFile, own: string): Promise<string> {
+  if (exists('directory', own)) return own
+  const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)
+  await rm(`${own}.new`, { recursive: true, force: true })
+  await run('cp', ['--archive', '--reflink=auto', '--', files, `${own}.new`], { signal: guest.signal })
+  renameSync(`${own}.new`, own)
+  return own
+}
+
+/** A secret has 64 KiB, and can be at 32 paths. */
+const OPTIONS = 'size=4m,mode=700,nosuid,nodev'
+
+export interface PrivateFiles {
+  readonly directory: string
+  readonly environment: PrivatePart['environment']
+  readonly binds: readonly BindMount[]
+}
+
+/** @returns null for a guest without a secret */
+export async function mountPrivate (guest: Guest): Promise<PrivateFiles | null> {
+  const { secret, vm: { replica } } = guest
+  if (secret === undefined) return null
+  const { environment, secrets } = readPrivate(secret)
+  const directory = join(mountsOf(guest), 'private')
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  const mount = async (options: string) => await run('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory])
+  await mount(`${OPTIONS},noswap`).catch(async () => await mount(OPTIONS)) // Since Linux 6.4.
+  const binds = (replica?.secrets ?? []).map(({ name, path, mode, uid, gid }, at) => {
+    const content = Object.hasOwn(secrets, name) ? secrets[name] : undefined
+    if (content === undefined) throw new Error(`its secret has no file ${name}`)
+    const source = join(directory, `file-${at}`)
+    writeFileSync(source, Buffer.from(content, 'base64'))
+    chownSync(source, uid, gid)
+    chmodSync(source, mode)
+    return { source, path, readOnly: true }
+  })
+  return { directory, environment, binds }
+}
+
+/** The errors of parsers quote their input. */
+function readPrivate (secret: string): PrivatePart {
+  try { return privatePart.parse(JSON.parse(secret)) } catch {
+    throw new Error('its secret is not the environment and files of a replica; apply its application again')
+  }
+}
+
+/** A path that cannot be shown in that way is left out. */
+export async function cloneRights (guest: Guest, { changes }: ContainerFiles): Promise<Rights> {
+  const hostPaths: BindMount[] = []
+  for (const [at, bind] of (guest.vm.replica?.rights?.hostPaths ?? []).entries()) {
+    const name = `host-path-${at}`
+    try {
+      hostPaths.push({ ...bind, source: await viewOf(guest, bind.source, ownDirectory(changes, name), name) })
+    } catch (error) { guest.log('warn', `${guest.vm.name} runs without ${bind.source}: ${(error as Error).message}`) }
+  }
+  return { ...NO_RIGHTS, hostPaths }
+}
+
+/** @param own - a directory for it on the disk of the replica */
+async function viewOf (guest: Guest, source: string, own: string, name: string): Promise<string> {
+  const [upper, file] = [ownDirectory(own, 'upper'), join(own, 'file')]
+  const found = statSync(source, { throwIfNoEntry: false })
+  if (found === undefined) return upper
+  if (found.isDirectory()) {
+    // The root of an overlay has the owner and mode of that directory.
+    await chown(upper, found.uid, found.gid)
+    await chmod(upper, found.mode)
+    return await mountOverlay(guest, [realpathSync(source)], own, join(mountsOf(guest), name))
+  }
+  if (!found.isFile()) throw new Error('it is neither a file nor a directory')
+  if (exists('file', file)) return file
+  await rm(`${file}.new`, { recursive: true, force: true }) // cp would write through a link.
+  await run('cp', ['--dereference', '--preserve=all', '--', source, `${file}.new`], { signal: guest.signal })
+  renameSync(`${file}.new`, file)
+  return file
+}

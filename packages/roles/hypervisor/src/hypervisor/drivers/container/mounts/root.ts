@@ -1,0 +1,173 @@
+/**
+ * The files of a container: those of its image, with its own changes in an overlay. Where the disk has no overlays, as
+ * on some network file systems, it has a complete copy.
+ */
+
+import {
+  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
+} from 'node:fs'
+import { rmdir } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { run } from '@hivemind/system'
+import * as z from 'zod'
+import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
+import { hasMounts, mountChanges, releaseMounts, rootOf } from './volumes.ts'
+import type { Guest, GuestPlace, ImageFile } from '../../../driver.ts'
+import { type ImageConfig, readImageConfig } from '../../../images/formats/image-config.ts'
+import { NoWhiteoutsError, stackLayers } from '../images/stack.ts'
+import { UnpackedImages } from '../images/unpack.ts'
+import { bundleOf, diskOf, readInside, unpackedOf } from '../paths.ts'
+
+const ORIGIN = 'image.json'
+const COPY = 'files'
+const hash = z.string().regex(/^[0-9a-f]{64}$/)
+const origin = z.object({ sha256: hash, filesImage: hash.optional() })
+
+export interface ContainerFiles {
+  readonly path: string
+  readonly config: ImageConfig
+  /** The directory with what it has changed. */
+  readonly changes: string
+  /** Whether that has no overlays. */
+  readonly isCopy: boolean
+}
+
+export async function createDisk (guest: Guest): Promise<void> {
+  const { image, signal } = guest
+  if (image === null || image.format !== 'rootfs') {
+    const found = image === null ? 'it has none' : `${guest.vm.image} is of format ${image.format}`
+    throw new Error(`a container needs an image of format rootfs; ${found}`)
+  }
+  const lower = await lowerOf(guest, image)
+  const disk = diskOf(guest)
+  for (const name of ['upper', 'work']) mkdirSync(join(disk, name), { recursive: true })
+  chmodSync(join(disk, 'upper'), 0o755) // The mode of the root directory, whatever the umask of the agent is.
+  writeFileSync(join(disk, ORIGIN), JSON.stringify({ sha256: image.sha256, filesImage: guest.filesImage?.sha256 }))
+  try {
+    await tryOverlay(guest, lower)
+  } catch (error) {
+    guest.log('info', `${guest.vm.name}: it gets a copy of its image, because ${(error as Error).message}`)
+    for (const name of ['upper', 'work']) rmSync(join(disk, name), { recursive: true })
+    const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, signal)
+    await run('cp', ['--archive', '--reflink=auto', '--', files, join(disk, COPY)], { signal })
+  }
+}
+
+/** Trials that are under way, by storage and layers. */
+const trials = new Map<string, Promise<void>>()
+
+/** Containers that are made together share a trial that succeeds, because unmounting syncs the whole storage. */
+async function tryOverlay (guest: Guest, lower: readonly string[]): Promise<void> {
+  const key = [dirname(guest.disks), ...lower].join('\n')
+  const shared = trials.get(key)?.then(() => true, () => false)
+  if (shared !== undefined && await shared) return linkInBundle(guest, 'disk', diskOf(guest))
+  const trial = mountOverlay(guest, lower, diskOf(guest)).then(async () => await unmount(guest))
+  trials.set(key, trial)
+  await trial.finally(() => trials.delete(key))
+}
+
+function linkInBundle (guest: Guest, name: string, target: string): void {
+  rmSync(join(bundleOf(guest), name), { force: true })
+  symlinkSync(target, join(bundleOf(guest), name))
+}
+
+/** What the image of its files says. */
+export async function configOf (guest: Guest): Promise<ImageConfig> {
+  const image = findOrigin(guest)
+  return image.layers === undefined
+    ? (await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).config
+    : readImageConfig(image.config)
+}
+
+export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
+  const [image, config] = [findOrigin(guest), await configOf(guest)]
+  await unmount(guest)
+  const changes = await mountChanges(guest)
+  const copy = join(changes, COPY)
+  const isCopy = exists('directory', copy)
+  const path = isCopy ? copy : await mountOverlay(guest, await lowerOf(guest, image), changes)
+  return { path, config, changes, isCopy }
+}
+
+/** What the files of a running container consist of. @param root - where they are. @returns null for a copy */
+export async function overlayOf (
+  guest: Guest, root: string
+): Promise<{ readonly upper: string, readonly lower: readonly string[] } | null> {
+  if (root !== join(bundleOf(guest), 'files')) return null
+  const changes = existsSync(rootOf(guest)) ? rootOf(guest) : diskOf(guest)
+  return { upper: join(changes, 'upper'), lower: await lowerOf(guest, findOrigin(guest)) }
+}
+
+/** The directories with the files of an image, the highest one first. */
+export async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly string[]> {
+  try {
+    if (image.layers !== undefined) return await stackLayers(image.layers, guest.signal)
+  } catch (error) { if (!(error instanceof NoWhiteoutsError)) throw error }
+  return [(await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).files]
+}
+
+/** @throws when its changes belong to another image, with which they would make no sense */
+function findOrigin (guest: Guest): ImageFile {
+  const { image, vm: { name } } = guest
+  const sha256 = originOf(diskOf(guest))
+  if (image === null || image.sha256 !== sha256)
+    throw new Error(`its files belong to the image with SHA-256 ${sha256}, and not to ${image?.sha256 ?? 'none'}; ` +
+      `install it afresh: hivemind vm provision ${name}`)
+  return image
+}
+
+/** SHA-256 of the image that its files were made from; null if it has none. */
+export const originOf = (disk: string): string | null => readOrigin(disk)?.sha256 ?? null
+
+function readOrigin (disk: string): z.output<typeof origin> | undefined {
+  try { return origin.safeParse(JSON.parse(readInside(disk, ORIGIN) ?? '')).data } catch { return undefined }
+}
+
+/** Images that the other guests of this node use. */
+export function usedImages ({ directory }: Pick<GuestPlace, 'directory'>): ReadonlySet<string> {
+  const others = readdirSync(dirname(directory)).filter(name => name !== basename(directory))
+  const origins = others.map(name => readOrigin(join(bundleOf({ directory: join(dirname(directory), name) }), 'disk')))
+  return new Set(origins.flatMap(one => [one?.sha256, one?.filesImage]).filter(sha256 => sha256 !== undefined))
+}
+
+/**
+ * Short names in the current directory: options of a mount end at a comma, and at 4,096 bytes.
+ *
+ * @param changes - gets the directories `upper` and `work`
+ */
+export async function mountOverlay (
+  guest: Guest, lower: readonly string[], changes: string, path = join(bundleOf(guest), 'files')
+): Promise<string> {
+  const bundle = bundleOf(guest)
+  for (const name of ['upper', 'work']) ownDirectory(changes, name)
+  mkdirSync(path, { recursive: true })
+  const layers = Object.fromEntries(lower.map((target, at) => [`layer${at}`, target]))
+  for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes }))
+    linkInBundle(guest, name, target)
+  // Without redirects and indexes the changes can be copied to another disk.
+  const options = `lowerdir=${Object.keys(layers).join(':')},upperdir=changes/upper,workdir=changes/work,` +
+    'redirect_dir=off,index=off,metacopy=off'
+  // Since util-linux 2.39, mount prefers a system call that takes 256 bytes for an option: about 30 layers.
+  const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' }
+  // Under Docker, servers make /dev/null for their chroots. The control group decides which devices may be opened.
+  const devices = guest.vm.replica?.runtime !== undefined && path === join(bundle, 'files') ? 'dev' : 'nodev'
+  await run('mount', ['-t', 'overlay', '-o', `${devices},${options}`, 'overlay', path], { cwd: bundle, env })
+  return path
+}
+
+/** It may not be mounted. */
+export async function unmount (place: Pick<GuestPlace, 'directory'>): Promise<void> {
+  const path = join(bundleOf(place), 'files')
+  const isMounted = (): boolean => readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${escapeMount(path)} `)
+  while (isMounted()) await run('umount', [path])
+  await rmdir(path).catch(() => {})
+  await releaseMounts(place)
+}
+
+/** Costs little: a mount point is removed with its mount. */
+export const mayBeMounted = (place: Pick<GuestPlace, 'directory'>): boolean =>
+  existsSync(join(bundleOf(place), 'files')) || hasMounts(place)
+
+/** As the kernel writes paths in its tables. */
+const escapeMount = (path: string): string =>
+  path.replace(/[ \t\n\\]/g, character => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`)

@@ -1,0 +1,152 @@
+/**
+ * Mounts the volumes of a container, and the file system that limits the size of its own changes. As under Docker, an
+ * empty volume first gets the files that the image has at its path, with their owner and mode.
+ */
+import { chmodSync, chownSync, existsSync, readdirSync, renameSync, statSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { run } from '@hivemind/system'
+import { sizeOf } from '../../../../shared/volume.ts'
+import { type BindMount, directoryInside, diskOf, mountsOf } from '../paths.ts'
+import { DisksBusyError, type Guest, type GuestPlace, type Process, type VolumeFile } from '../../../driver.ts'
+import { exists, namesIn, ownDirectory, pathIn } from '../../../os/untrusted-paths.ts'
+import { contentOf } from '../../../volumes/driver.ts'
+import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf, unmountAt } from '../../../volumes/file-system.ts'
+import { inTurn } from '../../../os/file-lock.ts'
+import { floorProblem, sizeToMount } from '../../../volumes/growth.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+/** A volume is made, or arrives, a moment after its container. */
+const WAIT = { limitMs: 3_000, lookMs: 25 } as const
+const FULL_PERCENT = 98
+
+/** The file system with the changes of a container whose disk has a size. */
+export const ROOT_FILE = 'root.ext4'
+
+export const rootOf = (place: Place): string => join(mountsOf(place), 'root')
+export const volumePointOf = (place: Place, name: string): string => join(mountsOf(place), `volume-${name}`)
+
+/** @param files - of the container, from which empty volumes are filled. @returns outer paths before inner ones */
+export async function mountVolumes (guest: Guest, files: string): Promise<readonly BindMount[]> {
+  const binds: BindMount[] = []
+  for (const { name, path, readOnly } of guest.vm.volumes ?? []) {
+    const point = await mountVolume(guest, name, async point => await seedVolume(point, files, path, guest.signal))
+    binds.push({ source: contentOf(point), path, readOnly })
+  }
+  return binds.sort((one, other) => one.path.length - other.path.length)
+}
+
+/** @param prepare - runs while no other container mounts it. @returns where it is mounted */
+export async function mountVolume (
+  guest: Guest, name: string, prepare = async (_point: string): Promise<void> => {}
+): Promise<string> {
+  const point = volumePointOf(guest, name)
+  const volume = await awaitVolume(guest, name)
+  const { file } = volume
+  await inTurn(file, async () => {
+    // It may have begun to move meanwhile.
+    if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
+    await mountFileSystem(file, point, await sizeToMount(volume)) // The volume reports it if it cannot grow.
+    if (!exists('directory', contentOf(point)))
+      throw new Error(`the volume ${name} has lost the directory of its files`)
+    await prepare(point)
+  })
+  return point
+}
+
+export function findVolume ({ volume }: Guest, name: string): VolumeFile {
+  if (volume === undefined) throw new Error('this node has no volumes')
+  return volume(name)
+}
+
+async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
+  const endMs = performance.now() + WAIT.limitMs
+  for (;;) {
+    try { return findVolume(guest, name) } catch (error) {
+      if (!(error instanceof DisksBusyError) || performance.now() > endMs) throw error
+    }
+    await delay(WAIT.lookMs, undefined, { signal: guest.signal })
+  }
+}
+
+/**
+ * The directory with what a container has changed. If its disk has a size, that is a file system of its own, into
+ * which earlier changes are moved.
+ */
+export async function mountChanges (guest: Guest): Promise<string> {
+  const [disk, file, point] = [diskOf(guest), join(guest.disks, ROOT_FILE), rootOf(guest)]
+  ownDirectory(guest.disks, basename(disk))
+  const sizeMiB = sizeOf(guest.vm)
+  if (sizeMiB === 0 && !existsSync(file)) return disk
+  const unlimited = readdirSync(disk, { withFileTypes: true })
+    .filter(entry => entry.isDirectory()).map(({ name }) => join(disk, name))
+  if (!existsSync(file)) {
+    const copy = async (): Promise<void> => {
+      await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
+    }
+    // The empty directories of a new container need no mount. Its files are left to cp, which keeps all about them.
+    const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
+    await makeFileSystem(file, { sizeMiB }, point, isNew ? disk : copy).catch((cause: Error) => {
+      throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
+    })
+  }
+  for (const path of unlimited) await rm(path, { recursive: true })
+  const problem = await inTurn(file, async () =>
+    await mountFileSystem(file, point, await sizeToMount({ file, sizeMiB, grows: guest.vm.grows })))
+  if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
+  return point
+}
+
+/** @returns what to add to the status of a container that runs */
+export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
+  if (!existsSync(rootOf(place))) return {}
+  const { usedPercent } = fillAt(rootOf(place))
+  if (place.vm.grows === true) {
+    const file = join(place.disks, ROOT_FILE)
+    const sizeMiB = sizeMiBOf(file)
+    const problem = floorProblem('its disk', file, { sizeMiB, usedPercent })
+    return { sizeMiB, ...problem && { problem } }
+  }
+  if (usedPercent < FULL_PERCENT) return {}
+  if (place.vm.type === 'replica')
+    return { problem: 'its disk is full; give its service a volume for that data, or a larger disk' }
+  return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
+}
+
+export const hasMounts = (place: Place): boolean =>
+  existsSync(mountsOf(place)) && readdirSync(mountsOf(place)).length > 0
+
+/** After its overlay was unmounted. */
+export async function releaseMounts (place: Place): Promise<void> {
+  if (!hasMounts(place)) return
+  for (const name of readdirSync(mountsOf(place))) await unmountAt(join(mountsOf(place), name))
+}
+
+/**
+ * Another container may use the volume, and could lead a copy out of it with links. So the files are copied beside
+ * what it sees, and then renamed.
+ *
+ * @param point - where the volume is mounted
+ * @param root - the files of a container that does not run
+ */
+export async function seedVolume (point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
+  const [content, seed, begun] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
+  if (!exists('directory', seed)) {
+    const source = directoryInside(root, path)
+    if (source === null || readdirSync(content).length > 0) return
+    try {
+      await rm(begun, { recursive: true, force: true })
+      await run('cp', ['--archive', '--', source, begun], { signal })
+      await run('sync', ['--file-system', point])
+      renameSync(begun, seed)
+    } finally { await rm(begun, { recursive: true, force: true }) }
+  }
+  const present = new Set(namesIn(content))
+  for (const name of namesIn(seed)) if (!present.has(name)) renameSync(pathIn(seed, name), pathIn(content, name))
+  const { uid, gid, mode } = statSync(seed)
+  chownSync(content, uid, gid)
+  chmodSync(content, mode)
+  await rm(seed, { recursive: true })
+}

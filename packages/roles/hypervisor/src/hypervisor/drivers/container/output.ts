@@ -1,0 +1,66 @@
+/**
+ * What a container has printed, in all its runs on this node. When the file of conmon is full, conmon replaces it by an
+ * empty one. So we give each file a second name, which keeps it: a replica has a log of many such files, and any
+ * other container keeps one.
+ */
+import { appendFileSync, existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { addSegment, logDirectoryOf } from '../../logs/segments.ts'
+import type { GuestPlace, OutputFiles } from '../../driver.ts'
+import { bundleOf } from './paths.ts'
+import { outputBytesMax, outputOf } from './runtime.ts'
+import { decodeOutput } from '../../logs/output-files.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+function pathsOf (place: Place): readonly [old: string, link: string, newest: string] {
+  const path = outputOf(place)
+  return [`${path}.old`, `${path}.link`, path]
+}
+
+export const failedCheckOf = (place: Place): string => join(bundleOf(place), 'failed-check.log')
+
+export const outputFiles = (place: Place): OutputFiles =>
+  ({ paths: pathsOf(place), decode: decodeOutput, failedCheck: failedCheckOf(place) })
+
+export function keepOutput (place: GuestPlace): void {
+  try {
+    if (place.vm.type === 'replica') keepInLog(place)
+    else keepLastFile(place)
+  } catch { /* On a full disk the guest goes on, and its older lines are lost. */ }
+}
+
+function keepLastFile (place: Place): void {
+  const [old, link, newest] = pathsOf(place)
+  const [linked, found] = [link, newest].map(path => statSync(path, { throwIfNoEntry: false })?.ino)
+  if (found === undefined || found === linked) return
+  if (linked !== undefined) renameSync(link, old)
+  linkSync(newest, link)
+}
+
+function keepInLog (place: GuestPlace): void {
+  const [[old, link, newest], log] = [pathsOf(place), logDirectoryOf(place.directory)]
+  // Release 0.1.2 has kept these.
+  for (const path of [old, link].filter(existsSync)) {
+    addSegment(log, path, place.vm)
+    rmSync(path)
+  }
+  if (statSync(newest, { throwIfNoEntry: false })?.nlink === 1) addSegment(log, newest, place.vm)
+}
+
+/** Before a start, whose first line would otherwise continue the unfinished one of the last run. */
+export function endLine (place: Place): void {
+  try {
+    const records = readFileSync(outputOf(place), 'latin1')
+    const last = decodeOutput(records.slice(records.lastIndexOf('\n', records.length - 2) + 1))
+    const rest = last?.isComplete === false ? `${last.time} stdout F \n` : ''
+    if (records !== '') appendFileSync(outputOf(place), `${records.endsWith('\n') ? '' : '\n'}${rest}`)
+  } catch { /* It is the first run, or the disk is full. */ }
+}
+
+/** Before a start. Each conmon only counts what it writes itself, so a container that crashes would have no limit. */
+export function limitOutput (place: GuestPlace): void {
+  keepOutput(place)
+  const path = outputOf(place)
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) >= outputBytesMax(place)) rmSync(path)
+}

@@ -1,0 +1,64 @@
+/**
+ * All kept disks of this node: what it tells about them, and the images that they need.
+ *
+ * With `unknownGuests=ignore`, a kept guest that is running makes a drain of its node wait until it times out.
+ */
+import { replacedIn } from '@hivemind/contracts'
+import type { Context } from '@hivemind/role'
+import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
+import { savedFacts } from '../../shared/kept.ts'
+import { VM_KIND } from '../../shared/vm.ts'
+import type { GuestWorker } from './guest-worker.ts'
+import type { View } from '../view.ts'
+import type { LogAccess } from './services.ts'
+
+/** Of the 1 MiB that a node may tell about its guests. The rest is told when others are adopted or deleted. */
+const SAVED_LENGTH_MAX = 400_000
+/** Observations are small, and one name is enough to keep the node in the cluster. */
+const NAMES_MAX = 12
+
+export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: () => boolean): LogAccess => ({
+  now () {
+    const { cluster, self, view } = context()
+    return { cluster: cluster.id, lineage: view.tracked.lineage, self: self.id, hasCaughtUp: hasCaughtUp() }
+  },
+  rowsOf (vm) {
+    const { vms, tracked } = context().view
+    const row = vms.get(vm.id)
+    return row === undefined ? [] : [row, ...tracked.needsOf(vm)]
+  },
+  isReplaced: id => [...context().view.vms.values()].some(row => replacedIn(row)?.ids.includes(id)),
+  refresh: async () => { await context().refresh() }
+})
+
+/** Also those that were not looked at yet, or cannot be. */
+export const countKept = (workers: Iterable<GuestWorker>, { here }: View): number =>
+  [...workers].filter(({ id, fact }) => fact?.kept !== undefined || !here.has(id)).length
+
+/** The observation of this node itself, which keeps it from being removed. Disks that expire are not wanted. */
+export function keptData (workers: Iterable<GuestWorker>, self: string): Readonly<Record<string, unknown>> {
+  const names = [...workers].flatMap(({ fact }) => fact?.kept?.deleteAt === 0 ? [`${VM_KIND}/${fact.kept.name}`] : [])
+  return names.length === 0 ? {} : { [self]: { data: names.slice(0, NAMES_MAX) } }
+}
+
+/** What adoptions need. Guests that were not undefined come first. */
+export function adoptionFacts (workers: Iterable<GuestWorker>): Readonly<Record<string, string>> {
+  const expires = ({ fact }: GuestWorker): number => Number((fact?.kept?.deleteAt ?? 0) > 0)
+  const kept = [...workers].filter(({ keeper }) => keeper.saved !== null).sort((a, b) => expires(a) - expires(b))
+  const facts: Record<string, string> = {}
+  let length = 0
+  for (const { keeper: { saved } } of kept) {
+    const parts = saved === null ? [] : savedFacts(saved)
+    length += parts.reduce((sum, [, text]) => sum + text.length, 0)
+    if (length > SAVED_LENGTH_MAX) break
+    Object.assign(facts, Object.fromEntries(parts))
+  }
+  return facts
+}
+
+/** They stay on this node, also a kernel, which no disk names. Nobody can choose one by its name. */
+export const keptImages = (workers: Iterable<GuestWorker>): readonly Image[] => [...workers]
+  .flatMap(({ keeper }) => keeper.saved?.needs ?? [])
+  .filter(({ kind }) => kind === IMAGE_KIND)
+  .map(row => readImage({ ...row, name: '' }))
+  .filter(image => typeof image !== 'string')

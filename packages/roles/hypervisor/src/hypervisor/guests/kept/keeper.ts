@@ -1,0 +1,315 @@
+/**
+ * Protects the disks of one guest from a log that does not describe them, as after a restore of the cluster.
+ *
+ * The worker asks the keeper before each step. If `verdict.ts` allows it, the log's orders pass. Otherwise the disks
+ * are *kept*: they and the guest's process stay as they are, until an operator adopts or discards them, or until they
+ * expire after `vm undefine`.
+ */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ResourceRow } from '@hivemind/role'
+import type { GuestFact, MoveFact } from '../../../shared/facts.ts'
+import { isInUse, type KeptFact, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
+import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import type { GuestPlace } from '../../driver.ts'
+import type { GuestActions } from '../guest-actions.ts'
+import { guestFactOf, type GuestReport } from '../guest-report.ts'
+import type { Log, NodeServices } from '../services.ts'
+import { claimDisks, forgetInstallation, readInstallation, writeInstallation } from '../record.ts'
+import { type Provenance, ProvenanceFile } from './provenance.ts'
+import { neededNames } from '../../view.ts'
+import { bind, bindingName, type Disks, judge, logName } from './verdict.ts'
+
+interface Found {
+  readonly place: GuestPlace
+  readonly disks: Disks
+  /** Id of the node that has used shared disks last. */
+  readonly holder: string
+  readonly file: ProvenanceFile
+  readonly known: Provenance | null
+}
+
+const FILE = 'provenance.json'
+const NOT_IN_LOG = 'the log does not have the guest'
+
+const savedRow = ({ id, kind, name, definition, tags }: ResourceRow): SavedRow => ({ id, kind, name, definition, tags })
+
+/** Whether `vm undefine` was about to remove the resource. */
+const isOrdered = ({ binding, saved }: Provenance): boolean => saved.row.definition['removed'] === binding.version
+
+export class Keeper {
+  readonly #id: string
+  readonly #node: NodeServices
+  readonly #actions: GuestActions
+  readonly #report: GuestReport
+  #file: ProvenanceFile | null = null
+  /** The resources that were saved last. */
+  #rows: readonly ResourceRow[] = []
+  #discard: PromiseWithResolvers<void> | null = null
+  /** What an adoption needs, while the disks are kept. */
+  saved: SavedGuest | null = null
+  /** For the fact about a guest that follows the log. */
+  marks: Pick<GuestFact, 'lineage' | 'mayExpire'> = {}
+
+  constructor (id: string, node: NodeServices, actions: GuestActions, report: GuestReport) {
+    this.#id = id
+    this.#node = node
+    this.#actions = actions
+    this.#report = report
+  }
+
+  /** Whether what another node says is about the orders that this one follows. Release 0.1.1 does not tell. */
+  isOfSameLog ({ lineage = this.marks.lineage }: Pick<MoveFact, 'lineage'>): boolean {
+    return lineage === this.marks.lineage
+  }
+
+  /** Delete kept disks in the next round. Resolves when they are gone. */
+  async discard (): Promise<void> {
+    this.#discard ??= Promise.withResolvers()
+    await this.#discard.promise
+  }
+
+  /** @returns `use` if the resource may be followed; `gone` if nothing is left of the guest here */
+  async guard (vm: Vm | null): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
+    const discard = this.#discard
+    this.#discard = null
+    try {
+      const next = vm === null ? await this.#withoutVm(discard !== null) : await this.#withVm(vm, discard !== null)
+      if (next === 'gone') discard?.resolve()
+      else discard?.reject(new Error(`${this.#report.name} is in use again. Nothing was deleted`))
+      return next
+    } catch (error) {
+      discard?.reject(error)
+      throw error
+    }
+  }
+
+  async #withVm (vm: Vm, isDiscarded: boolean): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
+    const log = this.#node.clusterLog.now()
+    const rows = this.#node.clusterLog.rowsOf(vm)
+    const found = this.#find(vm)
+    const { disks, file, known } = found
+    const verdict = judge(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
+    this.marks = { lineage: log.lineage }
+    if (verdict.action === 'wait')
+      throw new Error(`another node has begun to install it. If that has ended, delete ${found.place.disks}.install`)
+    if (verdict.action === 'use' || verdict.action === 'bind') {
+      this.saved = null
+      if (disks.isShared) await this.#dropPaused(found.place, bindingName(log, true, vm))
+      return verdict.action === 'bind' ? await this.#bind(vm, rows, found, log) : 'use'
+    }
+    if ((vm.replica ?? vm.copy) !== undefined) return await this.#dropReplica(found, log)
+    if (isDiscarded) return await this.#delete(found)
+    // The guest is in the log again, so an earlier order to remove it does not hold.
+    const isStale = verdict.action === 'unbind' || (known?.removal !== undefined && log.hasCaughtUp)
+    if (known !== null && isStale) file.write({ saved: known.saved, binding: { ...known.binding, log: '' } })
+    await this.#show(found, verdict.why, vm)
+    return verdict.action === 'unbind' && file.isSaved ? 'again' : 'rest'
+  }
+
+  async #bind (vm: Vm, rows: readonly ResourceRow[], found: Found, log: Log): Promise<'use' | 'again'> {
+    const { place, disks, file, known } = found
+    const [row, ...needs] = rows
+    if (row === undefined || (disks.isShared && !this.#claim(vm, place))) return 'use'
+    const binding = bind(vm, row.version, disks, known?.binding ?? null, log)
+    const isOtherLog = binding.log !== known?.binding.log
+    const isUnfinished = isOtherLog && disks.install === 0 && !disks.isShared && this.#actions.file.present !== null
+    if (isUnfinished) await this.#dropCopy(place)
+    if (isOtherLog && known !== null) await this.#forgetEnd(place)
+    const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
+      rows.length === this.#rows.length && rows.every((one, at) => one === this.#rows[at])
+    if (isOtherLog || !isSame || !file.isSaved) {
+      // The log may have lost an image or a network, and not the guest.
+      const lost = known?.saved.needs.filter(({ kind, name }) =>
+        neededNames(vm).includes(`${kind}/${name}`) && !needs.some(one => one.kind === kind && one.name === name)) ?? []
+      file.write({ binding, saved: { row: savedRow(row), needs: [...needs.map(savedRow), ...lost] } })
+      this.#rows = rows
+    }
+    if (vm.removed === row.version && file.isSaved) this.marks = { ...this.marks, mayExpire: true }
+    return isUnfinished ? 'again' : 'use'
+  }
+
+  /** @returns whether this node has the guest, and so its shared disks */
+  #claim (vm: Vm, { disks }: GuestPlace): boolean {
+    const { self } = this.#node
+    if (vm.parent !== self || !this.#node.isCurrent(vm)) return false
+    claimDisks(disks, self)
+    if (this.#actions.file.present?.claimedAs !== self) this.#actions.file.write(vm, { claimedAs: self })
+    return true
+  }
+
+  /** A guest that was paused for a move of another log must not go on: another node may have used its disks since. */
+  async #dropPaused (place: GuestPlace, followedLog: string): Promise<void> {
+    const record = this.#actions.file.present
+    if (record === null || record.followedLog === followedLog) return
+    const driver = this.#node.driver(place.vm.driver)
+    const { process } = await driver.status(place)
+    const isOutdated = record.followedLog !== undefined && process !== 'running'
+    if (isOutdated && process !== 'none') await driver.stop(place)
+    this.#actions.file.write(place.vm, { followedLog, ...isOutdated ? { copy: '', ports: {} } : {} })
+  }
+
+  /** Another log may order a start with the number of one after which the guest has shut itself down. */
+  async #forgetEnd (place: GuestPlace): Promise<void> {
+    if (this.#actions.file.present === null) return
+    const { process, ended } = await this.#node.driver(place.vm.driver).status(place)
+    if (process === 'none' && ended > 0) this.#actions.file.write(place.vm, { asked: ended })
+  }
+
+  /** A copy that was begun for another log must not be continued: the same number may be that of another move. */
+  async #dropCopy (place: GuestPlace): Promise<void> {
+    if (this.#actions.file.present?.copy === '') return
+    await this.#node.driver(place.vm.driver).stop(place)
+    this.#actions.file.write(place.vm, { copy: '', copied: 0, ports: {} })
+  }
+
+  /** Absence from the log is no order: only `vm undefine` lets disks expire. */
+  async #withoutVm (isDiscarded: boolean): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+    const record = this.#actions.file.present
+    if (record === null) {
+      this.#actions.forgetDirectory(FILE)
+      return 'gone'
+    }
+    this.#report.name = record.name
+    const found = this.#find(this.#recorded())
+    const { disks, file, known } = found
+    const log = this.#node.clusterLog.now()
+    this.marks = { lineage: log.lineage }
+    if (record.isReplica === true) return await this.#dropReplica(found, log)
+    if (isDiscarded) return await this.#delete(found)
+    if (disks.install === 0 || (await this.#isElsewhere(found)))
+      return log.hasCaughtUp ? await this.#leave(found) : 'rest'
+    const isRemoved = known !== null && isOrdered(known) && known.binding.log.startsWith(logName(log, disks.isShared))
+    if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
+      file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
+      if (file.isSaved) return 'again'
+    }
+    const kept = await this.#show(found, known?.removal ? this.#whyRemoved() : await this.#yieldPlace(found), null)
+    if (kept.deleteAt === 0 || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
+    await this.#node.clusterLog.refresh()
+    return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+  }
+
+  /** A volume also expires after a promotion that has lost nothing. */
+  #whyRemoved (): string {
+    return this.#node.clusterLog.isReplaced(this.#id) ? 'its standby has taken its place' : 'it was undefined'
+  }
+
+  /** A guest that was restored while this node was away must not run beside its successor. @returns why it is gone */
+  async #yieldPlace ({ place, disks }: Found): Promise<string> {
+    if (!this.#node.clusterLog.isReplaced(this.#id)) return NOT_IN_LOG
+    const driver = this.#node.driver(disks.driver)
+    if ((await driver.status(place)).process === 'running') await driver.stop(place)
+    return 'a promotion or a restore has replaced them'
+  }
+
+  /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */
+  async #dropReplica (found: Found, { hasCaughtUp }: Log): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+    if (!hasCaughtUp) return 'rest'
+    const driver = this.#node.driver(found.disks.driver)
+    const status = await driver.status(found.place)
+    if (status.process !== 'running') return await this.#delete(found)
+    return await this.#actions.run('reboot', found.place.vm, status, driver) // It is stopped if it takes too long.
+  }
+
+  /** Whether another node has the disks, and nothing of the guest runs here. */
+  async #isElsewhere ({ place, disks }: Found): Promise<boolean> {
+    if (disks.isHolder || disks.mayBeHolder === true) return false
+    const driver = this.#node.driver(disks.driver)
+    return (await driver.status(place)).process !== 'running' && driver.isInUse?.(place) !== true
+  }
+
+  /** The guest as this node has started it. */
+  #recorded (): Vm {
+    const { name = this.#id, definition, driver, storage } = this.#actions.file.present ?? {}
+    return restoreVm(this.#id, name, { ...definition, driver, storage })
+  }
+
+  /** Look at the disks where they are, which may not be where the log expects them. */
+  #find (vm: Vm): Found {
+    const record = this.#actions.file.present
+    const isElsewhere = record !== null && record.install > 0 &&
+      (record.storage !== vm.storage || record.driver !== vm.driver)
+    const other = isElsewhere ? this.#findAt(this.#recorded()) : null
+    return other !== null && other.disks.install > 0 && other.disks.isHolder ? other : this.#findAt(vm)
+  }
+
+  #findAt (vm: Vm): Found {
+    const record = this.#actions.file.present
+    const place = this.#actions.placeOf(vm)
+    const { driver, storage } = vm
+    const { isShared } = this.#node.storage(storage)
+    if (record === null && !isShared && vm.parent === this.#node.self && readdirSync(place.disks).length > 0)
+      throw new Error(`${place.disks} has files that this node has no record of; move them away to install the guest`)
+    const { install = 0, origin = 0, claimedAs } = record ?? {}
+    const marked = isShared || install === 0 ? readInstallation(place.disks) : { install: 0, node: '' }
+    // They would count as incomplete, and be deleted.
+    if (!isShared && marked.install > 0)
+      throw new Error(`the storage ${storage} was shared: set that again. If it is not, delete ${place.disks}.install`)
+    // Without a mark, it was installed before its storage was shared.
+    const isOwn = !isShared || marked.node === ''
+    const path = isShared ? `${place.disks}.json` : join(place.directory, FILE)
+    if (this.#file?.path !== path) this.#file = new ProvenanceFile(path, isShared)
+    const known = this.#file.read()
+    const disks = {
+      driver, storage, isShared, origin, install: isOwn ? install : marked.install,
+      isHolder: isOwn || marked.node === this.#node.self || marked.node === claimedAs,
+      mayBeHolder: record !== null && claimedAs === undefined && known === null
+    }
+    return { place, disks, holder: marked.node, file: this.#file, known }
+  }
+
+  async #show ({ place, disks, holder, known }: Found, why: string, vm: Vm | null): Promise<KeptFact> {
+    const { keepMs } = this.#node
+    const { install, origin, isShared } = disks
+    const record = this.#actions.file.present
+    const driver = this.#node.driver(disks.driver)
+    const status = record === null ? null : await driver.status(place)
+    const run = status?.process === 'running' ? status.run : null
+    const id = this.#id
+    const name = vm?.name ?? known?.saved.row.name ?? place.vm.name
+    const removal = vm === null ? known?.removal : undefined
+    const deleteAt = removal === undefined ? 0 : Math.round(Math.max(removal.until, removal.at + keepMs()))
+    const definition = { ...record?.definition, driver: disks.driver, storage: disks.storage }
+    const saved = known?.saved ?? { row: { id, kind: VM_KIND, name, definition, tags: {} }, needs: [] }
+    const addresses = restoreVm(id, name, saved.row.definition).networks.map(({ address }) => address)
+    const isHolder = disks.isHolder || (disks.mayBeHolder === true && run !== null)
+    const users = { ...driver.isInUse?.(place) === true && { isMounted: true }, ...!isHolder && { holder } }
+    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users }
+    const stamp = known?.binding.stamp || undefined
+    this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }
+    this.#report.name = name
+    this.#report.solve()
+    this.#report.publishMove(null)
+    this.#report.publish({ ...guestFactOf(kept, vm, record?.definition ?? {}, this.#node), ...this.marks })
+    return kept
+  }
+
+  /** What is here is incomplete, or another node has it. */
+  async #leave (found: Found): Promise<'gone'> {
+    if (!found.disks.isShared) return await this.#delete(found)
+    const driver = this.#node.driver(found.disks.driver)
+    await driver.stop(found.place)
+    return await this.#forget(found)
+  }
+
+  async #delete (found: Found): Promise<'gone'> {
+    const { place, disks, file } = found
+    const driver = this.#node.driver(disks.driver)
+    await driver.stop(place)
+    // What an interrupted deletion leaves must not count as complete.
+    if (disks.isShared) writeInstallation(place.disks, 0, this.#node.self)
+    this.#actions.file.write(place.vm, { install: 0 })
+    await driver.deprovision(place)
+    file.remove()
+    forgetInstallation(place.disks)
+    if (disks.install > 0) this.#node.log('info', `${this.#report.name}: its disks are deleted`)
+    return await this.#forget(found)
+  }
+
+  async #forget ({ place, disks }: Found): Promise<'gone'> {
+    await this.#actions.forget(place, this.#node.driver(disks.driver))
+    this.saved = null
+    return 'gone'
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Whether the log may give orders for the disks that a node has of a guest. Pure.
+ *
+ * `step.ts` deletes disks by numbers: those of an earlier installation, or of an earlier move. That is right only while
+ * the log goes forward. After a restore or a recovery it may be older than the disks, and gives out the same numbers
+ * again. So disks belong to the log in which they were last seen. Another log gets them only if it describes exactly
+ * these disks on this node, which is what an adoption writes.
+ */
+import type { Vm } from '../../../shared/vm.ts'
+import type { Log } from '../services.ts'
+
+export interface Disks extends Pick<Vm, 'driver' | 'storage'> {
+  /** Number of the installation that is complete; 0 for none. */
+  readonly install: number
+  /** Number of the move that brought them. */
+  readonly origin: number
+  readonly isShared: boolean
+  /** Whether this node used them last. Only shared ones can have another holder. */
+  readonly isHolder: boolean
+  /** Only release 0.1.1 has used them, also here. It did not note the id that this node had then. */
+  readonly mayBeHolder?: boolean
+}
+
+/** What is remembered of the log that disks belong to. */
+export interface Binding {
+  /** As `bindingName` makes it; empty if they belong to none. */
+  readonly log: string
+  /** Of the resource. */
+  readonly version: number
+  /** Of the installation; empty if it has none. */
+  readonly stamp: string
+  /** Whether it said that the guest has disks, or gets them. */
+  readonly isInstalled: boolean
+  /** Names of the disks that the guest has used. */
+  readonly disks: readonly string[]
+}
+
+export type Verdict =
+  /** Follow the log, and remember it. */
+  | { readonly action: 'bind' }
+  /** Follow it: it orders nothing that harms them. */
+  | { readonly action: 'use' }
+  /** Another node may still be making them, for another log. */
+  | { readonly action: 'wait' }
+  /** Change nothing. `unbind`: also not later, when the numbers of this log have caught up. */
+  | { readonly action: 'keep' | 'unbind', readonly why: string }
+
+/** A node that has joined again is another one. Shared disks are the same for all. */
+export const logName = ({ cluster, lineage, self }: Log, isShared: boolean): string =>
+  `${cluster} ${lineage} ${isShared ? '' : self} `
+
+/** An adoption is a new beginning too: it says nothing about other copies. */
+export const bindingName = (log: Log, isShared: boolean, { adopted = '' }: Vm): string =>
+  `${logName(log, isShared)}${adopted}`
+
+/** @param binding - null for disks of release 0.1.1 */
+export function judge (vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
+  const isParent = vm.parent === log.self
+  const isOtherLog = binding?.log !== bindingName(log, disks.isShared, vm)
+  if (disks.install === 0)
+    return { action: isParent && !disks.isHolder && isOtherLog && binding?.isInstalled === true ? 'wait' : 'bind' }
+  if (!disks.isHolder && !isParent && !(disks.mayBeHolder === true && vm.parent === '')) return { action: 'use' }
+  const why = differenceOf(vm, disks, binding, log)
+  if (binding === null || isOtherLog)
+    return why === null ? { action: isParent ? 'bind' : 'use' } : { action: 'keep', why }
+  if (version >= binding.version && !contradicts(vm, disks, log.self)) return { action: 'bind' }
+  // It was put back without a recovery, or this node has not read all of it yet.
+  if (!disks.isHolder) return { action: 'keep', why: USED_ELSEWHERE }
+  if (log.hasCaughtUp) return { action: 'unbind', why: why ?? OLDER }
+  return why === null ? { action: 'use' } : { action: 'keep', why }
+}
+
+const OLDER = 'the log is older than they are'
+const USED_ELSEWHERE = 'another node has used them last'
+
+/** No order leads from these disks to that resource. */
+function contradicts (vm: Vm, { install, origin, isShared }: Disks, self: string): boolean {
+  if (install > vm.install) return true
+  if (isShared) return false
+  const isValid = vm.installed && install === vm.install && origin === vm.moved
+  return origin > vm.move || (isValid && vm.parent !== self && vm.parent !== '')
+}
+
+/** @returns null if the resource describes these disks, on this node or on none yet */
+function differenceOf (vm: Vm, disks: Disks, binding: Binding | null, { self, lineage }: Log): string | null {
+  const { stamp = '', adopted = '' } = vm
+  if (disks.install > vm.install) return OLDER
+  if (!vm.installed) return 'the log says that the guest has no disks'
+  const isOtherStamp = stamp !== '' && binding !== null && binding.stamp !== '' && binding.stamp !== stamp
+  if (disks.install !== vm.install || isOtherStamp || disks.driver !== vm.driver || disks.storage !== vm.storage)
+    return 'the log knows another installation'
+  if (vm.parent !== self && vm.parent !== '') return 'the log has the guest on another node'
+  if (binding?.disks.some(name => !vm.disks.some(disk => disk.name === name)) === true) return OLDER
+  if (!disks.isShared) return disks.origin === vm.moved ? null : 'the log knows another copy of them'
+  // `placement` never chooses the next node for shared disks by itself.
+  if (vm.parent === '') return 'the log has the guest on no node'
+  return disks.isHolder || binding === null || adopted.startsWith(`${lineage}/`) ? null : USED_ELSEWHERE
+}
+
+/** What to remember after the verdict `bind`. */
+export function bind (vm: Vm, version: number, disks: Disks, before: Binding | null, log: Log): Binding {
+  // While another installation is only ordered, the disks are still those of the last one.
+  const stamp = disks.install === vm.install || disks.install === 0 ? vm.stamp ?? '' : before?.stamp ?? ''
+  return {
+    log: bindingName(log, disks.isShared, vm), version, stamp, isInstalled: vm.installed,
+    disks: vm.disks.map(({ name }) => name)
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Connects the volumes of this node with its containers: finds the volume that a container may mount, and finds and
+ * pauses the containers that use a volume.
+ */
+import type { ResourceRow } from '@hivemind/role'
+import { isContainer, isVolume, readVm, type Vm, type Volume, withDefinition } from '../../shared/vm.ts'
+import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import { DisksBusyError, type VolumeFile } from '../driver.ts'
+import type { Guests } from './guests.ts'
+import type { NodeServices } from './services.ts'
+import { volumeFile } from '../volumes/driver.ts'
+import { type PausedWork, whilePaused } from '../drivers/container/pause.ts'
+import { runningOf } from '../drivers/container/driver.ts'
+import type { GuestWorker } from './guest-worker.ts'
+import type { View } from '../view.ts'
+
+/**
+ * @param rows - all guests in the log
+ * @throws unless it is complete on this node, and stays there
+ */
+export function findVolume (
+  name: string, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null,
+  node: Pick<NodeServices, 'self' | 'isCurrent'>
+): VolumeFile {
+  const row = [...rows].find(one => one.name === resourceNameOf(name))
+  const vm = row === undefined ? 'missing' : readVm(row)
+  if (typeof vm === 'string' || !isVolume(vm))
+    throw new Error(`there is no volume "${name}"; hivemind volume list shows all`)
+  const worker = guests?.get(vm.id)
+  const { state, install, origin, received } = worker?.fact ?? {}
+  const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
+  // A standby reports `received` until it has become a volume.
+  const isComplete = state === 'stopped' && install === vm.install && origin === vm.moved && received === undefined
+  if (worker !== undefined && isOrdered && isComplete) {
+    const place = worker.placeOf(vm)
+    return { file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows }
+  }
+  const failure = worker?.report.failure ?? ''
+  throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
+}
+
+/** Whether this node has its volumes, or has found space for them. One that has no disk yet needs none. */
+export function areVolumesPrepared (
+  { volumes = [] }: Vm, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null, self: string
+): boolean {
+  if (volumes.length === 0) return true
+  const names = new Set(volumes.map(({ name }) => resourceNameOf(name)))
+  return [...rows].filter(({ name }) => names.has(name)).map(readVm).every(vm => {
+    if (typeof vm === 'string' || !vm.installed || vm.parent === '' || vm.parent === self) return true
+    const { move, fact } = guests?.get(vm.id) ?? {}
+    // One that was copied before this role began is not prepared again.
+    return vm.moveTo === self && move?.move === vm.move && (move.prepared === true || Boolean(fact?.exchanged))
+  })
+}
+
+/** Snapshots take a fraction of a second. On a disk that hangs, the service matters more than they do. */
+const PAUSE_SECONDS = 10
+
+export interface VolumeUser { readonly vm: Vm, readonly worker: GuestWorker }
+
+/** Pauses the containers that use the volumes of these names, for at most that time. */
+export type PauseUsers = (names: readonly string[], seconds: number, work: PausedWork) => Promise<void>
+
+/** Those that have one of these volumes, or still run with it. */
+export function usersOf (
+  names: readonly string[], { here }: Pick<View, 'here'>, workerOf: (id: string) => GuestWorker | undefined
+): readonly VolumeUser[] {
+  return [...here.values()].flatMap(row => {
+    const [vm, worker] = [readVm(row), workerOf(row.id)]
+    if (typeof vm === 'string' || worker === undefined || !isContainer(vm)) return []
+    const mounts = [vm, withDefinition(vm, worker.startedWith)].flatMap(({ volumes = [] }) => volumes)
+    return mounts.some(({ name }) => names.includes(name)) ? [{ vm, worker }] : []
+  })
+}
+
+/**
+ * No step of these guests runs at the same time as the work. They are always taken in the same order, so that two
+ * callers get on. Never call it `inTurn`, for which such a step may wait.
+ */
+export async function holding<Result> (users: readonly VolumeUser[], work: () => Promise<Result>): Promise<Result> {
+  const [first, ...rest] = users.toSorted((one, other) => one.vm.id < other.vm.id ? -1 : 1)
+  return first === undefined ? await work() : await first.worker.exclusively(async () => await holding(rest, work))
+}
+
+/** btrfs takes no snapshot of a frozen file system, so this is what gives several snapshots the same moment. */
+export async function pauseUsers (users: readonly VolumeUser[], seconds: number, work: PausedWork): Promise<void> {
+  await holding(users, async () => {
+    // One that has gone meanwhile must not get its directories again.
+    const places = users.filter(({ worker }) => worker.fact !== null).map(({ vm, worker }) => worker.placeOf(vm))
+    await whilePaused(await runningOf(places), work, seconds)
+  })
+}
+
+/** @param take - takes the snapshots of these volumes. A single snapshot is one moment by itself, and needs no pause */
+export async function atOneMoment (
+  volumes: ReadonlyArray<Pick<Volume, 'volumeName'>>, pause: PauseUsers, take: PausedWork
+): Promise<void> {
+  await pause(volumes.length > 1 ? volumes.map(({ volumeName }) => volumeName) : [], PAUSE_SECONDS, take)
+}

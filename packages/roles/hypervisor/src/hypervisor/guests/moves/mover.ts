@@ -1,0 +1,248 @@
+/**
+ * Performs the long steps of a move: prepares for a guest, sends it, receives it, or fetches its disks. A step reports
+ * its progress, and is aborted when the order in the log changes. A move that keeps failing is given up.
+ */
+import { randomInt } from 'node:crypto'
+import type { MoveFact } from '../../../shared/facts.ts'
+import { startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
+import { DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type Say } from '../../driver.ts'
+import { shortDefinition } from '../guest-report.ts'
+import { fetchChecked, leavesFilesBehind, startedGuest } from './arrival.ts'
+import { checkSpace, Preparation } from './preparation.ts'
+import type { GuestFile } from '../record.ts'
+import type { MovePeer, NodeServices } from '../services.ts'
+import type { Action } from '../step.ts'
+import { setTimeout as delay } from 'node:timers/promises'
+import { formatSize } from '@hivemind/system'
+import { freeBytesAt } from '../../volumes/file-system.ts'
+import { usedBytes } from '../../os/files.ts'
+import { readdirSync } from 'node:fs'
+
+/**
+ * Connects what the guest needs on this node.
+ *
+ * @param image - name or SHA-256; by default the one that its disks need
+ */
+export type Prepare = (place: GuestPlace, driver: Driver, image?: string) => Promise<Guest>
+
+/** Beside the ports in a fact: a later attempt to receive the guest may listen at the same ones. */
+const ATTEMPT = 'attempt'
+
+/** One of them, while it is done. */
+interface Work { readonly peer: MovePeer, readonly signal: AbortSignal, readonly say: Say }
+
+export class Mover {
+  readonly preparation = new Preparation()
+  readonly #file: GuestFile
+  readonly #node: NodeServices
+  readonly #signal: AbortSignal
+  readonly #prepare: Prepare
+  #current: { readonly vm: Vm, readonly end: AbortController } | null = null
+  /** Ports to which the guest was sent completely, as JSON. */
+  #sentTo = ''
+  readonly #failures = new MoveFailures()
+  /** Number of the move that this node has given up. */
+  refused = 0
+
+  constructor (file: GuestFile, node: NodeServices, signal: AbortSignal, prepare: Prepare) {
+    this.#file = file
+    this.#node = node
+    this.#signal = signal
+    this.#prepare = prepare
+  }
+
+  /** The order may have changed: end a step that is not wanted any more. */
+  update (): void {
+    if (this.#current === null) return
+    const { vm: { id, move, wanted }, end } = this.#current
+    const vm = this.#node.find(id)
+    if (vm === null || vm.moveTo === '' || vm.move !== move || vm.wanted !== wanted) end.abort()
+  }
+
+  /** For a moment, the next node still offers the ports at which it has received everything. */
+  withoutOldPorts (fact: MoveFact): MoveFact {
+    const { ports, ...rest } = fact
+    return JSON.stringify(ports) === this.#sentTo ? rest : fact
+  }
+
+  /** Something has failed while the guest was to move. */
+  noteFailure ({ move }: Vm, error: Error): void {
+    if (this.#failures.add(move, error, performance.now())) this.refused = move
+  }
+
+  /** Add what the other node must know besides the state of the move. @returns null while that is not known */
+  complete (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
+    const { vm } = place
+    if (fact === null) return null
+    if (vm.parent !== this.#node.self)
+      return { ...fact, prepared: this.preparation.ready === fact.move && this.#node.areVolumesPrepared(vm) }
+    const driver = this.#node.driver(vm.driver)
+    const image = driver.imageOf?.(place) ?? null
+    const told = this.preparation.withNeeds(fact, place, image, this.#isShared(vm))
+    if (told?.source !== 'running') return told
+    const machine = driver.migration?.machineOf?.(place) ?? {}
+    const definition = shortDefinition(this.#file.present?.definition ?? {}) ?? {}
+    return { ...told, started: { run, definition, machine, ...image === null ? {} : { image } } }
+  }
+
+  async run (
+    action: Extract<Action, 'send' | 'receive' | 'fetch'> | 'prepare', place: GuestPlace, driver: Driver,
+    say: Say = () => {}
+  ): Promise<void> {
+    const { vm } = place
+    const peer = this.#node.peerOf(vm)
+    if (peer === null) return
+    const end = new AbortController()
+    const work = { peer, signal: AbortSignal.any([this.#signal, end.signal]), say }
+    this.#current = { vm, end }
+    try {
+      if (action === 'prepare') await this.#getReady(place, driver, work)
+      else if (action === 'send') await this.#send(place, driver, work)
+      else if (action === 'fetch') await this.#fetch(place, driver, work)
+      else await this.#receive(place, driver, work)
+    } catch (error) {
+      if (end.signal.aborted) return
+      if (error instanceof MoveRefusedError) this.refused = vm.move
+      throw error
+    } finally { this.#current = null }
+  }
+
+  async #getReady (place: GuestPlace, driver: Driver, { peer: { fact }, signal, say }: Work): Promise<void> {
+    const { vm } = place
+    const { bytes = 0, image } = fact.needs ?? {}
+    if (image !== undefined) await this.#node.images.get(image, signal, say)
+    // One that is received gets its networks as it was started, in the next step.
+    if (vm.wanted === 'running' && fact.source !== 'running') {
+      const guest = await this.#prepare(place, driver, image)
+      say('preparing the next node')
+      await driver.prepare?.({ ...guest, signal })
+    }
+    // Last, because the image takes space, too.
+    await checkSpace(place, bytes)
+    this.preparation.ready = vm.move
+  }
+
+  async #send (place: GuestPlace, driver: Driver, { peer: { fact, host }, signal, say }: Work): Promise<void> {
+    // What was changed since the guest was started is not in the process that is sent.
+    const vm = withDefinition(place.vm, this.#file.present?.definition ?? {})
+    const guest = await this.#prepare({ ...place, vm }, driver)
+    const key = await this.#keyOf(vm)
+    const { [ATTEMPT]: _, ...ports } = fact.ports ?? {}
+    await driver.migration?.send({ ...guest, signal }, { host, ports, key }, seldom(say))
+    this.#sentTo = JSON.stringify(fact.ports)
+  }
+
+  async #receive (place: GuestPlace, driver: Driver, { peer, signal }: Work): Promise<void> {
+    const { run = place.vm.run, definition = {}, image, machine } = peer.fact.started ?? {}
+    const vm = { ...startedGuest(place.vm, driver, definition), run }
+    await this.#clear(place, driver, 'live')
+    // What is beside the disks, such as snapshots. It does not change while the guest moves.
+    if (!this.#isShared(vm)) await fetchChecked(place, driver, peer, this.#node, signal)
+    const guest = { ...await this.#prepare({ ...place, vm }, driver, image), signal }
+    this.#file.write(vm, { definition: startDefinition(vm) })
+    await driver.define(guest)
+    const ports = await driver.migration?.receive(guest, await this.#keyOf(vm), machine)
+    this.#file.write(vm, { ports: { ...ports, [ATTEMPT]: randomInt(2 ** 47) } })
+  }
+
+  async #fetch (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
+    const { vm, disks } = place
+    const before = this.#file.present
+    if (this.#isShared(vm)) {
+      // It has ended while it was received here.
+      if (before?.copy === 'live') return this.#file.write(vm, { copy: '' })
+      throw new MoveRefusedError(`its disks are not in ${disks}, although the storage ${vm.storage} is shared`)
+    }
+    if (leavesFilesBehind(vm)) {
+      await this.#clear(place, driver, 'files')
+      await driver.provision({ ...await this.#prepare(place, driver), signal })
+      return this.#file.write(vm, { install: vm.install })
+    }
+    const isBegun = before?.copy === 'files' && before.origin === vm.move && before.copied === vm.install
+    if (!isBegun) {
+      await this.#clear(place, driver, 'files')
+      this.#file.write(vm, { copied: vm.install })
+    }
+    const copy = fetchChecked(place, driver, peer, this.#node, signal)
+    await showCopy(copy, disks, driver.fileSystem?.pointOf(place), peer.fact.needs?.bytes ?? 0, say)
+    // Before they count as complete: the other node may be the last one with the image, and deletes it afterwards.
+    const image = driver.imageOf?.(place) ?? null
+    if (image !== null) await this.#node.images.get(image, signal, say)
+    this.#file.write(vm, { install: vm.install })
+  }
+
+  /** What is here of the guest is out of date. */
+  async #clear (place: GuestPlace, driver: Driver, copy: 'live' | 'files'): Promise<void> {
+    const { vm } = place
+    // The record is written before the first file.
+    if (this.#file.present === null && !this.#isShared(vm)) checkEmpty(place)
+    this.#file.write(vm, { install: 0, copy, copied: 0, origin: vm.move, ports: {} })
+    await driver.stop(place)
+    if (!this.#isShared(vm)) await driver.deprovision(place)
+  }
+
+  #isShared ({ storage }: Vm): boolean { return this.#node.storage(storage).isShared }
+
+  async #keyOf ({ id, move }: Vm): Promise<Buffer> { return await this.#node.transfer.keyFor(`move ${id} ${move}`) }
+}
+
+const SAY_MS = 2_000
+
+/** A step that is over sooner says nothing. */
+export function seldom (say: Say): Say {
+  let lastMs = performance.now()
+  return progress => {
+    if (performance.now() - lastMs < SAY_MS) return
+    lastMs = performance.now()
+    say(progress)
+  }
+}
+
+/**
+ * @param point - where a file system of the directory is filled, which takes all its space at once
+ * @param bytes - what the directory will have when the copy is complete; 0 if that is unknown
+ */
+export async function showCopy (
+  copy: Promise<void>, directory: string, point: string | undefined, bytes: number, say: Say
+): Promise<void> {
+  const end = new AbortController()
+  const watch = async (): Promise<void> => {
+    for (;;) {
+      await delay(SAY_MS, undefined, { signal: end.signal })
+      const done = Math.max(0, await usedBytes(directory) - (point === undefined ? 0 : freeBytesAt(point)))
+      end.signal.throwIfAborted()
+      say(`copying its disks: ${formatSize(done)}${bytes === 0 ? '' : ` of ${formatSize(Math.max(done, bytes))}`}`)
+    }
+  }
+  watch().catch(() => {})
+  try { await copy } finally { end.abort() }
+}
+
+/**
+ * A node whose role has ended, or the guest that it was receiving, gets ready again within seconds. Until then, each
+ * attempt fails.
+ */
+const LASTING = { failures: 3, ms: 5_000 } as const
+/** Later failures have nothing to do with earlier ones. */
+const FORGET_MS = 60_000
+
+export class MoveFailures {
+  #last = { move: 0, count: 0, firstMs: 0, atMs: 0 }
+
+  /** @returns whether the next attempt is likely to fail, too */
+  add (move: number, error: Error, atMs: number): boolean {
+    if (error instanceof DisksBusyError) return false
+    const before = this.#last
+    const isFirst = move !== before.move || atMs - before.atMs > FORGET_MS
+    const [count, firstMs] = isFirst ? [1, atMs] : [before.count + 1, before.firstMs]
+    this.#last = { move, count, firstMs, atMs }
+    return count >= LASTING.failures && atMs - firstMs >= LASTING.ms
+  }
+}
+
+/** @throws when files that this node did not make would be deleted: the other node may use the same directory */
+export function checkEmpty ({ vm: { storage }, disks }: GuestPlace): void {
+  if (readdirSync(disks).length === 0) return
+  throw new MoveRefusedError(`${disks} has files that this node did not make. If all nodes have the same ones there, ` +
+    `set "shared": true for the storage ${storage}; if nobody needs them, delete them`)
+}

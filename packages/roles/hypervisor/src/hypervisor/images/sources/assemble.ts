@@ -1,0 +1,94 @@
+/** Makes an image of a configuration and layers. It reads only those layers that no hypervisor has. */
+import { createHash } from 'node:crypto'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import * as z from 'zod'
+import { LAYERS_MAX, layerId, VOLUME } from '../../../shared/image.ts'
+import { readImageConfig } from '../formats/image-config.ts'
+import { copyToFile } from '../../os/files.ts'
+import { compressionOf, decompress } from '../formats/examine.ts'
+import { counter, type Imported, type ImportTools } from './import.ts'
+import { type Layer, writeManifest } from '../formats/manifest.ts'
+import { JSON_BYTES_MAX } from '../formats/oci.ts'
+import { limitBytes } from '@hivemind/system/transfer'
+
+export interface LayerTools extends ImportTools {
+  /** A layer that this node has, or gets from another one; null if none has it. */
+  readonly findLayer: (sha256: string) => Promise<Layer | null>
+  readonly addLayer: (path: string, sha256: string) => Promise<void>
+}
+
+export interface ImageParts {
+  /** JSON of its configuration. */
+  readonly config: unknown
+  /** The bytes of each layer, which may be compressed. */
+  readonly layers: ReadonlyArray<() => AsyncIterable<Buffer>>
+}
+
+const configFile = z.object({
+  config: z.unknown().optional(),
+  rootfs: z.object({ diff_ids: z.array(z.string().regex(/^sha256:[0-9a-f]{64}$/)) }).optional()
+})
+
+/** @param bytesMax - of all layers without compression */
+export async function assemble (parts: ImageParts, bytesMax: number, tools: LayerTools): Promise<Imported> {
+  const { config, hashes } = readConfig(parts)
+  // What no container could start with is refused now.
+  const volumes = readImageConfig(parts.config).volumes
+    .filter(path => Buffer.byteLength(path) <= VOLUME.characters).slice(0, VOLUME.count)
+  const layers: Layer[] = []
+  let bytes = 0
+  for (const [at, open] of parts.layers.entries()) {
+    const say = (text: string): void => tools.say(`layer ${at + 1} of ${parts.layers.length}: ${text}`)
+    const sha256 = hashes[at]
+    const layer = (sha256 === undefined ? null : await tools.findLayer(sha256)) ??
+      await readLayer(open(), sha256, Math.max(0, bytesMax - bytes), { ...tools, say })
+    layers.push(layer)
+    bytes += layer.bytes
+    if (bytes > bytesMax) throw tooLarge()
+  }
+  const [path, text] = [join(tools.work, 'manifest'), writeManifest({ config: { config }, layers })]
+  if (Buffer.byteLength(text) > JSON_BYTES_MAX) throw new Error('the configuration of the image has more than 4 MiB')
+  await writeFile(path, text)
+  return {
+    path,
+    facts: {
+      sha256: createHash('sha256').update(text).digest('hex'), bytes: bytes + Buffer.byteLength(text),
+      format: 'rootfs', sizeMiB: 0, parameters: '', layers: layers.map(({ sha256 }) => layerId(sha256)), volumes
+    }
+  }
+}
+
+export const tooLarge = (): Error =>
+  new Error('the image is larger than the setting "imageMaxMiB" of the role hypervisor allows')
+
+function readConfig ({ config, layers }: ImageParts): { readonly config: unknown, readonly hashes: readonly string[] } {
+  if (layers.length === 0 || layers.length > LAYERS_MAX)
+    throw new Error(`the image has ${layers.length} layers; expected 1 to ${LAYERS_MAX}`)
+  const read = configFile.safeParse(config).data
+  if (read === undefined) throw new Error('the configuration of the image is missing or damaged')
+  const hashes = read.rootfs?.diff_ids.map(digest => digest.slice('sha256:'.length))
+  if (hashes !== undefined && hashes.length !== layers.length)
+    throw new Error(`the image has ${layers.length} layers, and its configuration names ${hashes.length}`)
+  return { config: read.config, hashes: hashes ?? [] }
+}
+
+async function readLayer (
+  chunks: AsyncIterable<Buffer>, expected: string | undefined, bytesMax: number,
+  { work, signal, say, addLayer }: LayerTools
+): Promise<Layer> {
+  const [received, plain] = [join(work, 'received'), join(work, 'plain')]
+  let layer = await copyToFile(limitBytes(chunks, bytesMax, tooLarge), received, counter('receiving', null, say))
+  const by = await compressionOf(received)
+  if (by !== null) {
+    const unpacked = limitBytes(decompress(by, received, signal), bytesMax, tooLarge)
+    layer = await copyToFile(unpacked, plain, counter('decompressing', null, say))
+    await rm(received)
+    // The driver would decompress it once more, beyond the limit.
+    if (await compressionOf(plain) !== null) throw new Error('a layer is compressed twice')
+  }
+  if (expected !== undefined && layer.sha256 !== expected)
+    throw new Error(`a layer is damaged: it has the SHA-256 ${layer.sha256}, expected ${expected}`)
+  await addLayer(by === null ? received : plain, layer.sha256)
+  return layer
+}

@@ -1,0 +1,83 @@
+/** Makes an image of what a client has: an archive, an OCI layout, or any other file that can be imported. */
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { copyToFile } from '../../os/files.ts'
+import { examine } from '../formats/examine.ts'
+import { counter, type Imported, importImage, type ImportTools } from './import.ts'
+import { chunksOf, MissingFileError, type ReadPart } from './client-files.ts'
+import { assemble, type LayerTools, tooLarge } from './assemble.ts'
+import { checkPlatform, findImage, JSON_BYTES_MAX } from '../formats/oci.ts'
+import { indexTar, normalName } from '../formats/tar-index.ts'
+import { limitBytes } from '@hivemind/system/transfer'
+
+/** What the client calls them. The files of a layout are below the first one. */
+const [FILE, INITRD] = ['file', 'initrd']
+
+export interface UploadRequest {
+  /** `archive` is not compressed. `any` is what `image import` takes on a node. */
+  readonly content: 'archive' | 'layout' | 'any'
+  readonly tag: string
+  readonly hasInitrd: boolean
+  /** Whether an image for another processor is accepted. */
+  readonly anyPlatform: boolean
+  readonly parameters: string
+  /** Of an image for containers. */
+  readonly bytesMax: number
+}
+
+type Open = (name: string) => AsyncIterable<Buffer>
+
+export async function uploadImage (request: UploadRequest, read: ReadPart, tools: LayerTools): Promise<Imported> {
+  const { content, tag, bytesMax } = request
+  if (content === 'any' && tag !== '') throw new Error('--tag is for a tar archive or an OCI layout')
+  if (content === 'any') return await uploadAny(request, read, tools)
+  const open: Open | null = content === 'layout' ? name => chunksOf(read, `${FILE}/${name}`) : await openArchive(read)
+  const files = open === null ? null : await findImage(async name => await readJson(open, name), process.arch, tag)
+  if (open !== null && files !== null) {
+    const layers = files.layers.map(name => () => open(name))
+    const config = await readJson(open, files.config)
+    if (!request.anyPlatform) checkPlatform(config, process.arch)
+    return await assemble({ config, layers }, bytesMax, tools)
+  }
+  if (content === 'layout')
+    throw new Error('this directory is no OCI layout; for the files of a system, import a tar archive of them')
+  const path = join(tools.work, FILE)
+  const chunks = limitBytes(chunksOf(read, FILE), bytesMax, tooLarge)
+  const copied = await copyToFile(chunks, path, counter('receiving', null, tools.say))
+  if ((await examine(path)).type !== 'rootfs') throw new Error('this is no tar archive')
+  return { path, facts: { ...copied, format: 'rootfs', sizeMiB: 0, parameters: '' } }
+}
+
+async function uploadAny (
+  { hasInitrd, parameters }: UploadRequest, read: ReadPart, tools: ImportTools
+): Promise<Imported> {
+  const receive = async (name: string): Promise<string> => {
+    const path = join(tools.work, `uploaded-${name}`)
+    await copyToFile(chunksOf(read, name), path, counter('receiving', null, tools.say))
+    return path
+  }
+  const [source, initrd] = [await receive(FILE), hasInitrd ? await receive(INITRD) : '']
+  return await importImage({ source, initrd, parameters, sha256: '' }, tools)
+}
+
+/** @returns null for the archive of a system */
+async function openArchive (read: ReadPart): Promise<Open | null> {
+  const index = await indexTar(async (start, bytes) => await read(FILE, start, bytes))
+  if (index === null) return null
+  return name => {
+    const file = index.get(normalName(name))
+    if (file === undefined) throw new MissingFileError(`the archive has no file "${name}"`)
+    return chunksOf(read, FILE, file.start, file.bytes)
+  }
+}
+
+/** The files of a system can have the same names, and any content. */
+async function readJson (open: Open, name: string): Promise<unknown> {
+  try {
+    const chunks = limitBytes(open(name), JSON_BYTES_MAX, () => new SyntaxError('too large'))
+    return JSON.parse((await buffer(chunks)).toString())
+  } catch (error) {
+    if (error instanceof MissingFileError || error instanceof SyntaxError) return null
+    throw error
+  }
+}

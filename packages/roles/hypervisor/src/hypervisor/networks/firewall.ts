@@ -1,0 +1,181 @@
+/**
+ * The rules for nft(8) that all nodes have, in tables of our own. Every script is safe to repeat. Pure.
+ *
+ * A guest can send only from its own addresses, uses the gateway of its own node, and reaches the outside with the
+ * address of that node. A node routes, and has an address in every network, so further rules keep the networks apart:
+ * plain networks with a gateway reach each other unless they are `isolated`, and all others are on their own.
+ *
+ * With br_netfilter, frames that only cross a bridge pass the hooks for routing too.
+ */
+import { VXLAN_PORT } from '../../shared/exposure.ts'
+import { LINK_LOCAL, subnetText } from '../../shared/network.ts'
+import type { GuestLink } from '../driver.ts'
+import type { Links } from './links.ts'
+import { clusterPrefix, type GuestPort } from './names.ts'
+import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
+import { RESOLVER_PORTS } from './resolver/scopes.ts'
+
+/** A guest keeps its source port if it can. With one of ours, it would get what other nodes send to this one. */
+const MASQUERADES = [`udp sport { ${VXLAN_PORT}, 7400-7499 } masquerade to :32768-60999`, 'masquerade']
+
+const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cluster)}`
+const hairpinOf = (table: string, port: string): string => `element bridge ${table} hairpins { "${port}" . "${port}" }`
+
+/** The rules of each port are in a chain of its own, so that guests do not wait for each other. */
+function bridgeRules (cluster: string): readonly string[] {
+  const table = tableOf(cluster)
+  const between = `"${clusterPrefix(cluster)}x*"`
+  return [
+    `add table bridge ${table}`, `add map bridge ${table} ports { type ifname : verdict; }`,
+    `add set bridge ${table} hairpins { type ifname . ifname; }`,
+    `add chain bridge ${table} arriving { type filter hook prerouting priority -300; policy accept; }`,
+    `add chain bridge ${table} crossing { type filter hook forward priority 0; policy accept; }`,
+    `flush chain bridge ${table} arriving`, `flush chain bridge ${table} crossing`,
+    `add rule bridge ${table} arriving iifname vmap @ports`,
+    `add rule bridge ${table} arriving iifname ${between} ether saddr ${GATEWAY_MAC} drop`,
+    `add rule bridge ${table} crossing oifname ${between} ether saddr ${GATEWAY_MAC} drop`,
+    // A guest that hears its own broadcasts may think that another one has its address.
+    `add rule bridge ${table} crossing meta pkttype { broadcast, multicast } iifname . oifname @hairpins drop`
+  ]
+}
+
+export function networkRules (cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+  const table = tableOf(cluster)
+  const routed = networks.filter(({ network: { gateway } }) => gateway !== '')
+  return [
+    ...bridgeRules(cluster), `add table ip ${table}`,
+    `add chain ip ${table} leaving { type nat hook postrouting priority srcnat; policy accept; }`,
+    `flush chain ip ${table} leaving`,
+    // With br_netfilter, frames on their way through the bridge to the gateway pass these hooks too. They must not be
+    // tracked there, or the decision about their source address falls before they are routed.
+    `add chain ip ${table} bridged { type filter hook prerouting priority raw; policy accept; }`,
+    `flush chain ip ${table} bridged`,
+    `add rule ip ${table} bridged iifname "${clusterPrefix(cluster)}b*" ether daddr ${GATEWAY_MAC} notrack`,
+    ...routed.flatMap(({ network }) => MASQUERADES.map(rule =>
+      `add rule ip ${table} leaving ip saddr ${subnetText(network)} oifname != "${clusterPrefix(cluster)}*" ${rule}`)),
+    ...isolationRules(table, cluster, networks)
+  ]
+}
+
+/** The port itself remembers it, as the alias of its device: guests outlive this process, and the rules. */
+export const aliasOf = (cluster: string, { mac, address }: Pick<GuestLink, 'mac' | 'address'>): string =>
+  `${clusterPrefix(cluster)}/${mac}/${address}`
+
+export const guestPorts = (cluster: string, links: Links): readonly GuestPort[] =>
+  [...links.values()].flatMap(({ ifname, ifalias = '' }) => {
+    const [prefix, mac = '', address = ''] = ifalias.split('/')
+    return prefix === clusterPrefix(cluster) ? [{ port: ifname, mac, address }] : []
+  })
+
+export const guestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] =>
+  [...bridgeRules(cluster), ...ports.flatMap(port => portRules(tableOf(cluster), port))]
+
+/** The same, without the rules of ports that are gone. Rules apply all at once, so none is missing meanwhile. */
+export const onlyGuestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
+  `add table bridge ${tableOf(cluster)}`, `delete table bridge ${tableOf(cluster)}`, ...guestRules(cluster, ports)
+]
+
+/**
+ * A guest sends only from its own MAC and address. Before it has an address, it may ask whether somebody has it. With
+ * IPv6 it could tell all others that it is their router. QEMU announces a guest that has moved with RARP (0x8035).
+ */
+function portRules (table: string, { port, mac, address }: GuestPort): readonly string[] {
+  const others = `!= { ${address}, 0.0.0.0 } drop`
+  return [
+    `add chain bridge ${table} ${port}`, `flush chain bridge ${table} ${port}`,
+    `add rule bridge ${table} ${port} ether saddr != ${mac} drop`,
+    `add rule bridge ${table} ${port} ether type != { ip, arp, 0x8035 } drop`,
+    `add rule bridge ${table} ${port} arp saddr ip ${others}`, `add rule bridge ${table} ${port} ip saddr ${others}`,
+    `add element bridge ${table} ports { "${port}" : jump ${port} }`, `add ${hairpinOf(table, port)}`
+  ]
+}
+
+export function withoutGuestRules (cluster: string, port: string): readonly string[] {
+  const table = tableOf(cluster)
+  // What does not exist cannot be deleted, so it is made first.
+  return [
+    ...bridgeRules(cluster), `add chain bridge ${table} ${port}`, `flush chain bridge ${table} ${port}`,
+    `add element bridge ${table} ports { "${port}" : jump ${port} }`,
+    `delete element bridge ${table} ports { "${port}" }`, `delete chain bridge ${table} ${port}`,
+    `add ${hairpinOf(table, port)}`, `delete ${hairpinOf(table, port)}`
+  ]
+}
+
+/** When no network is left. */
+export const withoutRules = (cluster: string): readonly string[] =>
+  ['bridge', 'ip'].flatMap(family => [
+    `add table ${family} ${tableOf(cluster)}`,
+    `delete table ${family} ${tableOf(cluster)}`
+  ])
+
+/**
+ * Where a cloud gives its machines their user data and credentials, and would take a guest for its node. The single
+ * addresses are those of Alibaba and Azure.
+ */
+const METADATA = `{ ${LINK_LOCAL}, 100.100.100.200, 168.63.129.16 }`
+
+const devicesOf = (networks: readonly LocalNetwork[]): string =>
+  networks.map(({ devices: { bridge, gateway } }) => `"${bridge}", "${gateway}"`).join(', ')
+
+const isOpen = ({ network: { gateway, encrypted, isolated } }: LocalNetwork): boolean =>
+  gateway !== '' && encrypted !== true && isolated !== true
+
+/** Clouds have their name and time servers at the same addresses. */
+const metadataRules = (ours: string): readonly string[] => [
+  `iifname ${ours} ip daddr ${METADATA} meta l4proto . th dport { tcp . 53, udp . 53, udp . 123 } accept`,
+  `iifname ${ours} ip daddr ${METADATA} drop`
+]
+
+/**
+ * A balancer listens on the address that its node has there, and leads to everything with a route. The firewall of the
+ * node may redirect other ports to it, so not all that is redirected is for a resolver.
+ */
+const sealedRules = (one: LocalNetwork): readonly string[] => [
+  `ct status dnat meta l4proto { tcp, udp } th dport ${RESOLVER_PORTS.join('-')} accept`, 'drop'
+].map(rule => `iifname { ${devicesOf([one])} } ${rule}`)
+
+/** Guests stay connected to a network that was removed, or has lost its tunnel. It may have been sealed. */
+const strayRule = (ours: string, networks: readonly LocalNetwork[]): string =>
+  `iifname ${ours}${networks.length === 0 ? '' : ` iifname != { ${devicesOf(networks)} }`} drop`
+
+/** @param table - of the family `ip` */
+export function isolationRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+  const ours = `"${clusterPrefix(cluster)}*"`
+  const routed = networks.filter(({ network }) => network.gateway !== '')
+  const closed = networks.filter(one => !routed.includes(one))
+  const open = networks.filter(isOpen)
+  // A VXLAN accepts frames from any sender, so a guest could put frames into any network.
+  const noVxlan = `iifname ${ours} udp dport ${VXLAN_PORT} drop`
+  const chain = (name: string, hook: string, rules: readonly string[]): readonly string[] => [
+    `add chain ip ${table} ${name} { type filter hook ${hook} priority filter; policy accept; }`,
+    `flush chain ip ${table} ${name}`, ...rules.map(rule => `add rule ip ${table} ${name} ${rule}`)
+  ]
+  return [
+    ...chain('routed', 'forward', [
+      ...networks.map(one => `iifname { ${devicesOf([one])} } oifname { ${devicesOf([one])} } accept`),
+      noVxlan,
+      // Not by the state of the connection: its answers are routed by the node of the other guest.
+      ...open.length < 2 ? [] : [`iifname { ${devicesOf(open)} } oifname { ${devicesOf(open)} } accept`],
+      ...closed.map(one => `iifname { ${devicesOf([one])} } drop`),
+      'ct state established,related accept',
+      'ct status dnat accept', // A published port.
+      `oifname ${ours} drop`,
+      ...metadataRules(ours),
+      ...routed.map(one => `iifname { ${devicesOf([one])} } accept`),
+      `iifname ${ours} drop`
+    ]),
+    ...chain('local', 'input', [
+      noVxlan,
+      'ct state established,related accept',
+      ...closed.filter(({ network }) => network.sealed).flatMap(sealedRules),
+      'ct status dnat accept', // A guest with several networks has one resolver for all of them.
+      strayRule(ours, networks),
+      ...networks.flatMap(one => {
+        const destination = `ip daddr ${subnetText(one.network)}`
+        const from = `{ "lo", ${devicesOf(isOpen(one) ? open : [one])} }`
+        return [`${destination} iifname ${from} accept`, `${destination} ct state new drop`]
+      }),
+      ...metadataRules(ours) // A proxy for that service may listen on the node.
+    ])
+  ]
+}

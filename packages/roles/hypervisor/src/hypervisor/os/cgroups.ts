@@ -1,0 +1,87 @@
+/**
+ * Limits the memory of control groups and reads their usage, in versions 1 and 2. See cgroups(7), and
+ * Documentation/admin-guide/cgroup-v* of Linux.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { Usage } from '../driver.ts'
+
+const CGROUPS = '/sys/fs/cgroup'
+
+const isVersion2 = (): boolean => existsSync(join(CGROUPS, 'cgroup.controllers'))
+const directoryOf = (group: string): string => join(CGROUPS, isVersion2() ? '' : 'memory', group)
+
+/** A group may be removed at any time, and its files then count as empty. */
+function read (group: string, file: string): string {
+  return readOrEmpty(join(directoryOf(group), file))
+}
+
+/**
+ * Make the group if it is missing, and limit it with all groups below. If they use more, the kernel first drops their
+ * caches. Version 2 then kills processes until they fit, while version 1 refuses.
+ *
+ * @param group - two levels below the root
+ * @returns false if the kernel has refused for that reason
+ */
+export async function limitMemory (group: string, bytes: number): Promise<boolean> {
+  const [directory, file] = [directoryOf(group), isVersion2() ? 'memory.max' : 'memory.limit_in_bytes']
+  const present = read(group, file)
+  if (present === `${bytes}\n`) return true
+  if (present === '') createGroup(directory)
+  return await writeFile(join(directory, file), String(bytes)).then(() => true, (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EBUSY') return false
+    throw error
+  })
+}
+
+function createGroup (directory: string): void {
+  mkdirSync(directory, { recursive: true })
+  if (isVersion2())
+    for (const parent of [CGROUPS, dirname(directory)]) writeFileSync(join(parent, 'cgroup.subtree_control'), '+memory')
+  else writeFileSync(join(directory, 'memory.use_hierarchy'), '1') // Before Linux 5.11, it could be off.
+}
+
+/** Remove it from all hierarchies, in which runc has made it too. The kernel keeps a group that is still in use. */
+export function removeGroup (group: string): void {
+  if (!existsSync(directoryOf(group))) return
+  for (const hierarchy of isVersion2() ? [''] : readdirSync(CGROUPS))
+    try { rmdirSync(join(CGROUPS, hierarchy, group)) } catch {}
+}
+
+export const groupsBelow = (group: string): readonly string[] => existsSync(directoryOf(group))
+  ? readdirSync(directoryOf(group), { withFileTypes: true })
+      .filter(entry => entry.isDirectory()).map(({ name }) => join(group, name))
+  : []
+
+/** Differs for each run of a container, although the path is the same; undefined if the group is missing. */
+export const identityOf = (group: string): number | undefined =>
+  statSync(directoryOf(group), { throwIfNoEntry: false })?.ino
+
+/** How many of its processes the kernel has killed for memory, whichever limit was reached. */
+export const countKills = (group: string): number =>
+  Number(/^oom_kill (\d+)/m.exec(read(group, isVersion2() ? 'memory.events' : 'memory.oom_control'))?.[1] ?? 0)
+
+export const processesOf = (group: string): readonly number[] =>
+  read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
+
+/** A guest may end at any time. */
+function readOrEmpty (path: string): string {
+  try { return readFileSync(path, 'utf8') } catch { return '' }
+}
+
+const numberIn = (path: string, pattern = /^(\d+)/): number => Number(pattern.exec(readOrEmpty(path))?.[1])
+
+const usageOf = (cpuSeconds: number, memoryBytes: number): Usage | null =>
+  Number.isNaN(cpuSeconds + memoryBytes) ? null : { cpuSeconds, memoryBytes }
+
+/** With version 2 of control groups, or else with version 1. */
+export const cgroupUsage = (group: string): Usage | null =>
+  usageOf(
+    numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,
+    numberIn(`${CGROUPS}${group}/memory.current`)
+  ) ??
+  usageOf(
+    numberIn(`${CGROUPS}/cpuacct${group}/cpuacct.usage`) / 1e9,
+    numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`)
+  )

@@ -1,0 +1,91 @@
+/** Writes, measures and removes large files, such as images and archives, without filling the disk of the node. */
+import { createHash } from 'node:crypto'
+import { createReadStream, existsSync, type ReadStream } from 'node:fs'
+import { chmod, open, rename, statfs } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { type ProgramError, run, syncFile } from '@hivemind/system'
+import { type Digest } from '@hivemind/system/transfer'
+
+export const MIB = 1_048_576
+const ZEROS = Buffer.alloc(MIB)
+/** Guests need space too: an image, or what a small compressed file becomes, must not fill the disk. */
+const FREE_MIN_BYTES = 1_024 * MIB
+const CHECK_BYTES = 64 * MIB
+
+export type Count = (bytes: number) => void
+
+/** @throws when so many more bytes would fill the disk with that file */
+export async function checkSpace (path: string, bytes = 0): Promise<void> {
+  const { bavail, bsize } = await statfs(dirname(path))
+  if (bavail * bsize - bytes < FREE_MIN_BYTES)
+    throw new Error(`the disk with ${dirname(path)} would have less than 1 GiB free; make space, or choose another ` +
+      'place with the setting "directory"')
+}
+
+/** Zeros take no space. The file is on the disk when this resolves. */
+export async function copyToFile (
+  chunks: AsyncIterable<Buffer>, path: string, count: Count = () => {}
+): Promise<Digest> {
+  const hash = createHash('sha256')
+  const file = await open(path, 'w', 0o600)
+  let bytes = 0
+  let nextCheck = 0
+  try {
+    for await (const chunk of chunks) {
+      if (bytes >= nextCheck) {
+        await checkSpace(path)
+        nextCheck = bytes + CHECK_BYTES
+      }
+      hash.update(chunk)
+      for (let from = 0; from < chunk.length; from += MIB) {
+        const part = chunk.subarray(from, from + MIB)
+        if (!part.equals(ZEROS.subarray(0, part.length))) await writeAll(file, part, bytes + from)
+      }
+      bytes += chunk.length
+      count(bytes)
+    }
+    await file.truncate(bytes)
+    await file.sync()
+  } finally { await file.close() }
+  return { sha256: hash.digest('hex'), bytes }
+}
+
+/** Under its name, a file counts as complete: all of it must be on the disk before. */
+export async function keepFile (path: string, to: string): Promise<void> {
+  await chmod(path, 0o400)
+  await syncFile(path)
+  await rename(path, to)
+  await syncFile(dirname(to))
+}
+
+/** There may be none. Node cannot remove paths that are as long as an image can make them. */
+export async function removeTree (path: string): Promise<void> {
+  if (existsSync(path)) await run('rm', ['--recursive', '--force', '--one-file-system', '--', path])
+}
+
+async function writeAll (file: Awaited<ReturnType<typeof open>>, part: Buffer, position: number): Promise<void> {
+  let done = 0
+  while (done < part.length) done += (await file.write(part, done, part.length - done, position + done)).bytesWritten
+}
+
+export const readFrom = (path: string, signal: AbortSignal, start = 0): ReadStream =>
+  createReadStream(path, { highWaterMark: MIB, signal, start })
+
+/** Then the size counts as unknown. */
+const MEASURE_MS = 30_000
+
+/** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
+export async function usedBytes (directory: string): Promise<number> {
+  const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS })
+    .catch((error: ProgramError) => error)
+  return (Number.parseInt(stdout, 10) || 0) * 1_024
+}
+
+const NO_WRITES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS'])
+
+/** For a note without which nothing is lost. */
+export function unlessFull (write: () => void): void {
+  try { write() } catch (error) {
+    if (!NO_WRITES.has((error as NodeJS.ErrnoException).code ?? '')) throw error
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Directories among the disks of a guest, such as the files of a container, as a tar archive: it keeps owners, extended
+ * attributes, hard links, devices and holes.
+ *
+ * Anybody may have written an archive. Into an empty directory, GNU tar unpacks it safely: it strips absolute names,
+ * refuses `..`, and makes links that lead outside only after all files.
+ */
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import type { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { run } from '@hivemind/system'
+
+/** ACLs are among these attributes, with the numbers of users. `--acls` has their names, which differ between nodes. */
+const EXACT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'] as const
+/** As earlier releases and their archives have them. */
+const ATTRIBUTES = [...EXACT, '--acls'] as const
+const MESSAGE_MAX = 500
+/** Names stay the bytes that they are, and messages are in English. */
+const env = { ...process.env, LC_ALL: 'C' }
+
+type Archive = AsyncGenerator<Buffer, void, void>
+
+/** tar or btrfs has refused an archive, or has not found room for it. */
+export class UnpackError extends Error {}
+
+const treeOptions = (directory: string, file = '-'): readonly string[] =>
+  ['--sparse', `--directory=${directory}`, `--file=${file}`, '.']
+
+/** @param prefix - a command that runs tar. @returns the archive; it fails when tar does */
+export const packTree = (directory: string, signal: AbortSignal, prefix: readonly string[] = []): Archive =>
+  pack([...ATTRIBUTES, ...treeOptions(directory)], signal, prefix)
+
+/** For `unpackExactly`. @param prefix - a command that runs tar */
+export const packExactly = (directory: string, prefix: readonly string[], signal: AbortSignal): Archive =>
+  pack([...EXACT, ...treeOptions(directory)], signal, prefix)
+
+/** The same for the paths in a list, each of which ends with a zero byte. */
+export const packListed = (directory: string, list: string, signal: AbortSignal): Archive =>
+  pack([...EXACT, '--sparse', `--directory=${directory}`, '--file=-', '--null', `--files-from=${list}`], signal)
+
+/** Like `packTree`, as fast as it can be: the file is neither hashed nor synced. */
+export async function packTreeInto (path: string, directory: string, signal: AbortSignal): Promise<void> {
+  const options = ['--blocking-factor=512', ...ATTRIBUTES, ...treeOptions(directory, path)]
+  await run('tar', ['--create', ...options], { signal, env })
+}
+
+/** Only the content of some plain files of a directory, in this order. */
+export const packFiles = (directory: string, names: readonly string[], signal: AbortSignal): Archive =>
+  pack([`--directory=${directory}`, '--file=-', '--', ...names], signal)
+
+const pack = (options: readonly string[], signal: AbortSignal, prefix: readonly string[] = []): Archive =>
+  outputOf(['tar', '--create', ...options], signal, prefix)
+
+/** What a program writes. It ends when the program has. */
+export async function * outputOf (
+  command: readonly string[], signal: AbortSignal, prefix: readonly string[] = []
+): Archive {
+  const [program = '', ...words] = [...prefix, ...command]
+  const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], signal, env })
+  const ended = endOf(child)
+  try { yield * child.stdout } finally { await ended }
+  const { error, code, said } = await ended
+  signal.throwIfAborted()
+  if (error !== undefined) throw error
+  if (code !== 0) throw new Error(`${command[0]} ended with ${code}: ${said}`)
+}
+
+/** Attributes that the disk cannot store are left out. */
+export async function unpackTree (archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
+  await unpack(archive, [...ATTRIBUTES, `--directory=${directory}`], signal)
+}
+
+/** @throws also when an attribute is lost, of which tar only warns */
+export async function unpackExactly (archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
+  const said = await unpack(archive, [...EXACT, '--warning=no-timestamp', `--directory=${directory}`], signal)
+  if (said !== '') throw new UnpackError(`cannot unpack all files as they were: ${said}`)
+}
+
+/** With --ignore-zeros it reads to the end of the stream, and does not close it while we still write. */
+const unpack = async (archive: Readable, options: readonly string[], signal: AbortSignal): Promise<string> =>
+  await feed(['tar', '--extract', '--ignore-zeros', '--preserve-permissions', ...options], archive, signal)
+
+/** Give an archive to a program. It ends when the program has, which writes until then. @returns its warnings */
+export async function feed (
+  command: readonly string[], archive: Readable, signal: AbortSignal, prefix: readonly string[] = []
+): Promise<string> {
+  const [program = '', ...words] = [...prefix, ...command]
+  const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'], signal, env })
+  const fed = pipeline(archive, child.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
+  const [{ error, code, said }, failure] = await Promise.all([endOf(child), fed])
+  signal.throwIfAborted()
+  if (error !== undefined) throw error
+  const hasGivenUp = failure?.code === 'EPIPE' || failure?.code === 'ERR_STREAM_PREMATURE_CLOSE'
+  if (code !== 0 && (failure === undefined || hasGivenUp))
+    throw new UnpackError(`${command[0]} ended with ${code}: ${said}`)
+  if (failure !== undefined) throw failure
+  return said
+}
+
+/** Everything in the directory is on the disk when this resolves. Node has no function for a whole file system. */
+export async function syncTree (directory: string): Promise<void> {
+  await run('sync', ['--file-system', directory])
+}
+
+interface End {
+  /** Why it was not started, or was killed. */
+  readonly error: Error | undefined
+  readonly code: number | string | null
+  readonly said: string
+}
+
+async function endOf (child: ChildProcess): Promise<End> {
+  let said = ''
+  let error: Error | undefined
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => { said = (said + text).slice(-MESSAGE_MAX) })
+  child.on('error', cause => { error = cause })
+  const code = await new Promise<End['code']>(resolve =>
+    child.once('close', (code, signal) => resolve(code ?? signal)))
+  return { error, code, said: said.trim() }
+}

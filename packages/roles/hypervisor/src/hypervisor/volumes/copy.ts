@@ -1,0 +1,114 @@
+/**
+ * The two ways to copy a volume on its node, for the clone of an application.
+ *
+ * `FileCopy` copies the file of a frozen ext4 as a whole, so that no link in it is followed and no attribute is lost.
+ * `SnapshotCopy` copies a protected volume, whose writes wait only for the snapshot and not for the copy.
+ */
+import { constants, copyFile, type FileHandle, open, rename, rm, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { syncDirectory, syncFile } from '@hivemind/system'
+import { dataRanges } from '../os/data-ranges.ts'
+import { makeFileSystem, reserveFor, sizeMiBOf } from './file-system.ts'
+import { isProtected } from './btrfs.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+import { statSync } from 'node:fs'
+import { Readable } from 'node:stream'
+import type { GuestPlace } from '../driver.ts'
+import { pointOf, volumeFile } from './driver.ts'
+import { receiveSnapshot, sendSnapshot, type VolumeSnapshot } from './protected/snapshots.ts'
+
+const CHUNK_BYTES = 4 * 1_048_576
+const ZEROS = Buffer.alloc(CHUNK_BYTES)
+
+async function withFile (path: string, flags: string, work: (file: FileHandle) => Promise<void>): Promise<void> {
+  const file = await open(path, flags)
+  try { await work(file) } finally { await file.close() }
+}
+
+/** Only `fill` needs the original to be frozen. The copy appears when it is complete. */
+export class FileCopy {
+  readonly original: string
+  readonly #target: string
+  readonly #begun: string
+
+  constructor (original: string, target: string) {
+    this.original = original
+    this.#target = target
+    this.#begun = `${target}${PARTIAL_SUFFIX}`
+  }
+
+  /** @throws when it does not fit the disk */
+  async reserve (): Promise<void> {
+    await reserveFor(this.#target, (await stat(this.original)).size)
+  }
+
+  /** @param expectWanted - is called again and again, and throws to end it */
+  async fill (expectWanted: () => void): Promise<void> {
+    expectWanted()
+    if (isProtected(this.original)) throw new Error('its original has just been converted; try again')
+    // XFS and Btrfs share the blocks, in no time. A failure removes the file, so it is another one.
+    const shared = `${this.#begun}.shared`
+    const isShared = await copyFile(this.original, shared, constants.COPYFILE_FICLONE_FORCE).then(
+      () => true,
+      () => false
+    )
+    await (isShared ? rename(shared, this.#begun) : this.#copyData(expectWanted))
+  }
+
+  async #copyData (expectWanted: () => void): Promise<void> {
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
+    const ranges = await dataRanges(this.original)
+    await withFile(this.original, 'r', async from => await withFile(this.#begun, 'r+', async to => {
+      for (const [start, end] of ranges) {
+        for (let at = start; at < end;) {
+          expectWanted()
+          const { bytesRead } = await from.read(buffer, 0, Math.min(CHUNK_BYTES, end - at), at)
+          if (bytesRead === 0) throw new Error(`${this.original} has become shorter`)
+          const isEmpty = ZEROS.compare(buffer, 0, bytesRead, 0, bytesRead) === 0
+          at += isEmpty ? bytesRead : (await to.write(buffer, 0, bytesRead, at)).bytesWritten
+        }
+      }
+      await to.truncate((await from.stat()).size)
+    }))
+  }
+
+  async complete (): Promise<void> {
+    await syncFile(this.#begun)
+    await rename(this.#begun, this.#target)
+    syncDirectory(dirname(this.#target))
+  }
+
+  async discard (): Promise<void> { await rm(this.#begun, { force: true }) }
+}
+
+/** The copy appears when it is complete. */
+export class SnapshotCopy {
+  readonly snapshot: VolumeSnapshot
+  readonly place: GuestPlace
+
+  /** @param snapshot - of the original. @param place - of the copy */
+  constructor (snapshot: VolumeSnapshot, place: GuestPlace) {
+    this.snapshot = snapshot
+    this.place = place
+  }
+
+  /** @throws when it does not fit the disk */
+  async reserve (): Promise<void> {
+    await reserveFor(volumeFile(this.place), statSync(this.snapshot.file).size)
+    await this.snapshot.flush()
+  }
+
+  /** After the snapshot was taken. */
+  async complete (signal: AbortSignal): Promise<void> {
+    const { snapshot, place } = this
+    const format = { sizeMiB: sizeMiBOf(snapshot.file), isProtected: true }
+    await makeFileSystem(volumeFile(place), format, pointOf(place), async root =>
+      await receiveSnapshot(Readable.from(sendSnapshot(snapshot, signal)), root, signal))
+    await snapshot.release()
+  }
+
+  async discard (): Promise<void> {
+    await this.snapshot.release()
+    await rm(`${volumeFile(this.place)}${PARTIAL_SUFFIX}`, { force: true })
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Converts a volume from ext4 to btrfs. Its files are copied into a new file, which one rename puts in the place of the
+ * old one. So the volume is complete at every moment, and an interrupted conversion begins again.
+ */
+import { rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { Readable } from 'node:stream'
+import { protectedFileMiB } from '../../../shared/volume.ts'
+import type { VolumeFile } from '../../driver.ts'
+import { packExactly, unpackExactly } from '../../os/tar.ts'
+import { deviceOf, makeFileSystem, reserveFor, sizeMiBOf, unmountAt, withOwnMount } from '../file-system.ts'
+import { inTurn } from '../../os/file-lock.ts'
+import { expectProtection, isProtected, type VolumePlace } from '../btrfs.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+import { MIB } from '../../os/files.ts'
+
+/** It is mounted and unmounted only `inTurn`, so that the files cannot end up in the bare directory. */
+const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')
+const sizeToConvert = ({ file, sizeMiB }: VolumeFile): number => Math.max(sizeMiB, sizeMiBOf(file))
+
+/** Before any container stops for it. @throws when the node lacks a program, or the space */
+export async function prepareConversion (volume: VolumeFile): Promise<void> {
+  await expectProtection()
+  await inTurn(volume.file, async () => await reserveFor(volume.file, protectedFileMiB(sizeToConvert(volume)) * MIB))
+}
+
+/**
+ * @param find - throws unless the volume is on this node, and stays there
+ * @returns false while somebody has it mounted
+ */
+export async function convertVolume (find: () => VolumeFile, signal: AbortSignal): Promise<boolean> {
+  return await inTurn(find().file, async () => {
+    const volume = find()
+    const { file } = volume
+    if (isProtected(file)) return true
+    if (deviceOf(file) !== null) return false
+    await makeFileSystem(file, { sizeMiB: sizeToConvert(volume), isProtected: true }, pointOf(volume), async root => {
+      const archive = packExactly(dirname(file), withOwnMount(file, dirname(file)), signal)
+      try { await unpackExactly(Readable.from(archive), root, signal) } finally { await archive.return() }
+      find() // On a shared storage, another node may have it by now.
+    })
+    return true
+  })
+}
+
+/** After a crash, the new file may still be mounted. */
+export async function unmountConversion (volume: VolumePlace): Promise<void> {
+  await inTurn(volume.file, async () => await unmountAt(pointOf(volume)))
+}
+
+/** Give back the space of a conversion that was not completed. */
+export async function dropConversion (volume: VolumePlace): Promise<void> {
+  await unmountConversion(volume)
+  await rm(`${volume.file}${PARTIAL_SUFFIX}`, { force: true })
+}

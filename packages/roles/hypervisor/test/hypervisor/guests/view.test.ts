@@ -1,0 +1,31 @@
+/** What hypervisors see of each other. */
+import type { MemberRow } from '@hivemind/role'
+import t from 'tap'
+import { role } from '../../../src/hypervisor/index.ts'
+import { hashFacts, trackView } from '../../../src/hypervisor/view.ts'
+
+/** A fact has at most 8 KiB. */
+t.test('others see all images of a node, however many there are', async t => {
+  const images = Array.from({ length: 250 }, (_, at) => String(at).padStart(64, '0'))
+  const facts = hashFacts('images', images)
+  t.ok(Object.values(facts).every(fact => JSON.stringify(fact).length <= 8_192))
+  const tracker = trackView()
+  const member = { id: 'B', name: 'b', addresses: [], reachable: true } as unknown as MemberRow
+  const feed = { topic: 'guest-moves', origin: 'B', boot: 1, seq: 1, at: 1, facts: { port: 7_456, ...facts } }
+  tracker.apply({
+    members: { put: [member], drop: [] }, resources: { put: [], drop: [] },
+    feeds: { put: [feed], drop: [] }
+  })
+  t.same(tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).others[0]?.images, images)
+})
+
+t.test('volumes must arrive as files once the log has the manifest of this release', async t => {
+  const [tracker, none] = [trackView(), { put: [], drop: [] }]
+  const movesFiles = (capabilities?: readonly string[]): boolean => {
+    tracker.apply({ members: none, resources: none, feeds: none, capabilities })
+    return tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).movesFiles
+  }
+  t.notOk(movesFiles(['host.services/1']), 'the manifests of release 0.1.2')
+  t.ok(movesFiles(role.manifest.performs))
+  t.ok(movesFiles(), 'other changes leave it')
+})

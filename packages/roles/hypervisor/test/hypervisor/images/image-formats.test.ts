@@ -1,0 +1,129 @@
+/** What we parse ourselves: references of images, credentials, and the headers of archives. */
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import t from 'tap'
+import { readImageConfig } from '../../../src/hypervisor/images/formats/image-config.ts'
+import { indexTar } from '../../../src/hypervisor/images/formats/tar-index.ts'
+import { credentialsFor } from '../../../src/hypervisor/images/registry/credentials.ts'
+import { defaultName, formatReference, parseReference } from '../../../src/hypervisor/images/registry/reference.ts'
+import { tarArchive } from '../../support/tar-archive.ts'
+
+const DIGEST = `sha256:${'0123456789abcdef'.repeat(4)}`
+
+t.test('references mean what they mean to Docker', async t => {
+  for (const [text, whole, name] of [
+    ['nginx', 'docker.io/library/nginx:latest', 'nginx'],
+    ['team/app:1.2', 'docker.io/team/app:1.2', 'app-1.2'],
+    ['index.docker.io/nginx:1', 'docker.io/library/nginx:1', 'nginx-1'],
+    ['host:5000', 'docker.io/library/host:5000', 'host-5000'],
+    ['host:5000/a/b:tag', 'host:5000/a/b:tag', 'b-tag'],
+    ['localhost/a__b', 'localhost/a__b:latest', 'a__b'],
+    ['[::1]:5000/a', '[::1]:5000/a:latest', 'a'],
+    [`Example.org/a@${DIGEST}`, `example.org/a@${DIGEST}`, 'a-0123456789ab'],
+    [`a.b/c:v1@${DIGEST}`, `a.b/c:v1@${DIGEST}`, 'c-v1']
+  ] as const) t.same([formatReference(parseReference(text)), defaultName(parseReference(text))], [whole, name])
+  for (const text of ['', 'Nginx', 'https://a.b/c', 'a.b/../c', 'a:', 'a@sha256:1', 'a.b:99999/c', 'u:p@a.b/c', 'a?b'])
+    t.throws(() => parseReference(text), { message: /is no reference of an image/ }, text)
+})
+
+t.test('a reference is refused, or stays inside its repository and means the same when it is written', async t => {
+  const piece = fc.constantFrom(
+    'a',
+    'a',
+    'b.c',
+    'A',
+    '/',
+    '/',
+    ':',
+    ':5',
+    '.',
+    '..',
+    '-',
+    '_',
+    '@',
+    `@${DIGEST}`,
+    '?',
+    '\n'
+  )
+  let accepted = 0
+  fc.assert(fc.property(fc.array(piece, { maxLength: 7 }), pieces => {
+    let reference: ReturnType<typeof parseReference>
+    try { reference = parseReference(pieces.join('')) } catch (error) { return /is no reference/.test(String(error)) }
+    accepted++
+    const [written, path] = [formatReference(reference), `/v2/${reference.repository}/manifests/${reference.tag}`]
+    return new URL(`https://${reference.registry}${path}`).pathname === path &&
+      formatReference(parseReference(written)) === written
+  }), { seed: 49, numRuns: 3_000 })
+  t.ok(accepted > 100)
+})
+
+t.test('each registry gets only its own credentials', async t => {
+  const secret = JSON.stringify({
+    auths: { 'https://index.docker.io/v1/': { auth: btoa('hub:1') }, 'a.b:5000': { username: 'ann', password: 'x:y' } }
+  })
+  const registries = ['docker.io', 'a.b:5000', 'a.b', 'a.b:5001', 'docker.io.a.b', 'constructor']
+  t.same(await Promise.all(registries.map(one => credentialsFor(one, secret))),
+    [btoa('hub:1'), btoa('ann:x:y'), null, null, null, null])
+  await t.rejects(credentialsFor('a.b', 'ann:hunter2'), { message: /^(?!.*hunter2).*is not like/ })
+})
+
+t.test('a credential helper of the node gives the password of its registry', async t => {
+  const bin = t.testdir({})
+  const scripts = {
+    good: `printf '{"Username":"%s","Secret":"%s"}' "$1" "$(cat)"`, odd: 'echo hunter2', bad: 'echo no token; exit 1'
+  }
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(`${bin}/docker-credential-${name}`, `#!/bin/sh\n${script}`, { mode: 0o755 })
+  process.env['PATH'] += `:${bin}`
+  const ask = async (suffix: string, registry = 'a.b'): Promise<string | null> =>
+    await credentialsFor(registry, JSON.stringify({ credHelpers: { 'a.b': suffix } }))
+  t.same([await ask('good'), await ask('good', 'c.d'), await ask('absent')], [btoa('get:a.b'), null, null])
+  await t.rejects(ask('odd'), { message: /^(?!.*hunter2).*has printed no JSON/ })
+  await t.rejects(ask('bad'), /docker-credential-bad exited with 1: no token/)
+})
+
+t.test('the driver learns the volumes, ports and health check of an image', async t => {
+  const Healthcheck = { Test: ['CMD-SHELL', 'true'], Interval: 5e9 }
+  t.match(readImageConfig({ config: { Volumes: { '/data': {} }, ExposedPorts: { '80/tcp': {} }, Healthcheck } }), {
+    volumes: ['/data'], ports: ['80/tcp'],
+    healthCheck: { command: ['/bin/sh', '-c', 'true'], intervalMs: 5_000, timeoutMs: 30_000, retries: 3 }
+  })
+  t.equal(readImageConfig({ config: { Healthcheck: { Test: ['NONE'] } } }).healthCheck, null)
+})
+
+const indexOf = async (archive: Buffer) =>
+  await indexTar(async (start, bytes) => archive.subarray(start, start + bytes))
+
+t.test('files and links are found in each format of tar', async t => {
+  const directory = t.testdir({})
+  const long = `${'d'.repeat(90)}/${'f'.repeat(60)}`
+  mkdirSync(join(directory, 'd'.repeat(90)))
+  for (const name of [long, 'short']) writeFileSync(join(directory, name), name)
+  symlinkSync('../short', join(directory, 'd'.repeat(90), 'link'))
+  for (const format of ['gnu', 'ustar', 'posix']) {
+    const archive = execFileSync('tar', ['--create', `--format=${format}`, `--directory=${directory}`, '.'])
+    const index = await indexOf(archive)
+    const contents = [long, 'short', `${'d'.repeat(90)}/link`].map(name => {
+      const { start = 0, bytes = 0 } = index?.get(name) ?? {}
+      return archive.toString('utf8', start, start + bytes)
+    })
+    t.same(contents, [long, 'short', 'short'], format)
+  }
+  t.equal(await indexOf(tarArchive([{ type: 'file', name: './etc/passwd' }])), null, 'the archive of a system')
+})
+
+t.test('damaged headers end the search, with a result or a clear error', async t => {
+  const whole = tarArchive([{ type: 'file', name: 'a', text: 'a' }, { type: 'link', name: 'b', text: 'a' }])
+  const damage = fc.tuple(fc.constantFrom(0, 124, 125, 130, 134, 156, 1_148, 1_180), fc.constantFrom(...'-07xL \x80'))
+  await fc.assert(fc.asyncProperty(fc.array(damage), async damages => {
+    const archive = Buffer.from(whole)
+    for (const [at, character] of damages) archive.write(character, at, 'latin1')
+    const found = await indexOf(archive).catch((error: Error) => error)
+    return found instanceof Error
+      ? /is damaged/.test(found.message)
+      : [...found?.values() ?? []].every(({ start, bytes }) => start > 0 && bytes >= 0)
+  }), { seed: 49, numRuns: 300 })
+  t.pass('all rounds')
+})

@@ -1,0 +1,220 @@
+/** Pulls from a real registry, with each of its ways to let clients in and to send layers. */
+import { sign, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { imageNameOf } from '@hivemind/contracts'
+import { run } from '@hivemind/system'
+import t, { type Test } from 'tap'
+import { assemble } from '../../../src/hypervisor/images/sources/assemble.ts'
+import { pullImage, type RegistryAccess } from '../../../src/hypervisor/images/registry/client.ts'
+import { parseReference } from '../../../src/hypervisor/images/registry/reference.ts'
+import type { Image } from '../../../src/shared/image.ts'
+import { CountingProxy } from '../../support/counting-proxy.ts'
+import { StoreNode } from './image-node.ts'
+import { BASE_BYTES, digestOf, MB, OciLayout, randomLayer } from '../../support/oci-layout.ts'
+import { HTPASSWD, lacksForRegistry, push, startRegistry } from '../../support/registry.ts'
+import { tarArchive } from '../../support/tar-archive.ts'
+
+const skip = lacksForRegistry()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const directory = t.testdir({})
+const { signal } = new AbortController()
+const images: Image[] = []
+const layout = new OciLayout(join(directory, 'layout'))
+const open = await startRegistry(directory)
+t.teardown(open.stop)
+
+const small = randomLayer('small', 1_000)
+const smallImage = layout.tag('small', layout.image([small], { Cmd: ['/small'] }))
+await push(`oci:${layout.path}:small`, open, 'team/app:small')
+
+const [key, certificate] = [join(directory, 'key.pem'), join(directory, 'certificate.pem')]
+await run('openssl', [
+  'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-keyout', key, '-out', certificate,
+  '-subj', '/CN=registry', '-addext', 'subjectAltName=IP:127.0.0.1'
+])
+writeFileSync(join(directory, 'htpasswd'), HTPASSWD)
+const BASIC = { htpasswd: { realm: 'test', path: join(directory, 'htpasswd') } }
+const account = (text: string) => ({ credentials: async () => btoa(text) })
+
+let nodes = 0
+const newNode = (): StoreNode => new StoreNode(`N${nodes++}`, directory, images)
+
+interface How extends Partial<RegistryAccess> { readonly node?: StoreNode, readonly bytesMax?: number }
+
+async function pull (
+  { port }: { readonly port: number }, name: string, { node = newNode(), bytesMax = 1e9, ...more }: How = {}
+): Promise<Image> {
+  const access = { plainHttp: true, credentials: async () => null, ...more }
+  const request = { reference: parseReference(`127.0.0.1:${port}/${name}`), access, bytesMax }
+  return { id: name, name, ...await node.store.make(async tools => await pullImage(request, tools), signal, () => {}) }
+}
+
+async function serve (t: Test, answer: RequestListener): Promise<{ readonly port: number, readonly url: string }> {
+  const server = createServer(answer).listen(0, '127.0.0.1')
+  t.teardown(() => server.close())
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  return { port, url: `http://127.0.0.1:${port}` }
+}
+
+async function registryWith (t: Test, settings: Readonly<Record<string, object>>) {
+  const registry = await startRegistry(directory, settings)
+  t.teardown(registry.stop)
+  return registry
+}
+
+void t.test('an image is the same by tag, by digest, in the format of Docker and with zstd', async t => {
+  const node = newNode()
+  const image = await pull(open, 'team/app:small', { node })
+  t.equal(image.source, `127.0.0.1:${open.port}/team/app:small@${smallImage.digest}`)
+  const { layers = [], config } = await node.store.get(image.sha256, signal)
+  t.same(layers.map(({ path }) => readFileSync(path)), [small])
+  t.same(config, { config: { Cmd: ['/small'] } })
+  await push(`oci:${layout.path}:small`, open, 'docker:latest', '--format=v2s2')
+  // From a layer that the registry has, skopeo would keep the compression.
+  await run('skopeo', [
+    '--insecure-policy', 'copy', '--dest-compress-format=zstd', `oci:${layout.path}:small`, `oci:${directory}/zstd:one`
+  ])
+  await push(`oci:${directory}/zstd:one`, open, 'zstd:latest', '--preserve-digests')
+  t.match((await run('skopeo', ['inspect', '--raw', `oci:${directory}/zstd:one`])).stdout, /tar\+zstd/)
+  for (const name of [`team/app@${smallImage.digest}`, `team/app:gone@${smallImage.digest}`, 'zstd'])
+    t.equal((await pull(open, name)).sha256, image.sha256, name)
+  t.same((await pull(open, 'docker')).layers, image.layers)
+})
+
+void t.test('a node takes its own platform from an index, and refuses an image for another', async t => {
+  const foreign = layout.tag('foreign', layout.image([randomLayer('foreign', 10)], {}, 's390x'))
+  const index = layout.tag('both', layout.index([foreign, smallImage]))
+  for (const tag of ['foreign', 'both']) await push(`oci:${layout.path}:${tag}`, open, `team/app:${tag}`, '--all')
+  t.match(await pull(open, 'team/app:both'), { layers: [digestOf(small).slice(7, 19)], source: index.digest })
+  await t.rejects(pull(open, 'team/app:foreign'), { message: /is for linux\/s390x, and this node is linux/ })
+})
+
+void t.test('a deployer gets a layer by its hash only from an image of its own applications', async t => {
+  const logged: Image[] = []
+  const node = new StoreNode('scoped', directory, logged)
+  const image = await pull(open, 'team/app:small', { node })
+  const unsent = (): never => { throw new Error('it must send the layer') }
+  const parts = { config: { rootfs: { diff_ids: [digestOf(small)] } }, layers: [unsent] }
+  const scope = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
+  const make = async (): Promise<unknown> =>
+    await node.store.make(async tools => await assemble(parts, 1e9, tools), signal, () => {}, scope)
+  logged.push({ ...image, name: imageNameOf('bank', image.sha256) }, { ...image, name: 'imported' })
+  await t.rejects(make(), /must send the layer/)
+  logged.push({ ...image, name: imageNameOf('shop', image.sha256) })
+  await t.resolves(make())
+})
+
+void t.test('a private authority and plain HTTP each need their setting', async t => {
+  const registry = await registryWith(t, { http: { tls: { certificate, key } } })
+  await t.rejects(pull(registry, 'team/app:small', { plainHttp: false }), { message: /self.signed.*"caFile"/ })
+  await t.resolves(pull(registry, 'team/app:small', { plainHttp: false, ca: [readFileSync(certificate, 'utf8')] }))
+  await t.rejects(pull(open, 'team/app:small', { plainHttp: false }), { message: /does not speak HTTPS.*"plainHttp"/ })
+})
+
+void t.test('a password goes to the registry, and not to the storage to which that redirects', async t => {
+  const seen: unknown[] = []
+  const storage = await serve(t, ({ url = '', headers }, response) => {
+    seen.push(headers.authorization)
+    createReadStream(join(directory, 'storage', url)).pipe(response)
+  })
+  const middleware = { storage: [{ name: 'redirect', options: { baseurl: storage.url } }] }
+  const registry = await registryWith(t, { auth: BASIC, middleware })
+  await t.rejects(pull(registry, 'team/app:small'), { message: /401.*needs an account in the secret/ })
+  await t.rejects(pull(registry, 'team/app:small', account('ann:wrong')), { message: /401.*is wrong or may not read/ })
+  await pull(registry, 'team/app:small', account('ann:secret'))
+  t.same(seen, [undefined, undefined], 'the configuration and the layer')
+  const encrypted = await registryWith(t, { middleware, http: { tls: { certificate, key } } })
+  const ca = [readFileSync(certificate, 'utf8')]
+  await t.rejects(pull(encrypted, 'team/app:small', { plainHttp: false, ca }), { message: /which is not HTTPS/ })
+})
+
+/** See https://distribution.github.io/distribution/spec/auth/jwt/ */
+function tokenFor (audience: string | null, repository: string | undefined): string {
+  const now = Math.floor(Date.now() / 1_000)
+  const signed = [
+    { alg: 'ES256', typ: 'JWT', x5c: [new X509Certificate(readFileSync(certificate)).raw.toString('base64')] },
+    {
+      iss: 'test', aud: audience, nbf: now - 60, exp: now + 3_600,
+      access: [{ type: 'repository', name: repository, actions: ['pull'] }]
+    }
+  ].map(part => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')
+  const signature = sign('sha256', Buffer.from(signed), { key: readFileSync(key), dsaEncoding: 'ieee-p1363' })
+  return `${signed}.${signature.toString('base64url')}`
+}
+
+void t.test('a token opens public images for everybody, and private ones for an account', async t => {
+  const realm = await serve(t, ({ url = '', headers: { authorization } }, response) => {
+    const { searchParams } = new URL(url, 'http://realm')
+    const [, repository] = searchParams.get('scope')?.split(':') ?? []
+    const isAllowed = repository === 'docker' || authorization === `Basic ${btoa('ann:secret')}`
+    response.end(JSON.stringify({ token: tokenFor(searchParams.get('service'), isAllowed ? repository : 'none') }))
+  })
+  const token = { realm: `${realm.url}/token`, service: 'a, registry', issuer: 'test', rootcertbundle: certificate }
+  const registry = await registryWith(t, { auth: { token } })
+  await t.resolves(pull(registry, 'docker'))
+  await t.rejects(pull(registry, 'team/app:small'), { message: /does not exist, or needs an account/ })
+  await t.resolves(pull(registry, 'team/app:small', account('ann:secret')))
+})
+
+void t.test('what goes wrong is said, and leaves no image', async t => {
+  const node = newNode()
+  await t.rejects(pull(open, 'team/app:none', { node }), { message: /there is no image .*team\/app:none: .*404/ })
+  const busy = await serve(t, (_, response) => response.writeHead(429, { 'retry-after': '60' }).end())
+  await t.rejects(pull(busy, 'app', { node }), { message: /429: too many requests; try again in 60 s/ })
+  const liar = await serve(t, (_, response) => response.end('{}'))
+  await t.rejects(pull(liar, `app@${smallImage.digest}`, { node }), { message: /has another hash/ })
+  const bomb = tarArchive([{ type: 'file', name: 'zeros', text: Buffer.alloc(20 * MB) }])
+  layout.tag('bomb', layout.image([bomb]))
+  await push(`oci:${layout.path}:bomb`, open, 'bomb:latest')
+  await t.rejects(pull(open, 'bomb', { node, bytesMax: MB }), { message: /larger than the setting "imageMaxMiB"/ })
+  const stored = (digest: string): string =>
+    join(directory, 'storage/docker/registry/v2/blobs/sha256', digest.slice(7, 9), digest.slice(7), 'data')
+  const { layers: [{ digest }] } = await (await fetch(`http://127.0.0.1:${open.port}/v2/bomb/manifests/latest`, {
+    headers: { accept: smallImage.mediaType }
+  })).json() as { readonly layers: [{ readonly digest: string }] }
+  writeFileSync(stored(digest), small)
+  await t.rejects(pull(open, 'bomb', { node }), { message: /a layer is damaged/ })
+  t.same(readdirSync(join(directory, node.id, 'images'), { recursive: true }), ['layers'])
+})
+
+void t.test('a new version moves only its new layer, and layers stay as long as an image has them', async t => {
+  const base = randomLayer('base', BASE_BYTES)
+  for (const tag of ['v1', 'v2']) {
+    layout.tag(tag, layout.image([base, randomLayer('app', MB)]))
+    await push(`oci:${layout.path}:${tag}`, open, `large:${tag}`)
+  }
+  const [first, second, third] = [newNode(), newNode(), newNode()]
+  await first.transfer.serve('127.0.0.1', 0)
+  t.teardown(() => first.transfer.close())
+  for (const node of [second, third]) node.peers.push(first)
+  const [registry, link] = [new CountingProxy(() => open.port), new CountingProxy(() => first.transfer.port)]
+  await registry.listen()
+  first.proxy = await link.listen()
+  const moved: Record<string, number> = {}
+  for (const name of ['large:v1', 'large:v2']) {
+    moved[`pull ${name}`] = await registry.during(async () => images.push(await pull(registry, name, { node: first })))
+    moved[`send ${name}`] = await link.during(async () => await second.store.get(name, signal))
+  }
+  moved['pull on another node'] = await registry.during(async () => await pull(registry, 'large:v2', { node: third }))
+  t.comment(JSON.stringify(moved))
+  t.same(Object.values(moved).map(bytes => bytes > BASE_BYTES), [true, true, false, false, false])
+  t.ok(Object.values(moved).slice(2).every(bytes => bytes < 1.1 * MB))
+
+  const [old, current] = [await second.store.get('large:v1', signal), await second.store.get('large:v2', signal)]
+  const files = [old, current].map(({ layers = [] }) => layers.flatMap(({ path, unpacked }) => [path, unpacked]))
+  for (const { unpacked } of [...old.layers ?? [], ...current.layers ?? []]) mkdirSync(unpacked, { recursive: true })
+  images.length = 0
+  writeFileSync(join(directory, second.id, 'disks/image.json'), current.sha256)
+  for (const path of [old.path, current.path, ...files.flat()]) utimesSync(path, 0, 0)
+  await second.store.tend(signal)
+  t.same(files.map(paths => paths.map(existsSync)), [[true, true, false, false], [true, true, true, true]])
+})

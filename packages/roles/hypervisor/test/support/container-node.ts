@@ -1,0 +1,57 @@
+/** Real containers of one image in a temporary directory, without a role. */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as delay } from 'node:timers/promises'
+import { container } from '../../src/hypervisor/drivers/container/driver.ts'
+import { execute } from '../../src/hypervisor/drivers/container/exec/exec.ts'
+import type { Guest, ImageFile, ProgramRequest } from '../../src/hypervisor/driver.ts'
+import { restoreVm } from '../../src/shared/vm.ts'
+import { imageFile } from './tar-archive.ts'
+
+export class ContainerNode {
+  readonly #directory = mkdtempSync(join(tmpdir(), 'hm-programs-'))
+  readonly #guests: Guest[] = []
+  readonly #image: ImageFile
+
+  constructor (archive: Buffer) { this.#image = imageFile(join(this.#directory, 'image.tar'), archive) }
+
+  async start (id: string, definition: object = {}): Promise<Guest> {
+    const vm = restoreVm(id, id, { driver: 'container', memoryMiB: 128, install: 1, run: 1, ...definition })
+    const [disks, directory] = [join(this.#directory, 'disks', id), join(this.#directory, 'guests', id)]
+    const { signal } = new AbortController()
+    const guest = { vm, image: this.#image, links: [], disks, directory, signal, log: () => {} }
+    for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
+    this.#guests.push(guest)
+    await container.provision(guest)
+    await begin(guest)
+    return guest
+  }
+
+  async remove (): Promise<void> {
+    for (const guest of this.#guests) await container.undefine(guest)
+    rmSync(this.#directory, { recursive: true })
+  }
+}
+
+export async function begin (guest: Guest, run = guest.vm.run): Promise<void> {
+  await container.define(guest)
+  await container.start({ ...guest, vm: { ...guest.vm, run } })
+}
+
+export async function until (isDone: () => Promise<boolean>): Promise<void> {
+  while (!await isDone()) await delay(20)
+}
+
+export async function ended (guest: Guest) {
+  await until(async () => (await container.status(guest)).process === 'none')
+  return await container.status(guest)
+}
+
+export async function shell (guest: Guest, line: string, more: Partial<ProgramRequest> = {}) {
+  const program = execute(guest, { command: ['/bin/sh', '-c', line], ...more })
+  program.stdin.end()
+  const [stdout, stderr, code] = await Promise.all([text(program.stdout), text(program.stderr), program.exit])
+  return { stdout, stderr, code }
+}
