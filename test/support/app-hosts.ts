@@ -28,10 +28,14 @@ export class AppHosts {
   /** For commands: buildah keeps its images in the directory of the fleet. */
   readonly env: NodeJS.ProcessEnv
 
-  /** @param own - the host on which this process runs */
-  constructor (cleanup: Cleanup, own = OWN) {
+  /**
+   * @param own - the host on which this process runs
+   * @param hivemind - the program of another checkout
+   */
+  constructor (cleanup: Cleanup, own = OWN, hivemind?: string) {
     this.network = new Network(cleanup, [...HOSTS, OWN], own)
-    this.fleet = new Fleet({}, name => ({ address: this.network.address(name), prefix: this.network.prefix(name) }))
+    this.fleet = new Fleet({}, name =>
+      ({ address: this.network.address(name), prefix: this.network.prefix(name), ...hivemind && { hivemind } }))
     const storage = join(this.fleet.directory, 'storage')
     writeFileSync(`${storage}.conf`, `[storage]\ndriver = "vfs"\ngraphroot = "${storage}"\nrunroot = "${storage}-run"\n`)
     this.env = { CONTAINERS_STORAGE_CONF: `${storage}.conf` }
