@@ -7,9 +7,6 @@
 import { globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** From the bottom to the top. A package never imports one of a higher layer. */
-export const LAYERS: readonly string[] = ['core', 'sdk', 'roles', 'tools', 'node']
-
 /** The folders of all packages, from the root of the repository. */
 export const PACKAGE_FOLDERS: readonly string[] =
   globSync('packages/*/*/package.json', { cwd: join(import.meta.dirname, '..') }).map(dirname).sort()

@@ -1,6 +1,6 @@
 /** Checks small packages with and without import cycles. */
 import t from 'tap'
-import { importCycles } from '../tidy/import-cycles.ts'
+import { folderCycles, importCycles } from '../tidy/import-cycles.ts'
 import { source } from '../tidy/source.ts'
 
 const cycles = (files: Readonly<Record<string, string>>): string[] =>
@@ -33,4 +33,16 @@ t.test('type-only and dynamic imports make no cycle', async t => {
 
 t.test('an import with only inline types still runs the module', async t => {
   t.equal(cycles({ a: "import './b.ts'", b: "import { type A } from './a.ts'" }).length, 1)
+})
+
+const ofFolders = (files: Readonly<Record<string, string>>): string[] =>
+  folderCycles(Object.entries(files).map(([name, text]) => source(`packages/core/raft/src/${name}.ts`, text)))
+    .map(({ path, reason }) => `${path.split('/').at(-1)}: ${reason}`)
+
+t.test('two folders must not import each other, even through types, subfolders or a file beside them', async t => {
+  const found = ['a: import cycle with the folders b']
+  const forward = { 'a/one': "import '../b/one.ts'" }
+  t.same(ofFolders({ ...forward, 'b/deep/two': "import type { A } from '../../a/two.ts'" }), found)
+  t.same(ofFolders({ ...forward, 'b/two': "import '../state.ts'", state: "import './a/two.ts'" }), found)
+  t.same(ofFolders({ ...forward, 'b/two': "import '../state.ts'", index: "import './a/two.ts'" }), [])
 })

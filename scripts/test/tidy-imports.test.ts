@@ -51,7 +51,13 @@ t.test('tests follow the package graph as well', async t => {
 })
 
 t.test('a package that is missing in the graph may import no other', async t => {
-  t.match(fence('packages/core/attic/src/a.ts', "import { x } from '@hivemind/base'")[0], /attic is not in/)
+  t.match(fence('packages/other/attic/src/a.ts', "import { x } from '@hivemind/base'")[0], /attic is not in/)
+})
+
+t.test('only the client of a role imports the command framework, and no role imports another', async t => {
+  t.same(fence('packages/roles/dns/src/client/a.ts', "import '@hivemind/command'"), [])
+  t.match(fence('packages/roles/dns/src/a.ts', "import '@hivemind/command'")[0], /may not import command/)
+  t.match(fence('packages/roles/dns/src/client/a.ts', "import '@hivemind/role-nginx'")[0], /may not import role-nginx/)
 })
 
 t.test('no file imports the files of another package', async t => {

@@ -27,7 +27,7 @@ t.test('an old name is found inside a longer one, as whole words', async t => {
 })
 
 t.test('other packages, strings and references are ignored', async t => {
-  t.same(reasons('packages/core/wal/src/group-commit-delay.ts', 'const patience = 1'), [])
+  t.same(reasons('packages/core/wal/src/writing/group-commit-delay.ts', 'const patience = 1'), [])
   t.same(
     reasons(
       'packages/core/raft/src/a.ts',

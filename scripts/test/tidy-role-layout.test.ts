@@ -25,11 +25,6 @@ t.test('the definition, asks and state each have their place', async t => {
   t.match(check({ ...GOOD, 'src/index.ts': 'function reconcile () {}' }), [/index.ts has defineRole and nothing else/])
 })
 
-t.test('a full folder needs subfolders', async t => {
-  const more = Object.fromEntries(Array.from({ length: 13 }, (_, at) => [`src/part${at}.ts`, '']))
-  t.same(check({ ...GOOD, ...more }), ['src: more than 15 files: make subfolders'])
-})
-
 t.test('two roles of one package have a folder each', async t => {
   const roles = [
     { ...WEB, settings: [], companion: 'sites' },

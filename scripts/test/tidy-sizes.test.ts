@@ -1,6 +1,6 @@
 /** The limits of CONTRIBUTING.md for files, functions and lines. */
 import t from 'tap'
-import { sizeProblems } from '../tidy/sizes.ts'
+import { largeFolders, sizeProblems } from '../tidy/sizes.ts'
 import { type Source, source } from '../tidy/source.ts'
 
 const path = 'packages/core/raft/src/a.ts'
@@ -49,4 +49,10 @@ t.test('a wide line counts unless it is mostly one string', async t => {
   const wide = `const a = ${'b + '.repeat(40)}c\n`
   const text = `  '${'words '.repeat(30)}',\n`
   t.same(reasons(source(path, text + wide)), ['2: 171 columns; the maximum is 120'])
+})
+
+t.test('a source folder has at most 15 files', async t => {
+  const files = Array.from({ length: 16 }, (_, index) => source(`packages/core/raft/src/f${index}.ts`, ''))
+  t.same(largeFolders(files.slice(1)), [])
+  t.same(largeFolders(files).map(({ reason }) => reason), ['more than 15 files: make subfolders'])
 })

@@ -1,12 +1,13 @@
 /**
- * Finds import cycles within a package, where the order in which modules load would decide what is defined.
+ * Finds import cycles within a package. Pure.
  *
- * `import type` is erased and does not count; neither does `import()`, which runs later. Between packages
- * package-graph.ts excludes cycles. Pure.
+ * In a cycle of files, the order in which modules load would decide what is defined. `import type` is erased and does
+ * not count there; neither does `import()`, which runs later. In a cycle of folders, a reader cannot understand either
+ * folder before the other, so every kind of import counts.
  */
 import { posix } from 'node:path'
 import ts from '@typescript/typescript6'
-import { lineOf, type Problem, type Source } from './source.ts'
+import { importsOf, lineOf, type Problem, type Source } from './source.ts'
 
 interface Edge { readonly from: string, readonly to: string, readonly line: number }
 
@@ -21,6 +22,29 @@ export function importCycles (sources: readonly Source[]): Problem[] {
     const route = [path, ...others].map(name => posix.relative(posix.dirname(path), name)).join(' → ')
     const size = group.size > cycle.length ? ` (${group.size} files import one another)` : ''
     return { path, line: cycle[0]?.line ?? 0, reason: `import cycle: ${route}${size}` }
+  })
+}
+
+/**
+ * One problem for each group of source folders that import one another, directly or through files beside them. A
+ * single subfolder may both use the files beside it and be used by them, since it is a part of their folder.
+ */
+export function folderCycles (sources: readonly Source[]): Problem[] {
+  const edges = Map.groupBy(sources.filter(({ folder }) => folder === 'src').flatMap(siblingImports), ({ from }) => from)
+  return cyclicGroups(edges).flatMap(group => {
+    const [path = '', ...others] = [...group].filter(entry => posix.extname(entry) === '').sort()
+    const reason = `import cycle with the folders ${others.map(other => posix.basename(other)).join(', ')}`
+    return others.length === 0 ? [] : [{ path, line: 0, reason }]
+  })
+}
+
+/** Each relative import, as an edge between two entries of the deepest folder that contains both files. */
+function siblingImports ({ path, tree }: Source): Edge[] {
+  if (tree === undefined) return []
+  return importsOf(tree).filter(({ specifier }) => specifier.startsWith('.')).map(({ specifier, node }) => {
+    const [from, to] = [path.split('/'), posix.join(posix.dirname(path), specifier).split('/')]
+    const depth = from.findIndex((part, index) => part !== to[index]) + 1
+    return { from: from.slice(0, depth).join('/'), to: to.slice(0, depth).join('/'), line: lineOf(tree, node) }
   })
 }
 

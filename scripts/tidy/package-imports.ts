@@ -13,12 +13,12 @@ const SCOPE = '@hivemind/'
 
 /** Forbidden and undeclared imports of one file. */
 export function importProblems (source: Source, manifests: readonly Manifest[]): Problem[] {
-  const { tree, packageName } = source
+  const { tree } = source
   if (tree === undefined) return []
   return importsOf(tree).flatMap(found => {
     const reason = found.specifier.startsWith('.')
       ? leavesPackage(source, found)
-      : found.specifier.startsWith(SCOPE) ? forbiddenImport(packageName, found) : undeclared(source, found, manifests)
+      : found.specifier.startsWith(SCOPE) ? forbiddenImport(source, found) : undeclared(source, found, manifests)
     return reason === undefined ? [] : [{ path: source.path, line: lineOf(tree, found.node), reason }]
   })
 }
@@ -30,12 +30,12 @@ function leavesPackage ({ path, packageName }: Source, { specifier }: Import): s
   return stays ? undefined : `${specifier} is in another package; import that package by its name`
 }
 
-function forbiddenImport (packageName: string | undefined, { specifier }: Import): string | undefined {
+function forbiddenImport ({ path, packageName }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined
   const other = specifier.slice(SCOPE.length).split('/')[0] ?? ''
   if (other === packageName) return undefined
-  const below = allowedImports(packageName)
-  if (below === undefined) return `${packageName} is not in scripts/tidy/package-graph.ts: add it there and to docs/internals/architecture.md`
+  const below = allowedImports(path)
+  if (below === undefined) return `${packageName} is not in a layer of scripts/tidy/package-graph.ts`
   return below.includes(other) ? undefined : `${packageName} may not import ${other} (scripts/tidy/package-graph.ts)`
 }
 
@@ -62,7 +62,7 @@ export function manifestProblems (manifest: Manifest, sources: readonly Source[]
   if (packageName === undefined) return []
   const path = `${manifest.folder}/package.json`
   const texts = sources.filter(source => source.packageName === packageName && !isTest(source)).map(({ text }) => text)
-  const allowed = [...allowedImports(packageName) ?? [], ...MAY_DEPEND_ON[packageName] ?? []]
+  const allowed = [...allowedImports(path) ?? [], ...MAY_DEPEND_ON[packageName] ?? []]
   return manifest.dependencies.flatMap(name => {
     const other = name.startsWith(SCOPE) ? name.slice(SCOPE.length) : undefined
     if (other !== undefined && !allowed.includes(other)) {

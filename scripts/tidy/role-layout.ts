@@ -8,8 +8,6 @@ import type { ShippedRole } from '@hivemind/catalogue'
 import ts from '@typescript/typescript6'
 import { lineOf, type Problem, type Source, walk } from './source.ts'
 
-const FOLDER_FILES_MAX = 15
-
 type Role = Pick<ShippedRole, 'name' | 'module' | 'companion'> & { readonly settings: readonly unknown[] }
 
 export function roleLayoutProblems (sources: readonly Source[], roles: readonly Role[]): Problem[] {
@@ -21,8 +19,6 @@ export function roleLayoutProblems (sources: readonly Source[], roles: readonly 
   return [
     ...roles.flatMap(role => neededFiles(role, folderOf(role, roles))).filter(path => !paths.has(path))
       .map(path => ({ path, line: 0, reason: 'every shipped role has this file' })),
-    ...[...Map.groupBy(code, ({ path }) => posix.dirname(path))].filter(([, files]) => files.length > FOLDER_FILES_MAX)
-      .map(([path]) => ({ path, line: 0, reason: `more than ${FOLDER_FILES_MAX} files: make subfolders` })),
     ...code.flatMap(source => fileProblems(source, folders.find(folder => source.path.startsWith(`${folder}/`))))
   ]
 }

@@ -1,7 +1,9 @@
-/** Limits the length of files, functions and lines. Pure. */
+/** Limits the length of files, functions and lines, and the size of folders. Pure. */
+import { posix } from 'node:path'
 import ts from '@typescript/typescript6'
 import { isTest, lineOf, type Problem, type Source, walk } from './source.ts'
 
+const FOLDER_FILES_MAX = 15
 const FILE_LINES_MAX = 500
 const FUNCTION_LINES_MAX = 70
 export const COLUMNS_MAX = 120
@@ -19,6 +21,14 @@ export function sizeProblems (source: Source): Problem[] {
     ...rows.flatMap((row, at) =>
       isWide(row) ? [{ path, line: at + 1, reason: `${row.length} columns; the maximum is ${COLUMNS_MAX}` }] : [])
   ]
+}
+
+/** Source folders with more files than a reader can take in at a glance. */
+export function largeFolders (sources: readonly Source[]): Problem[] {
+  const code = sources.filter(({ folder }) => folder === 'src')
+  return [...Map.groupBy(code, ({ path }) => posix.dirname(path))]
+    .filter(([, files]) => files.length > FOLDER_FILES_MAX)
+    .map(([path]) => ({ path, line: 0, reason: `more than ${FOLDER_FILES_MAX} files: make subfolders` }))
 }
 
 /** A line may be wide if it mostly consists of one string. */

@@ -5,7 +5,7 @@
  */
 
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { importCycles } from './import-cycles.ts'
+import { folderCycles, importCycles } from './import-cycles.ts'
 import { layoutProblems } from './layout.ts'
 import { leakProblems } from './leaks.ts'
 import { oldNameProblems } from './old-names.ts'
@@ -14,7 +14,7 @@ import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
 import { roleLayoutProblems } from './role-layout.ts'
 import { sharedCodeProblems } from './shared-code.ts'
-import { sizeProblems } from './sizes.ts'
+import { largeFolders, sizeProblems } from './sizes.ts'
 import type { Problem } from './source.ts'
 import { unreachableFiles } from './unreachable-files.ts'
 import { nameProblems } from './vague-names.ts'
@@ -34,6 +34,8 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
     ]),
     ...manifests.flatMap(manifest => manifestProblems(manifest, sources)),
     ...importCycles(sources),
+    ...folderCycles(sources),
+    ...largeFolders(sources),
     ...roleLayoutProblems(sources, SHIPPED_ROLES),
     ...unreachableFiles(sources, manifests, started)
   ]
