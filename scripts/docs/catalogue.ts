@@ -97,6 +97,6 @@ export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, stri
 function protectionsFile (roles: readonly ShippedRole[]): string {
   const lines = (['reserved', 'privileged', 'admin', 'data', 'managed'] as const).map(level =>
     `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`)
-  return `${MADE_BY}import type { Protections } from '../access/protections.ts'\n\n` +
+  return `${MADE_BY}import type { Protections } from '../entries/protections.ts'\n\n` +
     `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n`
 }

@@ -18,31 +18,31 @@ export const CONTROL: readonly Mutant[] = [
     becomes: '  if ((first.error as unknown) === null) rememberAnswer(control, session, sequence, {'
   },
   {
-    id: 'control-forgets-the-newest', rows: ['RF25'], file: 'sessions/sessions.ts',
+    id: 'control-forgets-the-newest', rows: ['RF25'], file: 'sessions.ts',
     bug: 'a full session drops its newest answers',
     text: '= takeLowest(session.answers)\n',
     becomes: '= [...eachAnswer(session.answers)].at(-1) as ReturnType<typeof takeLowest>\n  session.answers.values.length -= 5\n'
   },
   {
-    id: 'control-applies-what-it-forgot', rows: ['RF25'], file: 'sessions/sessions.ts',
+    id: 'control-applies-what-it-forgot', rows: ['RF25'], file: 'sessions.ts',
     bug: 'a command whose answer has expired is applied as if it were new',
     text: '  if (sequence > floor && !late) return null\n',
     becomes: '  if (sequence >= 0 || late) return null\n'
   },
   {
-    id: 'control-applies-what-comes-too-late', rows: ['RF25'], file: 'sessions/sessions.ts',
+    id: 'control-applies-what-comes-too-late', rows: ['RF25'], file: 'sessions.ts',
     bug: 'a command from outside its session\'s window is applied, and leaves a state that cannot be restored',
     text: '  if (sequence > floor && !late) return null\n',
     becomes: '  if (sequence > floor) return null\n'
   },
   {
-    id: 'control-forgets-what-is-asked-for', rows: ['RF25'], file: 'sessions/sessions.ts',
+    id: 'control-forgets-what-is-asked-for', rows: ['RF25'], file: 'sessions.ts',
     bug: 'answers expire while clients may still repeat their commands',
     text: 'const through = control.appliedIndex - LIMITS.answersReach\n',
     becomes: 'const through = control.appliedIndex - 1\n'
   },
   {
-    id: 'control-forgets-a-used-session', rows: ['RF25', 'RF26'], file: 'sessions/sessions.ts',
+    id: 'control-forgets-a-used-session', rows: ['RF25', 'RF26'], file: 'sessions.ts',
     bug: 'the oldest session is dropped, not the least recently used one',
     text: '    control.sessions.delete(name)\n    control.sessions.set', becomes: '    control.sessions.set'
   },
@@ -112,13 +112,13 @@ export const CONTROL: readonly Mutant[] = [
     text: '  if (gone !== undefined) {\n', becomes: "  if (gone !== undefined && gone.how === 'left') {\n"
   },
   {
-    id: 'control-writes-too-new', rows: ['RF28'], file: 'entries/additions.ts',
+    id: 'control-writes-too-new', rows: ['RF28'], file: 'compat.ts',
     bug: 'an entry is written that plain members of an older release do not understand',
     text: '.filter(({ version }) => isOlder(version, since))',
     becomes: ".filter(({ version, wanted }) => wanted === 'voter' && isOlder(version, since))"
   },
   {
-    id: 'control-forgets-what-was-used', rows: ['RF28'], file: 'entries/additions.ts',
+    id: 'control-forgets-what-was-used', rows: ['RF28'], file: 'compat.ts',
     bug: 'a node joins that does not understand an entry of the log',
     text: '  [...releases.keys()].some(since => isOlder(version, since))',
     becomes: '  [...releases.keys()].some(since => isOlder(since, version))'
@@ -134,12 +134,12 @@ export const CONTROL: readonly Mutant[] = [
     text: '  if (found === snapshot.hash) return control', becomes: "  if (found !== '') return control"
   },
   {
-    id: 'control-lets-any-member-write', rows: ['C1'], file: 'access/write-rights.ts',
+    id: 'control-lets-any-member-write', rows: ['C1'], file: 'write-rights.ts',
     bug: 'a node that does not vote changes the whole cluster',
     text: 'control.voters.includes(writer) || ', becomes: 'control.members.has(writer) || '
   },
   {
-    id: 'control-opens-consoles-to-any-member', rows: ['C1'], file: 'access/write-rights.ts',
+    id: 'control-opens-consoles-to-any-member', rows: ['C1'], file: 'write-rights.ts',
     bug: 'a node that does not vote changes the virtual machines of other nodes',
     text: '  return runsMachines\n', becomes: '  return !runsMachines\n'
   }

@@ -13,12 +13,12 @@ export const FEED: readonly Mutant[] = [
     becomes: '|| (!tools.verify({ cluster, topic }, signed) && feed.now < 0)) return false'
   },
   {
-    id: 'feed-unasked-is-taken', rows: ['M5'], file: 'pull.ts',
+    id: 'feed-unasked-is-taken', rows: ['M5'], file: 'gossip/pull.ts',
     bug: 'facts are accepted from a peer that was not asked for them',
     text: 'if (feed.pendingPulls.get(origin)?.peer !== from) {', becomes: 'if (feed.self === from) {'
   },
   {
-    id: 'feed-nobody-asks-again', rows: ['M6'], file: 'anti-entropy.ts',
+    id: 'feed-nobody-asks-again', rows: ['M6'], file: 'gossip/anti-entropy.ts',
     bug: 'anti-entropy never runs, so a lost message is never repaired',
     text: 'if (feed.now < feed.nextRoundAt) return', becomes: 'if (feed.now >= 0) return'
   },
@@ -28,7 +28,7 @@ export const FEED: readonly Mutant[] = [
     text: '{ ...NO_VERSION, boot: own.boot }', becomes: '{ ...NO_VERSION, boot: Math.min(own.boot, 0) }'
   },
   {
-    id: 'feed-one-bucket-is-compared', rows: ['M6'], file: 'anti-entropy.ts',
+    id: 'feed-one-bucket-is-compared', rows: ['M6'], file: 'gossip/anti-entropy.ts',
     bug: 'replicas only compare the first bucket',
     text: 'own === sums[bucket] ? [] : [bucket]', becomes: 'own === sums[bucket] || bucket > 0 ? [] : [bucket]'
   }

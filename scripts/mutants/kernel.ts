@@ -8,13 +8,13 @@ import type { Mutant } from './mutant.ts'
 /** The order of writes and messages, and what is on disk. */
 const DURABILITY: readonly Mutant[] = [
   {
-    id: 'kernel-sends-before-its-disk', rows: ['RF1', 'D1'], file: 'replication/consensus.ts',
+    id: 'kernel-sends-before-its-disk', rows: ['RF1', 'D1'], file: 'consensus/consensus.ts',
     bug: 'votes and acknowledgements are sent before the data behind them is durable',
     text: "          type: 'send',\n          lane: effect.lane,",
     becomes: "          type: 'send',\n          lane: 'early',"
   },
   {
-    id: 'kernel-writes-no-vote', rows: ['RF1', 'RF3'], file: 'replication/consensus.ts',
+    id: 'kernel-writes-no-vote', rows: ['RF1', 'RF3'], file: 'consensus/consensus.ts',
     bug: 'the term and the vote are not written to disk',
     text: '        hard: effect.hard,', becomes: '        hard: null,'
   },
@@ -24,7 +24,7 @@ const DURABILITY: readonly Mutant[] = [
     text: 'start === null || boot >= start.boot', becomes: 'start === null || boot >= 0'
   },
   {
-    id: 'kernel-keeps-the-spelling-of-keys', rows: ['C5'], file: 'requests/proposals.ts',
+    id: 'kernel-keeps-the-spelling-of-keys', rows: ['C5'], file: 'proposals/proposals.ts',
     bug: 'two nodes of an earlier release claim one key in two spellings at the same time',
     text: '...withUsualSpelling(kernel.control, complete)', becomes: '...complete'
   },
@@ -101,7 +101,7 @@ const ANSWERS: readonly Mutant[] = [
     becomes: '  completeRead(kernel, id, kernel.control.appliedIndex, effects)\n'
   },
   {
-    id: 'kernel-answers-for-another-entry', rows: ['RF27', 'RF22'], file: 'requests/proposals.ts',
+    id: 'kernel-answers-for-another-entry', rows: ['RF27', 'RF22'], file: 'proposals/proposals.ts',
     bug: 'a request gets the result of any entry that is applied at its index',
     text: '    if (awaited.term !== entry.term) pending.lost = true',
     becomes: '    if (awaited.term > entry.term) pending.lost = true'
@@ -119,7 +119,7 @@ const ANSWERS: readonly Mutant[] = [
     becomes: 'const nextRequestId = draw({ prng: seed }, 1) + 1'
   },
   {
-    id: 'kernel-says-nothing-changed', rows: ['RF27', 'C3'], file: 'requests/answers.ts',
+    id: 'kernel-says-nothing-changed', rows: ['RF27', 'C3'], file: 'proposals/answers.ts',
     bug: 'a command that the leader has, but did not answer in time, is reported as not changed',
     text: "  sent && request.type !== 'read-index' ? 'unknown' : 'no'",
     becomes: "  sent && request.type === 'transfer' ? 'unknown' : 'no'"
@@ -144,7 +144,7 @@ const ANSWERS: readonly Mutant[] = [
     becomes: '  if (kernel.tick < deadlineAt || sent) return null\n'
   },
   {
-    id: 'kernel-never-degraded', rows: ['C4'], file: 'replication/known-leader.ts',
+    id: 'kernel-never-degraded', rows: ['C4'], file: 'consensus/known-leader.ts',
     bug: 'a node without a leader does not report that it is degraded',
     text: 'kernel.tick - kernel.leaderSeenAt > TIMES.degradedTicks', becomes: 'kernel.tick < kernel.leaderSeenAt'
   },
@@ -217,17 +217,17 @@ const MEMBERS: readonly Mutant[] = [
     becomes: 'if (trusts.length < 8 || trusts.includes(kernel.self)'
   },
   {
-    id: 'kernel-removes-who-was-ready', rows: ['M7'], file: 'join/never-ready.ts',
+    id: 'kernel-removes-who-was-ready', rows: ['M7'], file: 'proposals/never-ready.ts',
     bug: 'a leader takes a failed member that was ready for an abandoned join, because it knows it only from the log',
     text: '(leadsFrom > 0 && joinedIndex > leadsFrom)', becomes: '(leadsFrom > 0 && joinedIndex > 0)'
   },
   {
-    id: 'kernel-judges-joins-that-it-missed', rows: ['M7'], file: 'join/never-ready.ts',
+    id: 'kernel-judges-joins-that-it-missed', rows: ['M7'], file: 'proposals/never-ready.ts',
     bug: 'a voter that was cut off takes a member that was ready for an abandoned join',
     text: "if (kernel.mode === 'raft' && (isDegraded(kernel) || ", becomes: "if (kernel.mode === 'raft' && ("
   },
   {
-    id: 'kernel-lets-clients-return-uses', rows: ['M7'], file: 'requests/proposals.ts',
+    id: 'kernel-lets-clients-return-uses', rows: ['M7'], file: 'proposals/proposals.ts',
     bug: 'a client that removes a member decides whether its token gets a use back',
     text: "work.requester.type === 'own' ? draft :", becomes: "work.requester.type !== 'peer' ? draft :"
   },
@@ -237,7 +237,7 @@ const MEMBERS: readonly Mutant[] = [
     text: "  if (known?.wanted === 'voter')\n", becomes: "  if (known?.wanted === 'member')\n"
   },
   {
-    id: 'kernel-welcomes-who-went', rows: ['RF20', 'C1'], file: 'join/join-handling.ts',
+    id: 'kernel-welcomes-who-went', rows: ['RF20', 'C1'], file: 'requests/join-handling.ts',
     bug: 'a removed node is welcomed when it greets a member',
     text: '  if (gone !== null) return refused(gone)\n  const counted',
     becomes: '  const counted'

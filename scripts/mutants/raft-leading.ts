@@ -56,17 +56,17 @@ const CONFIGURATIONS: readonly Mutant[] = [
       '  const held = quorumIndex(configurations.findLast(row => row.index <= raft.commit)?.configuration ?? base.configuration, id =>\n'
   },
   {
-    id: 'raft-truncation-keeps-its-voters', rows: ['RF7'], file: 'replication/log.ts',
+    id: 'raft-truncation-keeps-its-voters', rows: ['RF7'], file: 'log.ts',
     bug: 'a truncated configuration stays in force',
     text: '  while (configurationIndexOf(log) >= from) log.configurations.pop()\n', becomes: ''
   },
   {
-    id: 'raft-snapshot-keeps-old-voters', rows: ['RF7'], file: 'replication/log.ts',
+    id: 'raft-snapshot-keeps-old-voters', rows: ['RF7'], file: 'log.ts',
     bug: 'configurations of a log that a snapshot replaced stay in force',
     text: '  log.configurations.length = 0\n', becomes: ''
   },
   {
-    id: 'raft-compaction-loses-voters', rows: ['RF7'], file: 'replication/log.ts',
+    id: 'raft-compaction-loses-voters', rows: ['RF7'], file: 'log.ts',
     bug: 'compaction forgets the configuration that it drops',
     text: '    configuration = log.configurations[0].configuration\n', becomes: ''
   },
@@ -105,41 +105,41 @@ const CONFIGURATIONS: readonly Mutant[] = [
 /** Reads, leases, transfers, and whether a leader is elected at all. */
 const LEADING: readonly Mutant[] = [
   {
-    id: 'raft-reads-before-its-term', rows: ['RF10'], file: 'reads/read-index.ts',
+    id: 'raft-reads-before-its-term', rows: ['RF10'], file: 'replication/read-index.ts',
     bug: 'a new leader serves reads before it has committed in its term',
     text: ' || raft.commit < leaderState.firstIndex) return\n', becomes: ') return\n'
   },
   {
-    id: 'raft-late-replies-confirm', rows: ['RF11'], file: 'reads/read-index.ts',
+    id: 'raft-late-replies-confirm', rows: ['RF11'], file: 'replication/read-index.ts',
     bug: 'a reply to an earlier round confirms a later read',
     text: 'if (round === null || context !== leaderState.reads.context) return',
     becomes: 'if (round === null || context > leaderState.reads.context) return'
   },
   {
-    id: 'raft-reads-join-a-round', rows: ['RF11'], file: 'reads/read-index.ts',
+    id: 'raft-reads-join-a-round', rows: ['RF11'], file: 'replication/read-index.ts',
     bug: 'a read joins a round whose heartbeats were sent before it arrived',
     text: '  leaderState.reads.waiting.push(id)\n',
     becomes: '  if (leaderState.reads.round !== null) leaderState.reads.round = { ...leaderState.reads.round, ids: [...leaderState.reads.round.ids, id] }\n' +
       '  else leaderState.reads.waiting.push(id)\n'
   },
   {
-    id: 'raft-reads-without-a-quorum', rows: ['RF12'], file: 'reads/read-index.ts',
+    id: 'raft-reads-without-a-quorum', rows: ['RF12'], file: 'replication/read-index.ts',
     bug: 'a leader serves reads without asking a quorum',
     text: '  if (holdsLease(raft, leaderState)) {\n',
     becomes: '  if (holdsLease(raft, leaderState) || raft.commit >= leaderState.firstIndex) {\n'
   },
   {
-    id: 'raft-lease-after-a-transfer', rows: ['RF13'], file: 'reads/leader-lease.ts',
+    id: 'raft-lease-after-a-transfer', rows: ['RF13'], file: 'replication/leader-lease.ts',
     bug: 'a leader relies on its lease after it started a transfer',
     text: 'if (!usesLeases(raft) || leaderState.transfers > 0 || raft', becomes: 'if (!usesLeases(raft) || raft'
   },
   {
-    id: 'raft-lease-counts-from-the-reply', rows: ['RF13'], file: 'reads/leader-lease.ts',
+    id: 'raft-lease-counts-from-the-reply', rows: ['RF13'], file: 'replication/leader-lease.ts',
     bug: 'a lease counts from the reply, not from the request',
     text: 'ticks(Math.max(progress.leaseGrantedAt, returned))', becomes: 'ticks(Math.max(leaderState.ticks, returned))'
   },
   {
-    id: 'raft-lease-outlives-a-pause', rows: ['RF13'], file: 'reads/leader-lease.ts',
+    id: 'raft-lease-outlives-a-pause', rows: ['RF13'], file: 'replication/leader-lease.ts',
     bug: 'a paused process keeps its lease',
     text: '  leaderState.ticks = ticks(leaderState.ticks + (times.leaseTicks ?? 0))\n',
     becomes: '  leaderState.ticks = ticks(leaderState.ticks + 0 * (times.leaseTicks ?? 0))\n'
@@ -231,13 +231,13 @@ const LEADING: readonly Mutant[] = [
     text: 'raft.persisted >= lastIndexOf(raft.log) && ', becomes: 'lastIndexOf(raft.log) >= 0 && '
   },
   {
-    id: 'raft-transfers-to-a-short-log', rows: ['RF21'], file: 'election/leadership-transfer.ts',
+    id: 'raft-transfers-to-a-short-log', rows: ['RF21'], file: 'replication/leadership-transfer.ts',
     bug: 'the target is told to campaign before it has the whole log',
     text: '  if (leaderState.progress.get(to)?.match !== lastIndexOf(raft.log)) return\n',
     becomes: '  if (lastIndexOf(raft.log) < 0) return\n'
   },
   {
-    id: 'raft-transfers-to-a-learner', rows: ['RF21', 'RF8'], file: 'election/leadership-transfer.ts',
+    id: 'raft-transfers-to-a-learner', rows: ['RF21', 'RF8'], file: 'replication/leadership-transfer.ts',
     bug: 'leadership is transferred to a learner',
     text: ' || !configurationOf(raft.log).voters.includes(target)) {', becomes: ') {'
   },

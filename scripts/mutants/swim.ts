@@ -33,7 +33,7 @@ export const SWIM: readonly Mutant[] = [
     becomes: "const gone = 0 * Number(one.status === 'left')"
   },
   {
-    id: 'swim-slow-and-strict', rows: ['M3'], file: 'local-health.ts',
+    id: 'swim-slow-and-strict', rows: ['M3'], file: 'probes/local-health.ts',
     bug: 'a slow node does not scale its timeouts',
     text: 'ticks(Math.ceil(span * (1 + swim.health)))', becomes: 'ticks(Math.ceil(span + 0 * swim.health))'
   },

@@ -69,7 +69,7 @@ export const TASKS: readonly Mutant[] = [
     becomes: 'const lost = grants.find(({ member }) => !isUnreachable(control, member))'
   },
   {
-    id: 'kernel-lets-anybody-write-for-a-holder', rows: ['T3', 'C1'], file: 'requests/writer-check.ts',
+    id: 'kernel-lets-anybody-write-for-a-holder', rows: ['T3', 'C1'], file: 'proposals/writer-check.ts',
     bug: 'an agent can write as a role of another member',
     text: '  if (member === from) return', becomes: '  if (member !== undefined) return'
   },

@@ -23,7 +23,7 @@ export const TRUST: readonly Mutant[] = [
     text: '  if (!isLineageBelieved(kernel, from, effects)) return\n', becomes: ''
   },
   {
-    id: 'kernel-lets-others-use-a-session', rows: ['M9', 'RF25'], file: 'requests/agent-sessions.ts',
+    id: 'kernel-lets-others-use-a-session', rows: ['M9', 'RF25'], file: 'proposals/agent-sessions.ts',
     bug: 'a member takes the next number in the session of another one, whose next command seems to be applied',
     text: '  if (owner === null || owner === from ||', becomes: '  if (owner === null || owner !== from ||'
   },

@@ -1,6 +1,6 @@
 /** The result of applying one committed entry. Pure. */
 import type { Epoch, ErrorDetails, Index, NodeId, Term } from '@hivemind/base'
-import type { SessionAnswer } from './sessions/answers.ts'
+import type { SessionAnswer } from './session-answers.ts'
 import type { Failure, JoinRequest, Member } from './state.ts'
 
 /** A change of the applied state that other parts of the agent react to. */

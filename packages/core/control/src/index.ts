@@ -17,7 +17,7 @@ export {
 } from './access/tokens.ts'
 export {
   checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit
-} from './access/write-rights.ts'
+} from './write-rights.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
 export {
   CREATED_BY,
@@ -31,34 +31,33 @@ export {
   stalePolicy,
   storedValue,
   tasksKeepMs
-} from './cluster/settings.ts'
-export type * from './cron/entries.ts'
-export { type CronJob, type CronTick, resolveJobTask } from './cron/jobs.ts'
+} from './settings.ts'
+export type * from './entries/cron.ts'
+export { resolveJobTask } from './cron/jobs.ts'
 export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
 export type * from './effect.ts'
-export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, isTooOld } from './entries/additions.ts'
+export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, isTooOld } from './compat.ts'
 export type * from './entries/envelope.ts'
-export { EVENT_NAME, eventIn } from './entries/events.ts'
-export { readEntry, validate } from './entries/validation.ts'
+export { EVENT_NAME, eventIn } from './cluster/events.ts'
+export { readEntry, validate } from './validation.ts'
 export { errorFromCode, errorOf, errors } from './errors.ts'
 export type * from './input.ts'
 export { isDraining } from './members/drain.ts'
-export { isUnreachable } from './members/failures.ts'
+export { isUnreachable } from './state.ts'
 export { checkAdmission, checkTokenApproval } from './members/join-requests.ts'
 export { admittingToken, isTokenSpent } from './members/join-tokens.ts'
 export { dataOn, hasData } from './members/node-data.ts'
 export { replacedMember } from './members/replacement.ts'
 export { precheck } from './precheck.ts'
-export type * from './processes/entries.ts'
+export type * from './entries/processes.ts'
 export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
 export {
   checkProcessRemoved, checkProcessWanted, environmentOf, PROCESS, type Process, processesOf, processId, processOf
 } from './processes/processes.ts'
-export { type JournalPosition, recordChange, resourcesSince } from './registry/change-journal.ts'
-export { childrenOf } from './registry/child-index.ts'
-export { claimsOf } from './registry/key-spelling.ts'
+export { type JournalPosition, recordChange, resourcesSince } from './indexes/change-journal.ts'
+export { childrenOf } from './indexes/child-index.ts'
+export { claimsOf } from './indexes/key-spelling.ts'
 export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
-export type { Schema } from './registry/schema.ts'
 export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
 export { adoptedKind } from './roles/kind-adoption.ts'
@@ -68,18 +67,17 @@ export {
   fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, roleAt,
   writtenEntry
 } from './roles/roles.ts'
-export { archivesOf, copySource, neededArchives, type RoleSource } from './roles/source.ts'
-export { isForVoters, placingFields, readableBy, type SecretAccess } from './secrets/readers.ts'
-export { presentSecretKey, rotationClaim, type Secret, type SecretKey, unseenKeyClaim } from './secrets/secrets.ts'
-export { previousAnswer } from './sessions/sessions.ts'
+export { archivesOf, copySource, neededArchives } from './roles/source.ts'
+export { isForVoters, placingFields, readableBy, type SecretAccess } from './access/secret-readers.ts'
+export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
+export { previousAnswer } from './sessions.ts'
 export { type ControlSnapshot, exportState, importState } from './snapshot/snapshot.ts'
 export { start } from './start.ts'
 export type * from './state.ts'
 export { recomputeHash, recordCount } from './state-hash.ts'
 export { step } from './step.ts'
-export * from './tasks/entries.ts'
+export * from './entries/tasks.ts'
 export {
   blocksQueue, isNext, openTargets, type RunnableTask, rowKey, type TaskAssignments, type TaskTables, taskAssignments
 } from './tasks/queue-order.ts'
-export type * from './tasks/state.ts'
 export { selectHolders } from './tasks/tasks.ts'

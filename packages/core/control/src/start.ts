@@ -1,6 +1,6 @@
 /** The initial state, before the first entry. Pure. */
 import { epoch, index, noFingerprint, term } from '@hivemind/base'
-import { createJournal } from './registry/change-journal.ts'
+import { createJournal } from './indexes/change-journal.ts'
 import type { Control } from './state.ts'
 import { recomputeHash, type Table } from './state-hash.ts'
 

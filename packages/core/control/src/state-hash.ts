@@ -9,10 +9,10 @@
 import {
   exclude, type Fingerprint, fingerprint, fingerprintAfter, include, listStart, noFingerprint
 } from '@hivemind/base'
-import { recordChange } from './registry/change-journal.ts'
-import { addChild, removeChild } from './registry/child-index.ts'
-import { addSpelling, removeSpelling } from './registry/key-spelling.ts'
-import { eachAnswer, type SessionAnswer } from './sessions/answers.ts'
+import { recordChange } from './indexes/change-journal.ts'
+import { addChild, removeChild } from './indexes/child-index.ts'
+import { addSpelling, removeSpelling } from './indexes/key-spelling.ts'
+import { eachAnswer, type SessionAnswer } from './session-answers.ts'
 import type { Control, EpochChange, Resource, Session } from './state.ts'
 
 export const TABLES = [

@@ -5,15 +5,11 @@
  * in snapshots and hashed, so their fields must not be renamed.
  */
 import type { ClusterId, Epoch, Fingerprint, Index, NodeId, Tags, Term, WallMs } from '@hivemind/base'
-import type { CronJob } from './cron/jobs.ts'
-import type { Accuser, Claim, RoleSpec, TokenProof } from './entries/envelope.ts'
-import type { ChangeJournal } from './registry/change-journal.ts'
-import type { Schema } from './registry/schema.ts'
-import type { PreviousVersion, RoleSource } from './roles/source.ts'
-import type { Secret, SecretKey } from './secrets/secrets.ts'
-import type { Answers } from './sessions/answers.ts'
-import type { Target } from './tasks/entries.ts'
-import type { LedgerRow, Task } from './tasks/state.ts'
+import type { Accuser, Claim, RoleSource, RoleSpec, TokenProof } from './entries/envelope.ts'
+import type { ChangeJournal } from './indexes/change-journal.ts'
+import type { Answers } from './session-answers.ts'
+import type { Target } from './entries/tasks.ts'
+import type { CatchUp, JobTask } from './entries/cron.ts'
 
 export interface Member extends Claim {
   /** Whether it should vote; `Control.voters` says whether it does. */
@@ -271,4 +267,130 @@ export interface Control {
   unknownCount: number
   /** The sum of the fingerprints of all records; equal on all replicas at the same `appliedIndex`. */
   readonly hash: Fingerprint
+}
+
+export interface CronJob {
+  readonly id: string
+  readonly schedule: string
+  readonly zone: string
+  readonly task: JobTask
+  readonly catchUp: CatchUp
+  readonly overlaps: boolean
+  readonly jitterMs: number
+  readonly paused: boolean
+  readonly actor: string
+  readonly addedIndex: Index
+  readonly addedAt: WallMs
+  /** Time of the last tick, or when the job was added or resumed. */
+  readonly tickedAt: WallMs
+  /** Ticks that added a task. */
+  readonly runs: number
+  /** The last ticks, the newest last. */
+  readonly history: readonly CronTick[]
+}
+
+export interface Secret {
+  /** Its name. */
+  readonly id: string
+  /** Rises by one with every change. */
+  readonly version: number
+  /** Roles that may read it. */
+  readonly roles: readonly string[]
+  /** The ID of the key that it is encrypted with. */
+  readonly key: string
+  readonly sealed: string
+  readonly changedIndex: Index
+  readonly changedAt: WallMs
+}
+
+/** A key that the voters keep. */
+export interface SecretKey { readonly id: string, readonly index: Index, readonly at: WallMs }
+
+/** A valid schema, as checked by `schemaProblem`. */
+export interface Schema {
+  readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'object' | 'array'
+  readonly title?: string
+  readonly description?: string
+  readonly default?: unknown
+  readonly enum?: readonly unknown[]
+  readonly minLength?: number
+  readonly maxLength?: number
+  readonly minimum?: number
+  readonly maximum?: number
+  readonly minItems?: number
+  readonly maxItems?: number
+  readonly items?: Schema
+  readonly properties?: Readonly<Record<string, Schema>>
+  readonly required?: readonly string[]
+  /** False to allow only the fields in `properties`. */
+  readonly additionalProperties?: boolean
+  /** The family of the unique key that a value claims. */
+  readonly key?: string
+}
+
+/** The version of a role that was replaced last. Its code is kept. */
+export type PreviousVersion = Pick<RoleSpec, 'version' | 'config'> & { readonly source: RoleSource }
+
+/** Whether a member is unreachable by the log. */
+export const isUnreachable = (control: Pick<Control, 'failures'>, id: NodeId): boolean => {
+  const failure = control.failures.get(id)
+  return failure !== undefined && failure.returned === null
+}
+
+export interface Task {
+  readonly id: string
+  readonly role: string
+  readonly action: string
+  readonly input: Readonly<Record<string, unknown>>
+  readonly queue: string
+  readonly holds: boolean
+  readonly triesMax: number
+  /** Each once. */
+  readonly targets: readonly Target[]
+  readonly state: 'open' | 'done' | 'failed' | 'cancelled'
+  /** Its position in the queue: the lower index first. */
+  readonly order: Index
+  readonly actor: string
+  /** What added it, such as `cron NAME`, or empty. */
+  readonly cause: string
+  readonly addedIndex: Index
+  readonly addedAt: WallMs
+  /** 0 while it is open. */
+  readonly endedIndex: Index
+  readonly endedAt: WallMs
+}
+
+/** The state of a task at one target. A target without a row has not started. */
+export interface LedgerRow {
+  /** `task/target`. */
+  readonly id: string
+  readonly task: string
+  readonly target: Target
+  /** `gone`: the target no longer holds the role. */
+  readonly state: 'waiting' | 'begun' | 'done' | 'failed' | 'gone' | 'cancelled'
+  /** Number of the last attempt. */
+  readonly attempt: number
+  /** Attempts that reported a failure. */
+  readonly tries: number
+  /** The member of the last attempt; empty before the first. */
+  readonly member: NodeId | ''
+  readonly fence: Index
+  readonly result: unknown
+  readonly problem: string
+  readonly beganAt: WallMs
+  /** The last change. */
+  readonly index: Index
+  readonly at: WallMs
+}
+
+export interface CronTick {
+  readonly scheduled: WallMs
+  readonly at: WallMs
+  readonly index: Index
+  /** The task that it added, or empty. */
+  readonly task: string
+  /** Missed ticks before it that were skipped. */
+  readonly missed: number
+  /** Why it added none; otherwise empty. Part of the state: the texts must be the same in all releases. */
+  readonly note: string
 }

@@ -4,7 +4,7 @@
  */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { ADDITIONS, type Addition, checkUnderstood, isTooOld } from '../src/entries/additions.ts'
+import { ADDITIONS, type Addition, checkUnderstood, isTooOld } from '../src/compat.ts'
 import { type Control, exportState, heldBack, importState, precheck } from '../src/index.ts'
 import { apply, asking, draftOf, founded } from './entries.ts'
 

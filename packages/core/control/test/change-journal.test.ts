@@ -1,7 +1,7 @@
 /** The journal of changed resources has every write, so that a watcher misses none without a scan. */
 import { index, wallMs } from '@hivemind/base'
 import t from 'tap'
-import { resourcesSince } from '../src/registry/change-journal.ts'
+import { resourcesSince } from '../src/indexes/change-journal.ts'
 import { start } from '../src/start.ts'
 import type { Resource } from '../src/state.ts'
 import { drop, put } from '../src/state-hash.ts'

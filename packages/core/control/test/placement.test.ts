@@ -1,7 +1,7 @@
 /** Goal: a role with a selector runs on the members that have its tags now, and on no others. */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { checkUnderstood } from '../src/entries/additions.ts'
+import { checkUnderstood } from '../src/compat.ts'
 import { type Control, exportState, fenceOf, holdersOf, importState, type Member, type Role } from '../src/index.ts'
 import { apply, enabling, founded } from './entries.ts'
 

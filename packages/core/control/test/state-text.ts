@@ -4,7 +4,7 @@ import {
   type Change, type Control, holdersOf, holderText, type JoinRequest, missingCapabilities, openTargets, processesOf,
   type Resource, type Token, taskAssignments
 } from '../src/index.ts'
-import { countOf } from '../src/sessions/answers.ts'
+import { countOf } from '../src/session-answers.ts'
 
 type Shown = (control: Control) => readonly string[]
 

@@ -262,3 +262,5 @@ export interface PulledEntry {
   readonly kind: 'noop' | 'command' | 'configuration'
   readonly payload: Uint8Array
 }
+
+export type Here = AskMessage & { readonly type: 'here' }

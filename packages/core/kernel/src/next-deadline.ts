@@ -15,7 +15,7 @@ import { reconcileInterval } from './assignments/reconcile-loop.ts'
 import { idleTicksInQuarantine } from './membership/quarantine.ts'
 import { ticksToHello } from './replication/leader-discovery.ts'
 import { ticksToSnapshot } from './replication/snapshot-trigger.ts'
-import { ticksToUpstreamCheck } from './replication/upstream-selection.ts'
+import { ticksToUpstreamCheck } from './upstream/upstream-selection.ts'
 import { SWEEP_TICKS } from './requests/request-forwarding.ts'
 import type { Kernel } from './state.ts'
 

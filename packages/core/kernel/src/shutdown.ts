@@ -7,7 +7,7 @@
 import { ticks } from '@hivemind/base'
 import type { Effects } from './effect.ts'
 import { stepFailureDetector } from './membership/failure-detector.ts'
-import { stepRaft } from './replication/consensus.ts'
+import { stepRaft } from './consensus/consensus.ts'
 import type { Kernel } from './state.ts'
 
 /** Do not wait longer for a leadership transfer: an election would be finished by then. */

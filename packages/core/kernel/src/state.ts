@@ -5,29 +5,15 @@
  * Pure data, except `tools`, which are pure functions. Only `step.ts` and the files that it calls change it.
  */
 import type { Epoch, ErrorDetails, Index, NodeId, Prng, Term, Ticks, WallMs } from '@hivemind/base'
-import type { Control, Envelope, MissingCapability } from '@hivemind/control'
+import type { Control, Envelope, Grant, MissingCapability } from '@hivemind/control'
 import type { Feed } from '@hivemind/feed'
 import type { Raft } from '@hivemind/raft'
 import type { FailureReports, Swim } from '@hivemind/swim'
-import type { GrantHistory } from './assignments/ended-grants.ts'
-import type { Succession } from './assignments/role-succession.ts'
 import type { JoinPlan } from './input.ts'
-import type { KnownFailure } from './membership/failure-age.ts'
-import type { Quarantine } from './membership/quarantine.ts'
-import type { VoterReport } from './membership/raft-peers.ts'
-import type { StartPosition } from './membership/restored-disk.ts'
 import type {
-  Acknowledged,
-  AdvertisedAddresses,
-  Digest,
-  JoinRequestMessage,
-  KnownPeers,
-  ProposeResult,
-  Request,
+  Acknowledged, AdvertisedAddresses, Digest, Here, JoinRequestMessage, KnownPeers, ProposeResult, Request,
   SignedAddresses
 } from './message.ts'
-import type { ProvenEntry } from './replication/proven-entry.ts'
-import type { LineageProbe } from './replication/recovery-generation.ts'
 import type { Tools } from './tools.ts'
 
 /** Where an answer goes: to a local client, to another agent, or nowhere (the leader's own proposals). */
@@ -297,4 +283,52 @@ export interface Kernel {
   /** Set while this node looks for a later recovery generation; Raft is paused meanwhile. */
   suspended: LineageProbe | null
   lineageTrustedAt: Ticks
+}
+
+export interface GrantHistory {
+  /** Grants after the last applied entry. */
+  readonly present: Map<string, Grant>
+  /** Whether each role had a limited number of holders. */
+  readonly limited: Map<string, boolean>
+  ended: readonly EndedGrant[]
+}
+
+export interface Succession { readonly role: string, readonly from: NodeId, readonly to: NodeId }
+
+/** `failed` is the index of the failure's entry. `since` is negative for one that an earlier process saw. */
+export interface KnownFailure { readonly failed: Index, readonly since: Ticks }
+
+export interface Quarantine {
+  /** Why the node is here. */
+  readonly error: ErrorDetails
+  /** Without a majority until then, the agent ends. */
+  readonly until: Ticks
+  /** `resign`: give up the vote. `wait`: until the configuration excludes this node. `return`: become a learner. */
+  step: 'resign' | 'wait' | 'return'
+  leader: NodeId | null
+  /** Index of the entry that took the vote away. */
+  resignedAt: Index
+  request: number
+  nextAt: Ticks
+}
+
+/** What a member has applied: until which entry, and who votes after it. */
+export type VoterReport = Pick<Here, 'appliedIndex' | 'leader' | 'voters' | 'learners'>
+
+/** The end of the log and the term with which a voter started, and the number of that start. */
+export type StartPosition = Acknowledged
+
+/** A term and an entry that were certainly on disk. */
+export interface ProvenEntry { readonly term: Term, readonly index: Index }
+
+/** The search for a later generation than `lineage`. */
+export interface LineageProbe { readonly from: NodeId, readonly lineage: number, readonly until: Ticks }
+
+export interface EndedGrant {
+  readonly role: string
+  /** Null: any member may have held the role. */
+  readonly member: NodeId | null
+  readonly fence: Index
+  /** The entry that ended it, or the one that a snapshot reaches to. */
+  readonly endedIndex: Index
 }

@@ -22,10 +22,10 @@ import {
   type Tombstone
 } from '@hivemind/control'
 import { type RaftRole, type RaftView, type Repair, status as raftStatus } from '@hivemind/raft'
-import { type Accusation, type Condition, isStopped } from '@hivemind/swim'
-import { accusationViews } from './membership/failure-reports.ts'
-import { appliedVoters } from './replication/applied-configuration.ts'
-import { degradedReason, isDegraded, knownLeader } from './replication/known-leader.ts'
+import { type Condition, isStopped } from '@hivemind/swim'
+import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
+import { appliedVoters } from './consensus/applied-configuration.ts'
+import { degradedReason, isDegraded, knownLeader } from './consensus/known-leader.ts'
 import type { Kernel } from './state.ts'
 
 export interface MemberView {
@@ -60,13 +60,6 @@ export interface MemberView {
 /** Whether there is reason to believe that a member works. */
 export const isReached = ({ condition }: Pick<MemberView, 'condition'>): boolean =>
   condition !== 'unreachable' && condition !== 'unknown'
-
-/** What an observer reports about a suspected member, before it is in the log. */
-export interface AccusationView extends Accusation {
-  readonly accuser: NodeId
-  /** Ticks since the leader last received it. */
-  readonly ageTicks: number
-}
 
 export interface JoiningView {
   readonly step: 'reach' | 'cluster' | 'approval' | 'catch-up' | 'requires' | 'ready' | 'refused'

@@ -15,7 +15,7 @@ import {
   type Request,
   view
 } from '../src/index.ts'
-import { ownerOf } from '../src/requests/agent-sessions.ts'
+import { ownerOf } from '../src/proposals/agent-sessions.ts'
 import { decodeEnvelope } from './json-tools.ts'
 
 export function showEffect (effect: Effect): string {

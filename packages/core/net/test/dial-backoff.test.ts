@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type DialBackoff, recordAttempt, recordFailure, recordUnreachable } from '../src/dial-backoff.ts'
+import { type DialBackoff, recordAttempt, recordFailure, recordUnreachable } from '../src/dialing/dial-backoff.ts'
 import { NET_LIMITS } from '../src/limits.ts'
 
 const TIMEOUT = NET_LIMITS.dialTimeoutMs

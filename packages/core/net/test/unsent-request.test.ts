@@ -1,6 +1,6 @@
 /** A request whose stream does not open was not sent, so the caller may ask another node. */
 import t from 'tap'
-import { requestFrames } from '../src/bulk.ts'
+import { requestFrames } from '../src/protocols/bulk.ts'
 import { closed, rawNode } from './fixtures/raw-node.ts'
 import { testNetwork } from './fixtures/test-network.ts'
 

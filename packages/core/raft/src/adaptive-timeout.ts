@@ -18,7 +18,7 @@
 import { type NodeId, type Ticks, ticks } from '@hivemind/base'
 import { votersOf } from './membership/configuration.ts'
 import { hasQuorum } from './membership/quorum.ts'
-import { configurationOf } from './replication/log.ts'
+import { configurationOf } from './log.ts'
 import type { Configuration, LeaderState, Progress, Raft } from './state.ts'
 
 /** A delay fades by one tick in so many. A power of two, so that counting ticks one by one or at once is the same. */

@@ -7,7 +7,7 @@
 import { type ErrorCode, type Index, index, type NodeId, type Term } from '@hivemind/base'
 import type { Effect } from './effect.ts'
 import type { Message } from './input.ts'
-import { append, lastIndexOf, sliceOf, truncateFrom } from './replication/log.ts'
+import { append, lastIndexOf, sliceOf, truncateFrom } from './log.ts'
 import type { Entry, Raft, RaftRole } from './state.ts'
 
 export interface Ready {

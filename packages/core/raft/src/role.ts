@@ -6,7 +6,7 @@
 import { draw, type NodeId, type Term, type Ticks, ticks } from '@hivemind/base'
 import { votesIn } from './membership/configuration.ts'
 import { type Ready, reportError } from './ready.ts'
-import { configurationAt, lastIndexOf } from './replication/log.ts'
+import { configurationAt, lastIndexOf } from './log.ts'
 import type { Raft } from './state.ts'
 
 export function resetElectionTimer (raft: Raft): void {

@@ -5,7 +5,7 @@
  */
 import { type Index, index, invariant, type NodeId, type Prng, ticks } from '@hivemind/base'
 import { isSoleVoter } from './membership/configuration.ts'
-import { configurationOf, lastIndexOf, lastTermOf, openLog } from './replication/log.ts'
+import { configurationOf, lastIndexOf, lastTermOf, openLog } from './log.ts'
 import { resetElectionTimer } from './role.ts'
 import type { Entry, HardState, Raft, RaftTimes, Repair, SnapshotPoint } from './state.ts'
 

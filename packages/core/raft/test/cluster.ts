@@ -13,7 +13,7 @@ import {
   type Configuration, checkInvariants, type Effect, type Entry, entriesBetween, type HardState, type Input,
   type Message, type Raft, type Repair, type SnapshotPoint, start, status, step, stepToward, termAt
 } from '../src/index.ts'
-import { configurationAt } from '../src/replication/log.ts'
+import { configurationAt } from '../src/log.ts'
 
 export const TIMES = { heartbeatTicks: ticks(2), electionTicksMin: ticks(10), quorumTimeoutTicks: ticks(10) }
 

@@ -11,7 +11,7 @@ import { type NodeId, type Ticks, ticks } from '@hivemind/base'
 import type { Evidence } from './effect.ts'
 import { UPDATES_MAX } from './gossip.ts'
 import { hasFailed, isStopped } from './graceful-stop.ts'
-import { observersOf, type Rings } from './probe-set.ts'
+import { observersOf, type Rings } from './probes/probe-set.ts'
 import type { Swim, Update } from './state.ts'
 import { evidenceOf } from './suspicion.ts'
 

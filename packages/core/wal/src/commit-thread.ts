@@ -6,7 +6,7 @@
  * only while commits are frequent. Without it the writer does the same steps in the pool.
  */
 import { Worker } from 'node:worker_threads'
-import type { Write } from './record-encoder.ts'
+import type { Write } from './format/record-encoder.ts'
 
 /** The thread starts with so many commits within a second, and ends after a minute without that. */
 const BUSY_COMMITS = 20

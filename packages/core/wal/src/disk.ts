@@ -7,7 +7,7 @@ import { close, fdatasync, fsync, open, read, readSync, write } from 'node:fs'
 import { mkdir, open as openDirectory, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { commitThread } from './commit-thread.ts'
-import type { Write } from './record-encoder.ts'
+import type { Write } from './format/record-encoder.ts'
 
 export interface DiskFile {
   /** Read until `target` is full or the file ends. Resolves to the number of bytes read. */

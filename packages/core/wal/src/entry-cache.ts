@@ -4,8 +4,8 @@
  * Pure. Entries are in a ring, and their chain hashes in one buffer beside it; a `StoredEntry` is only created when it
  * is read. Truncating the log must truncate the cache too.
  */
-import { shortHash } from './chain.ts'
-import { CHAIN_BYTES } from './format.ts'
+import { shortHash } from './format/chain.ts'
+import { CHAIN_BYTES } from './format/format.ts'
 import type { ChainedEntries, LogEntry, StoredEntry } from './types.ts'
 
 const ENTRIES_MAX = 4_096

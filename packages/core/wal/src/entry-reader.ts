@@ -5,9 +5,9 @@
  * records are never overwritten.
  */
 import { HivemindError, type Index, type Term } from '@hivemind/base'
-import { continuesChain } from './chain.ts'
+import { continuesChain } from './format/chain.ts'
 import { errorOf } from './errors.ts'
-import { CHAIN_BYTES, decodeRecord, ENTRY, HEADER_BYTES, readU64, recordBytes } from './format.ts'
+import { CHAIN_BYTES, decodeRecord, ENTRY, HEADER_BYTES, readU64, recordBytes } from './format/format.ts'
 import { lastIndexOf, type Segment } from './segment.ts'
 import type { Base, StoredEntry } from './types.ts'
 

@@ -5,9 +5,9 @@ import { type Disk, type DiskFile, isFull, noSpaceError } from './disk.ts'
 import { noRetry, type SpaceRetry } from './disk-space.ts'
 import {
   encodeSuperblock, RING_AT, recordBytes, recordsAt, type State, SUPERBLOCK_AT, type Superblock, segmentSeed
-} from './format.ts'
-import { type Cursor, encodeGroup, stateRecord } from './record-encoder.ts'
-import type { ParsedSegment } from './segment-parser.ts'
+} from './format/format.ts'
+import { type Cursor, encodeGroup, stateRecord } from './format/record-encoder.ts'
+import type { ParsedSegment } from './format/segment-parser.ts'
 import type { Base } from './types.ts'
 
 /** Name of the preallocated file for the next segment. It has only zeros, and is deleted when the log is opened. */

@@ -4,19 +4,18 @@
  * Uses the disk through the writer.
  */
 import { HivemindError, type Index, invariant, LIMITS } from '@hivemind/base'
-import { chainsAfter, NO_CHAINS, shortHash } from './chain.ts'
-import type { Disk } from './disk.ts'
-import { nodeDisk } from './disk.ts'
+import { chainsAfter, NO_CHAINS, shortHash } from './format/chain.ts'
+import { type Disk, nodeDisk } from './disk.ts'
 import { EntryCache } from './entry-cache.ts'
 import { findSpan, readPosition, readSpan, type Span } from './entry-reader.ts'
 import { errorOf } from './errors.ts'
-import { CHAIN_BYTES, recordBytes, SEGMENT_BYTES_MAX, VOTE_BYTES_MAX } from './format.ts'
+import { CHAIN_BYTES, recordBytes, SEGMENT_BYTES_MAX, VOTE_BYTES_MAX } from './format/format.ts'
 import { type OpenedLog, openLog, ownerOf, type Sizes } from './recovery.ts'
 import { fileBytesFor } from './segment.ts'
 import type { Base, Batch, LogEntry, RestoredLog, StoredEntry, Wal, WalOptions } from './types.ts'
-import { UnsyncedEntries } from './unsynced-entries.ts'
-import { bytesOf, type PendingAppend, pointAt, RESERVE_BYTES } from './write-plan.ts'
-import { Writer } from './writer.ts'
+import { UnsyncedEntries } from './writing/unsynced-entries.ts'
+import { bytesOf, type PendingAppend, pointAt, RESERVE_BYTES } from './writing/write-plan.ts'
+import { Writer } from './writing/writer.ts'
 
 const SEGMENT_BYTES = 16 * 1024 * 1024
 /** On a small disk, a segment takes this part of the free space, but at least the minimum. */

@@ -4,8 +4,8 @@
  * Method: a log of some thousand records, with truncations and new terms, in which bytes are changed.
  */
 import t from 'tap'
-import { type ChecksummedRange, readCheckedPrefix } from '../src/checksummed-range.ts'
-import { contentEnd, decodeSuperblock, segmentSeed } from '../src/format.ts'
+import { type ChecksummedRange, readCheckedPrefix } from '../src/format/checksummed-range.ts'
+import { contentEnd, decodeSuperblock, segmentSeed } from '../src/format/format.ts'
 import { openWal, type Wal } from '../src/index.ts'
 import { ownerOf } from '../src/recovery.ts'
 import { batch, contents, entry, SMALL } from './fixtures/logs.ts'

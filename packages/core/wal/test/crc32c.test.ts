@@ -1,6 +1,6 @@
 /** CRC-32C against the test vectors of RFC 3720 B.4, computed at once and in two parts. */
 import t from 'tap'
-import { crc32c } from '../src/crc32c.ts'
+import { crc32c } from '../src/format/crc32c.ts'
 
 const counting = Uint8Array.from({ length: 32 }, (_, at) => at)
 const read10 = Buffer.from(

@@ -1,6 +1,6 @@
 /** Recovery finds segments that are missing, belong to another node, or have another format version. */
 import t from 'tap'
-import { crc32c } from '../src/crc32c.ts'
+import { crc32c } from '../src/format/crc32c.ts'
 import { openWal } from '../src/index.ts'
 import { batch, contents, entry, openSmall, SMALL } from './fixtures/logs.ts'
 import { MemoryDisk } from './fixtures/memory-disk.ts'

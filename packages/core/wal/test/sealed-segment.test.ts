@@ -3,10 +3,10 @@
  * Method: seal a log with states, truncations and entries, then corrupt its seal or the records before it.
  */
 import t from 'tap'
-import { segmentSeed } from '../src/format.ts'
-import { encodeGroup, sealRecord } from '../src/record-encoder.ts'
+import { segmentSeed } from '../src/format/format.ts'
+import { encodeGroup, sealRecord } from '../src/format/record-encoder.ts'
 import { ownerOf } from '../src/recovery.ts'
-import { type ParsedSegment, parseSegment } from '../src/segment-parser.ts'
+import { type ParsedSegment, parseSegment } from '../src/format/segment-parser.ts'
 import { batch, entry, openSmall, SMALL } from './fixtures/logs.ts'
 import { MemoryDisk } from './fixtures/memory-disk.ts'
 

@@ -13,18 +13,18 @@
  * The schemas are in proto/; generate.ts generates src/generated/ from them.
  */
 
-export { advertisedAddressBytes } from './advertised-address.ts'
+export { advertisedAddressBytes } from './messages/advertised-address.ts'
 export { BOUNDS } from './bounds.ts'
-export { type BroadcastMessage, decodeBroadcast, encodeBroadcast } from './broadcast.ts'
-export { type CallFrame, type CallMessage, decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from './call.ts'
-export { digestBytes } from './digest.ts'
+export { type BroadcastMessage, decodeBroadcast, encodeBroadcast } from './messages/broadcast.ts'
+export { type CallFrame, type CallMessage, decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from './messages/call.ts'
+export { digestBytes } from './messages/digest.ts'
 export { configurationOf, type EntryKind, entryOf } from './entry.ts'
 export { decodeEnvelope, encodeEnvelope, readEnvelope } from './envelope.ts'
 export { errors } from './errors.ts'
-export { signedContentsBytes } from './feed.ts'
+export { signedContentsBytes } from './messages/feed.ts'
 export { decodeFrame, encodeFrame } from './frame.ts'
-export { decodeJoin, decodeJoinReply, encodeJoin, encodeJoinReply } from './join.ts'
+export { decodeJoin, decodeJoinReply, encodeJoin, encodeJoinReply } from './messages/join.ts'
 export {
   decodePull, decodePullFrame, encodePull, encodePullFrame, pullRequestBytes, signedFrameBytes
-} from './pull.ts'
+} from './messages/pull.ts'
 export { concatState, concatStateSteps, decodeState, encodeState, encodeStateSlices } from './state.ts'

@@ -13,7 +13,7 @@ import { fastDecodeAppend, fastEncodeAppend } from '../src/fast-path/append-fram
 import { fastDecodeEnvelope, fastEncodeEnvelope } from '../src/fast-path/envelope.ts'
 import { hivemind } from '../src/generated/messages.js'
 import { decodeMessage } from '../src/protobuf.ts'
-import { fromRaft, toRaft } from '../src/raft.ts'
+import { fromRaft, toRaft } from '../src/messages/raft.ts'
 
 const runs = { numRuns: 500 }
 const count = fc.oneof(fc.nat(), fc.maxSafeNat().map(large => large % 2 ** 49), fc.constantFrom(0, 127, 128, 2 ** 32))

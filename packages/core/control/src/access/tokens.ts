@@ -6,7 +6,7 @@
  */
 import { readScope, type TokenScope } from '@hivemind/base'
 import type { RoleWrite } from '../entries/envelope.ts'
-import { childrenOf } from '../registry/child-index.ts'
+import { childrenOf } from '../indexes/child-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
 import type { Control, Resource } from '../state.ts'
 

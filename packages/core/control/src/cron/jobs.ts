@@ -8,42 +8,10 @@ import { type ErrorDetails, type Index, LIMITS, readSelector, type WallMs, wallM
 import type { Change } from '../effect.ts'
 import type { EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
-import type { Control } from '../state.ts'
+import type { Control, CronJob, CronTick } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { applyTaskAdded, checkAction, checkTaskAdded, selectHolders } from '../tasks/tasks.ts'
-import type { CatchUp, CronBodies, JobTask } from './entries.ts'
-
-export interface CronTick {
-  readonly scheduled: WallMs
-  readonly at: WallMs
-  readonly index: Index
-  /** The task that it added, or empty. */
-  readonly task: string
-  /** Missed ticks before it that were skipped. */
-  readonly missed: number
-  /** Why it added none; otherwise empty. Part of the state: the texts must be the same in all releases. */
-  readonly note: string
-}
-
-export interface CronJob {
-  readonly id: string
-  readonly schedule: string
-  readonly zone: string
-  readonly task: JobTask
-  readonly catchUp: CatchUp
-  readonly overlaps: boolean
-  readonly jitterMs: number
-  readonly paused: boolean
-  readonly actor: string
-  readonly addedIndex: Index
-  readonly addedAt: WallMs
-  /** Time of the last tick, or when the job was added or resumed. */
-  readonly tickedAt: WallMs
-  /** Ticks that added a task. */
-  readonly runs: number
-  /** The last ticks, the newest last. */
-  readonly history: readonly CronTick[]
-}
+import type { CronBodies, JobTask } from '../entries/cron.ts'
 
 const unknownJob = (id: string): ErrorDetails => errorOf('HIVE_CRON_UNKNOWN', `there is no job "${id}"`)
 

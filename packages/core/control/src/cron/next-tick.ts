@@ -4,8 +4,8 @@
  * Pure. A tick counts as missed after a grace period: the cluster had no leader then, or no agent was running.
  */
 import { fingerprint, type WallMs } from '@hivemind/base'
-import type { CronBodies } from './entries.ts'
-import type { CronJob } from './jobs.ts'
+import type { CronBodies } from '../entries/cron.ts'
+import type { CronJob } from '../state.ts'
 
 /** Longer than a leader election, so that a change of the leader misses no tick. */
 export const GRACE_MS = 60_000

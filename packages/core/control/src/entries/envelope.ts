@@ -5,12 +5,11 @@
  * and is counted, and changes nothing else.
  */
 import type { ClusterId, Epoch, Index, NodeId, Tags, WallMs } from '@hivemind/base'
-import type { Protections } from '../access/protections.ts'
-import type { CronBodies } from '../cron/entries.ts'
-import type { ProcessBodies, ProcessTemplate } from '../processes/entries.ts'
-import type { RoleSource } from '../roles/source.ts'
-import type { SecretBodies } from '../secrets/entries.ts'
-import type { ActionSpec, TaskBodies } from '../tasks/entries.ts'
+import type { Protections } from './protections.ts'
+import type { CronBodies } from './cron.ts'
+import type { ProcessBodies, ProcessTemplate } from './processes.ts'
+import type { SecretBodies } from './secrets.ts'
+import type { ActionSpec, TaskBodies } from './tasks.ts'
 
 /** What a node claims about itself when it joins. Only the id is proved, by the connection. */
 export interface Claim {
@@ -294,3 +293,12 @@ export type KnownEnvelope = { [Type in EntryType]: EnvelopeOf<Type> }[EntryType]
 
 /** A proposal on its way to the leader, which sets `at`. */
 export type Draft = Omit<Envelope, 'at'>
+
+export interface RoleSource {
+  /** `archive` since 0.1.1. */
+  readonly type: 'path' | 'package' | 'archive'
+  /** A path that is the same on every node, the name of a package, or the SHA-256 of an archive. */
+  readonly at: string
+  /** The directory that an archive was packed from; absent for the other types. */
+  readonly packedFrom?: string | undefined
+}

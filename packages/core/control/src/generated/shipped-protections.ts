@@ -1,5 +1,5 @@
 // Made by `npm run docs -- --fix` from the code of the roles; edit there.
-import type { Protections } from '../access/protections.ts'
+import type { Protections } from '../entries/protections.ts'
 
 export const SHIPPED_PROTECTIONS: Protections = {
   reserved: ["address","certificate","dns-record","hivemind-load","hivemind-shadow","network","network-address","route","spending"],

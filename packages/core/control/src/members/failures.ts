@@ -10,14 +10,8 @@ import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf, unknownMember } from '../errors.ts'
-import type { Control, Failure } from '../state.ts'
+import { type Control, type Failure, isUnreachable } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-
-/** Whether a member is unreachable by the log. */
-export const isUnreachable = (control: Pick<Control, 'failures'>, id: NodeId): boolean => {
-  const failure = control.failures.get(id)
-  return failure !== undefined && failure.returned === null
-}
 
 export function checkMemberFailed (control: Control, id: NodeId): ErrorDetails | null {
   const known = control.members.get(id)

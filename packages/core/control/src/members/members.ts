@@ -4,15 +4,15 @@
  * Pure. A removed identity does not come back (tombstones); its name is free for another node.
  */
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
-import { checkFailedPolicy } from '../cluster/settings.ts'
+import { checkFailedPolicy } from '../settings.ts'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf, unknownMember } from '../errors.ts'
 import { detachChildren } from '../registry/resources.ts'
 import { releaseRoles } from '../roles/roles.ts'
-import type { Control, Member } from '../state.ts'
+import { type Control, isUnreachable, type Member } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { forgetFailure, isUnreachable } from './failures.ts'
+import { forgetFailure } from './failures.ts'
 import { returnUse } from './join-tokens.ts'
 
 /** Addresses in an error; all of them might not fit into a message. */

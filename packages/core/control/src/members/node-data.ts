@@ -6,9 +6,8 @@
  */
 import type { NodeId } from '@hivemind/base'
 import { declared, valuesIn } from '../access/protected-kinds.ts'
-import type { Control, Resource } from '../state.ts'
+import { type Control, isUnreachable, type Resource } from '../state.ts'
 import { isDraining } from './drain.ts'
-import { isUnreachable } from './failures.ts'
 
 type Registry = Pick<Control, 'roles' | 'resources' | 'children' | 'members' | 'failures'>
 

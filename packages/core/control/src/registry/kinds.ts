@@ -9,9 +9,9 @@ import { type ErrorDetails, type Index, LIMITS } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
-import type { Control, Kind, Resource } from '../state.ts'
+import type { Control, Kind, Resource, Schema } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { type Conformed, conform, keyFields, type Schema, schemaProblem, shown } from './schema.ts'
+import { conform, type Conformed, keyFields, schemaProblem, shown } from './schema.ts'
 import { definition as definitionShape } from './shape.ts'
 
 type Kinds = Pick<Control, 'kinds'>

@@ -6,10 +6,9 @@
 import { type ErrorDetails, usualKey } from '@hivemind/base'
 import type { Draft, EntryBodies, EntryType, KnownEnvelope } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
-import type { Control, Resource } from '../state.ts'
-import { claimsOf } from './key-spelling.ts'
+import type { Control, Resource, Schema } from '../state.ts'
+import { claimsOf } from '../indexes/key-spelling.ts'
 import { conformToKind } from './kinds.ts'
-import type { Schema } from './schema.ts'
 import { holderText, keysOf } from './unique-keys.ts'
 
 type Fact = { readonly [Type in EntryType]: { readonly type: Type, readonly body: EntryBodies[Type] } }[EntryType]

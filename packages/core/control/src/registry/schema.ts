@@ -8,28 +8,7 @@
 import { NAMES } from '@hivemind/base'
 import { isObject } from '../entries/shape.ts'
 import { isPlain, KEY } from './shape.ts'
-
-/** A valid schema, as checked by `schemaProblem`. */
-export interface Schema {
-  readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'object' | 'array'
-  readonly title?: string
-  readonly description?: string
-  readonly default?: unknown
-  readonly enum?: readonly unknown[]
-  readonly minLength?: number
-  readonly maxLength?: number
-  readonly minimum?: number
-  readonly maximum?: number
-  readonly minItems?: number
-  readonly maxItems?: number
-  readonly items?: Schema
-  readonly properties?: Readonly<Record<string, Schema>>
-  readonly required?: readonly string[]
-  /** False to allow only the fields in `properties`. */
-  readonly additionalProperties?: boolean
-  /** The family of the unique key that a value claims. */
-  readonly key?: string
-}
+import type { Schema } from '../state.ts'
 
 /** A valid definition with its defaults, and the unique keys that it claims. */
 export interface Conformed {

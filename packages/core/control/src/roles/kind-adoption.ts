@@ -7,8 +7,8 @@
 import type { ErrorDetails } from '@hivemind/base'
 import type { KindSpec } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
-import { conform, keyFields, type Schema, shown } from '../registry/schema.ts'
-import type { Control, Kind, Resource } from '../state.ts'
+import { conform, keyFields, shown } from '../registry/schema.ts'
+import type { Control, Kind, Resource, Schema } from '../state.ts'
 import { isSameSchema } from './kinds.ts'
 
 type Tables = Pick<Control, 'kinds' | 'resources' | 'roles'>

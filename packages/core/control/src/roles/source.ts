@@ -4,22 +4,10 @@
  * Pure. Code in an archive is the same on every node, and is kept while the state names it. Code at a path is whatever
  * its author has left there, so a rollback never returns to a path by itself.
  */
-import type { Draft, RoleSpec } from '../entries/envelope.ts'
+import type { Draft, RoleSource, RoleSpec } from '../entries/envelope.ts'
 import * as shape from '../entries/shape.ts'
 import { type Check, either, exactly, oneOf, shaped } from '../entries/shape.ts'
-import type { Control, Role } from '../state.ts'
-
-export interface RoleSource {
-  /** `archive` since 0.1.1. */
-  readonly type: 'path' | 'package' | 'archive'
-  /** A path that is the same on every node, the name of a package, or the SHA-256 of an archive. */
-  readonly at: string
-  /** The directory that an archive was packed from; absent for the other types. */
-  readonly packedFrom?: string | undefined
-}
-
-/** The version of a role that was replaced last. Its code is kept. */
-export type PreviousVersion = Pick<RoleSpec, 'version' | 'config'> & { readonly source: RoleSource }
+import type { Control, PreviousVersion, Role } from '../state.ts'
 
 const PATH = shape.bounded(1_024)
 export const source: Check = either(

@@ -6,29 +6,12 @@
  * Invariants: (1) the last key in the table is the present one, and new values are encrypted with it; (2) every other
  * key in the table still encrypts a secret.
  */
-import { type ErrorDetails, type Index, LIMITS, type WallMs } from '@hivemind/base'
+import { type ErrorDetails, type Index, LIMITS } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Control } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-
-export interface Secret {
-  /** Its name. */
-  readonly id: string
-  /** Rises by one with every change. */
-  readonly version: number
-  /** Roles that may read it. */
-  readonly roles: readonly string[]
-  /** The ID of the key that it is encrypted with. */
-  readonly key: string
-  readonly sealed: string
-  readonly changedIndex: Index
-  readonly changedAt: WallMs
-}
-
-/** A key that the voters keep. */
-export interface SecretKey { readonly id: string, readonly index: Index, readonly at: WallMs }
 
 type Tables = Pick<Control, 'secrets' | 'secretKeys'>
 

@@ -5,20 +5,17 @@
  * all lists matters: tables and sessions drop records from the front.
  */
 import { type ErrorDetails, epoch, fingerprintText, type Index, index, type NodeId, type Term } from '@hivemind/base'
-import type { CronJob } from '../cron/jobs.ts'
-import { errorOf } from '../errors.ts'
-import { addChild } from '../registry/child-index.ts'
-import { addSpelling } from '../registry/key-spelling.ts'
-import { definitionBytes } from '../registry/resources.ts'
-import type { Secret, SecretKey } from '../secrets/secrets.ts'
-import { answersOf, countOf, type StoredAnswers, storedAnswers } from '../sessions/answers.ts'
-import { start } from '../start.ts'
 import type {
-  Control, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, Member, NeededRelease, Resource, Role, Session,
-  Setting, Token, Tombstone
+  Control, CronJob, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, LedgerRow, Member, NeededRelease,
+  Resource, Role, Secret, SecretKey, Session, Setting, Task, Token, Tombstone
 } from '../state.ts'
+import { errorOf } from '../errors.ts'
+import { addChild } from '../indexes/child-index.ts'
+import { addSpelling } from '../indexes/key-spelling.ts'
+import { definitionBytes } from '../registry/resources.ts'
+import { answersOf, countOf, type StoredAnswers, storedAnswers } from '../session-answers.ts'
+import { start } from '../start.ts'
 import { recomputeHash, rowStartsOf, TABLES } from '../state-hash.ts'
-import type { LedgerRow, Task } from '../tasks/state.ts'
 import { pendingTasks } from '../tasks/tasks.ts'
 import { findDamage } from './shape.ts'
 

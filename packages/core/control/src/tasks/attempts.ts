@@ -10,11 +10,10 @@ import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { fenceOf } from '../roles/roles.ts'
-import type { Control } from '../state.ts'
+import type { Control, LedgerRow, Task } from '../state.ts'
 import { put } from '../state-hash.ts'
-import { ANY_HOLDER } from './entries.ts'
+import { ANY_HOLDER } from '../entries/tasks.ts'
 import { isNext, openTargets, rowKey } from './queue-order.ts'
-import type { LedgerRow, Task } from './state.ts'
 import { settleTarget, unknownTask } from './tasks.ts'
 
 export function checkTaskBegun (control: Control, body: EntryBodies['task-begun']): ErrorDetails | null {

@@ -5,13 +5,11 @@
  */
 import { type Index, index as toIndex, wallMs } from '@hivemind/base'
 import type { Change } from '../effect.ts'
-import { isUnreachable } from '../members/failures.ts'
+import { type Control, isUnreachable, type LedgerRow, type Task } from '../state.ts'
 import { fenceOf, grantsOf } from '../roles/roles.ts'
-import type { Control } from '../state.ts'
 import { put } from '../state-hash.ts'
-import { ANY_HOLDER, type Target } from './entries.ts'
+import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
 import { rowKey } from './queue-order.ts'
-import type { LedgerRow, Task } from './state.ts'
 import { settleTarget } from './tasks.ts'
 
 export const mayChangeHolders = ({ type }: Change): boolean =>

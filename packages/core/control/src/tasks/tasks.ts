@@ -15,11 +15,10 @@ import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { runsOn } from '../roles/placement.ts'
 import { fenceOf, grantsOf } from '../roles/roles.ts'
-import type { Control, Role } from '../state.ts'
+import type { Control, LedgerRow, Role, Task } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { ANY_HOLDER, type Target } from './entries.ts'
+import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
 import { blocksQueue, openTargets, rowKey } from './queue-order.ts'
-import type { LedgerRow, Task } from './state.ts'
 
 const NEVER = { endedIndex: toIndex(0), endedAt: wallMs(0) } as const
 

@@ -5,29 +5,10 @@
  * Pure. Compares the grants after each entry, so that none is missed when many entries are applied at once. After a
  * snapshot it is unknown who held a role in between.
  */
-import type { Index, NodeId } from '@hivemind/base'
-import type { Grant } from '@hivemind/control'
-import type { Kernel } from '../state.ts'
-
-export interface EndedGrant {
-  readonly role: string
-  /** Null: any member may have held the role. */
-  readonly member: NodeId | null
-  readonly fence: Index
-  /** The entry that ended it, or the one that a snapshot reaches to. */
-  readonly endedIndex: Index
-}
+import type { EndedGrant, GrantHistory, Kernel } from '../state.ts'
 
 /** Beyond this the list is replaced by one row for each role, with an unknown member. */
 const ENDED_MAX = 1_000
-
-export interface GrantHistory {
-  /** Grants after the last applied entry. */
-  readonly present: Map<string, Grant>
-  /** Whether each role had a limited number of holders. */
-  readonly limited: Map<string, boolean>
-  ended: readonly EndedGrant[]
-}
 
 export const startGrantHistory = ({ grants, roles }: Kernel['control']): GrantHistory => ({
   present: new Map(grants), limited: new Map([...roles.values()].map(({ id, holders }) => [id, holders > 0])), ended: []

@@ -12,7 +12,7 @@
 import { LIMITS, ticks } from '@hivemind/base'
 import type { CronJob } from '@hivemind/control'
 import { type Effects, note } from '../effect.ts'
-import { proposeBatch } from '../requests/proposals.ts'
+import { proposeBatch } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 
 /** A job waits for so long, which needs no repair. */

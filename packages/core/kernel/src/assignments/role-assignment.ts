@@ -16,7 +16,7 @@ import {
   runsOn
 } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
-import { proposeAsLeader } from '../requests/proposals.ts'
+import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 
 /** A proposal that is not applied by then is made again: 1 s by default. */

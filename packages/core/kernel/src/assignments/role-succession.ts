@@ -11,10 +11,8 @@ import {
   replacedMember
 } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
-import { proposeAsLeader } from '../requests/proposals.ts'
-import type { Kernel } from '../state.ts'
-
-export interface Succession { readonly role: string, readonly from: NodeId, readonly to: NodeId }
+import { proposeAsLeader } from '../proposals/proposals.ts'
+import type { Kernel, Succession } from '../state.ts'
 
 /** A proposal that was not applied by then is made again. */
 const REPROPOSE_TICKS = 50

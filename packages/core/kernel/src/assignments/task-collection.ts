@@ -7,7 +7,7 @@
 import { type Index, LIMITS, index as toIndex, type WallMs } from '@hivemind/base'
 import { type Control, tasksKeepMs } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
-import { proposeAsLeader } from '../requests/proposals.ts'
+import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 
 /** Every ten seconds by default. */

@@ -12,10 +12,10 @@ import { type Failure, failedPolicy } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
 import { isReturning, removalKey } from '../membership/failed-member-removal.ts'
 import { unreachableTicks } from '../membership/failure-age.ts'
-import { appliedConfiguration, includesNode } from '../replication/applied-configuration.ts'
-import { proposeAsLeader } from '../requests/proposals.ts'
+import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
+import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
-import { removalOf, wasNeverReady } from './never-ready.ts'
+import { removalOf, wasNeverReady } from '../proposals/never-ready.ts'
 
 /**
  * Ten minutes by default. A node that loads a large state is not unreachable, and one that lost its network or restarts

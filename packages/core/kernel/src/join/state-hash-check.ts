@@ -11,7 +11,7 @@ import { fingerprintText, type NodeId } from '@hivemind/base'
 import { type Effects, note } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Digest, PeerAddress, StatePoint } from '../message.ts'
-import { failPendingRequests } from '../requests/answers.ts'
+import { failPendingRequests } from '../proposals/answers.ts'
 import type { JoinState, Kernel } from '../state.ts'
 
 /** Hashes kept while a new approval is on its way: enough for some seconds of a busy cluster, in a few megabytes. */

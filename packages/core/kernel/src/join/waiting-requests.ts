@@ -7,7 +7,7 @@
 import { type ErrorDetails, LIMITS, ticks } from '@hivemind/base'
 import { errorFromCode, type JoinRequest } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
-import { proposeBatch } from '../requests/proposals.ts'
+import { proposeBatch } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 
 const WAITING_MAX = 1_000

@@ -7,12 +7,9 @@
  *
  * A crash of the leader's agent loses what was not saved, and postpones a removal by up to ten minutes.
  */
-import { type Index, type NodeId, type Ticks, ticks } from '@hivemind/base'
+import { type Index, type NodeId, ticks } from '@hivemind/base'
 import { type Failure, isUnreachable } from '@hivemind/control'
-import type { Kernel } from '../state.ts'
-
-/** `failed` is the index of the failure's entry. `since` is negative for one that an earlier process saw. */
-export interface KnownFailure { readonly failed: Index, readonly since: Ticks }
+import type { Kernel, KnownFailure } from '../state.ts'
 
 /** A count to save: for how many ticks the member has been unreachable. */
 export interface FailureAge { readonly member: NodeId, readonly failed: Index, readonly ticks: number }

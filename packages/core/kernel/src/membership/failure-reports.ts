@@ -10,17 +10,16 @@
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
-import {clearReports, confirmationRequests, decideFailures, expireReports,
-  ownAccusations,
-  REPORT_TICKS, REPROPOSE_TICKS, recordReport, type Verdict
+import {
+  type Accusation, clearReports, confirmationRequests, decideFailures, expireReports, ownAccusations, recordReport,
+  REPORT_TICKS, REPROPOSE_TICKS, type Verdict
 } from '@hivemind/swim'
 import type { Effects } from '../effect.ts'
 import type { FailureReport } from '../message.ts'
-import { isEstablishedLeader } from '../replication/consensus.ts'
-import { currentLeader } from '../replication/known-leader.ts'
-import { proposeBatch } from '../requests/proposals.ts'
+import { isEstablishedLeader } from '../consensus/consensus.ts'
+import { currentLeader } from '../consensus/known-leader.ts'
+import { proposeBatch } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
-import type { AccusationView } from '../view.ts'
 import { stepFailureDetector } from './failure-detector.ts'
 
 /** Report to the leader, or decide as the leader. */
@@ -131,4 +130,11 @@ export function accusationViews (kernel: Kernel): readonly AccusationView[] {
   if (kernel.leadsFrom === 0) return ownAccusations(kernel.swim).map(row => ({ ...row, accuser: self, ageTicks: 0 }))
   return [...reports.values()].flatMap(byAccuser =>
     [...byAccuser].map(([accuser, { at, ...row }]) => ({ ...row, accuser, ageTicks: tick - at })))
+}
+
+/** What an observer reports about a suspected member, before it is in the log. */
+export interface AccusationView extends Accusation {
+  readonly accuser: NodeId
+  /** Ticks since the leader last received it. */
+  readonly ageTicks: number
 }

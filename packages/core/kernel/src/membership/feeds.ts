@@ -9,7 +9,7 @@ import { fenceOf, type Role } from '@hivemind/control'
 import { type Feed, type Input as FeedInput, type FeedMessage, type Publication, start, step } from '@hivemind/feed'
 import { membersOf } from '@hivemind/raft'
 import { type Effects, note } from '../effect.ts'
-import { appliedConfiguration } from '../replication/applied-configuration.ts'
+import { appliedConfiguration } from '../consensus/applied-configuration.ts'
 import type { Kernel } from '../state.ts'
 import { countRefusedFrame } from './peer-authorization.ts'
 

@@ -6,13 +6,13 @@
  * voters has the leader's history. Only then does it archive its disk, and join again as a learner that becomes a
  * voter. Without a majority the agent ends after a while, and people decide (docs/how-to/recovery.md).
  */
-import { drawHex, type ErrorDetails, type Index, type NodeId, type Ticks, ticks } from '@hivemind/base'
+import { drawHex, type Index, type NodeId, ticks } from '@hivemind/base'
 import { type Draft, stalePolicy } from '@hivemind/control'
 import type { Effect } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Input } from '../input.ts'
 import type { Answer, AskMessage } from '../message.ts'
-import type { Kernel } from '../state.ts'
+import type { Kernel, Quarantine } from '../state.ts'
 import { memberAddresses } from './eviction.ts'
 import { frameError } from './peer-authorization.ts'
 
@@ -21,20 +21,6 @@ const QUARANTINE_TICKS = 3_000
 /** Between two requests. */
 const RETRY_TICKS = 25
 const DEADLINE_TICKS = 200
-
-export interface Quarantine {
-  /** Why the node is here. */
-  readonly error: ErrorDetails
-  /** Without a majority until then, the agent ends. */
-  readonly until: Ticks
-  /** `resign`: give up the vote. `wait`: until the configuration excludes this node. `return`: become a learner. */
-  step: 'resign' | 'wait' | 'return'
-  leader: NodeId | null
-  /** Index of the entry that took the vote away. */
-  resignedAt: Index
-  request: number
-  nextAt: Ticks
-}
 
 /** As the agent keeps it on disk. */
 export interface QuarantineReason { readonly code: string, readonly message: string }

@@ -11,14 +11,9 @@ import { type NodeId, ticks } from '@hivemind/base'
 import { limitsMembers } from '@hivemind/control'
 import { configurationsAfter } from '@hivemind/raft'
 import { type Effects, note } from '../effect.ts'
-import type { AskMessage, KnownPeers } from '../message.ts'
-import { appliedConfiguration, includesNode } from '../replication/applied-configuration.ts'
-import type { Kernel } from '../state.ts'
-
-type Here = AskMessage & { readonly type: 'here' }
-
-/** What a member has applied: until which entry, and who votes after it. */
-export type VoterReport = Pick<Here, 'appliedIndex' | 'leader' | 'voters' | 'learners'>
+import type { Here, KnownPeers } from '../message.ts'
+import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
+import type { Kernel, VoterReport } from '../state.ts'
 
 /** Reports that are kept. In a larger cluster most of them say the same. */
 const REPORTS_MAX = 64

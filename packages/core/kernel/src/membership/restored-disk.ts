@@ -13,12 +13,9 @@ import { type Message, status } from '@hivemind/raft'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Acknowledged } from '../message.ts'
-import { isLater, provenEntry } from '../replication/proven-entry.ts'
-import type { Kernel } from '../state.ts'
+import { isLater, provenEntry } from '../consensus/proven-entry.ts'
+import type { Kernel, StartPosition } from '../state.ts'
 import { fence } from './eviction.ts'
-
-/** The end of the log and the term with which a voter started, and the number of that start. */
-export type StartPosition = Acknowledged
 
 /** A Raft message proves what its sender has on disk. */
 export function recordAcknowledged (kernel: Kernel, from: NodeId, message: Message): void {

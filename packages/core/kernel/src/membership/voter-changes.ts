@@ -8,8 +8,8 @@ import {
   type Configuration, hasQuorum, type ProgressView, type RaftView, status as raftStatus, stepToward
 } from '@hivemind/raft'
 import { type Effects, note } from '../effect.ts'
-import { stepRaft } from '../replication/consensus.ts'
-import { proposeConfiguration } from '../requests/proposals.ts'
+import { stepRaft } from '../consensus/consensus.ts'
+import { proposeConfiguration } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 
 /** A learner is caught up when one append is enough for the rest. */

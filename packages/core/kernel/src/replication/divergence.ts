@@ -10,7 +10,7 @@ import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { fence } from '../membership/eviction.ts'
 import type { ActivePull, Kernel } from '../state.ts'
-import { appliedVoters } from './applied-configuration.ts'
+import { appliedVoters } from '../consensus/applied-configuration.ts'
 
 /** The leader has another history than this node. */
 export function stopOnDivergence (kernel: Kernel, from: NodeId, index: Index, effects: Effects): void {

@@ -18,13 +18,13 @@ import { forwardPending } from '../requests/request-forwarding.ts'
 import type { ActivePull, Kernel } from '../state.ts'
 import { applyEntries } from './applied-entries.ts'
 import { checkRejectedHistory } from './divergence.ts'
-import { endDoubts, isDegraded } from './known-leader.ts'
-import { isOutdatedPull, leaveRelay, signersFor } from './log-relay.ts'
-import { advanceRaft, restartRaft, rewriteTail } from './raft-log.ts'
+import { endDoubts, isDegraded } from '../consensus/known-leader.ts'
+import { isOutdatedPull, leaveRelay, signersFor } from '../upstream/log-relay.ts'
+import { advanceRaft, restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 import {
   BACKOFF_TICKS, backOff, chooseUpstream, hasBetterUpstream, hasOtherUpstream, isNearlyCaughtUp, isOtherUpstream,
   isStillSilent, silenceTimeout
-} from './upstream-selection.ts'
+} from '../upstream/upstream-selection.ts'
 
 const RETRY_TICKS = 5
 /** More entries than this are written at once, fewer may wait for later ones. An idle cluster writes fewer. */

@@ -8,7 +8,7 @@
  * received entries that contradict its log, so a false claim cannot make it lose data. A claim counts from a voter, or
  * from a second member (membership/raft-peers.ts).
  */
-import { type NodeId, type Ticks, ticks } from '@hivemind/base'
+import { type NodeId, ticks } from '@hivemind/base'
 import { type Effects, note } from '../effect.ts'
 import { isAdmitted } from '../membership/peer-authorization.ts'
 import { isLineageBelieved } from '../membership/raft-peers.ts'
@@ -20,9 +20,6 @@ import { switchToFollow, switchToRaft } from './replication-mode.ts'
 const SUSPEND_TICKS = 500
 /** After a false claim, ignore all claims for this long, so that they cost at most a tenth of the time. */
 const DISTRUST_TICKS = 5_000
-
-/** The search for a later generation than `lineage`. */
-export interface LineageProbe { readonly from: NodeId, readonly lineage: number, readonly until: Ticks }
 
 /** Every frame has the sender's generation, also those that are rejected. */
 export function checkLineage (kernel: Kernel, from: NodeId, stamp: Stamp, effects: Effects): void {

@@ -2,12 +2,12 @@
 
 import { index as toIndex } from '@hivemind/base'
 import { type Effects, note } from '../effect.ts'
-import { stopWatchingJoins } from '../join/never-ready.ts'
+import { stopWatchingJoins } from '../proposals/never-ready.ts'
 import type { Kernel } from '../state.ts'
-import { isInRaftLog } from './applied-configuration.ts'
-import { stepRaft, traceStart } from './consensus.ts'
+import { isInRaftLog } from '../consensus/applied-configuration.ts'
+import { stepRaft, traceStart } from '../consensus/consensus.ts'
 import { stopPull } from './log-follower.ts'
-import { restartRaft, rewriteTail } from './raft-log.ts'
+import { restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 
 /** A leader has this node in its configuration: entries come by Raft from now on. */
 export function switchToRaft (kernel: Kernel, effects: Effects): void {

@@ -10,11 +10,11 @@ import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { handleJoinRequest } from '../join/join-admission.ts'
 import type { Request } from '../message.ts'
-import { isEstablishedLeader, stepRaft } from '../replication/consensus.ts'
+import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
 import type { Kernel, LeaderRequest } from '../state.ts'
-import { answerRequester } from './answers.ts'
-import { knowsInheritedCommands } from './in-flight-commands.ts'
-import { holdRequest, propose, resultWithoutEntry } from './proposals.ts'
+import { answerRequester } from '../proposals/answers.ts'
+import { knowsInheritedCommands } from '../consensus/in-flight-commands.ts'
+import { holdRequest, propose, resultWithoutEntry } from '../proposals/proposals.ts'
 
 
 export function serveRequest (kernel: Kernel, work: LeaderRequest, effects: Effects): void {

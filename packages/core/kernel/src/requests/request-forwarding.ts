@@ -9,10 +9,10 @@ import type { Draft } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Answer, AskMessage, Request } from '../message.ts'
-import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../replication/known-leader.ts'
+import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
 import type { Kernel, PendingRequest, Requester } from '../state.ts'
 import { withActors } from './actors.ts'
-import { answerLocally, answerRequester, changedOnFailure, endRequest } from './answers.ts'
+import { answerLocally, answerRequester, changedOnFailure, endRequest } from '../proposals/answers.ts'
 import { serveRequest } from './leader-requests.ts'
 
 /** Send a request again when the answer takes longer: the frame may have been lost. */

@@ -14,7 +14,7 @@ import { isSoleVoter, votersOf } from '../membership/configuration.ts'
 import { hasQuorum } from '../membership/quorum.ts'
 import { type Ready, send } from '../ready.ts'
 import { becomeLeader } from '../replication/leader.ts'
-import { configurationOf, lastIndexOf, lastTermOf } from '../replication/log.ts'
+import { configurationOf, lastIndexOf, lastTermOf } from '../log.ts'
 import { becomeFollower, enterTerm, extendElectionTimeout, resetElectionTimer } from '../role.ts'
 import type { Raft } from '../state.ts'
 

@@ -16,7 +16,7 @@ import type { Message } from '../input.ts'
 import { votersOf } from '../membership/configuration.ts'
 import { type Ready, send } from '../ready.ts'
 import { mergeEntries } from '../replication/follower.ts'
-import { batchAfter, configurationOf, lastIndexOf, lastTermOf, termIn } from '../replication/log.ts'
+import { batchAfter, configurationOf, lastIndexOf, lastTermOf, termIn } from '../log.ts'
 import type { Raft } from '../state.ts'
 
 type VoteRequest = Message & { type: 'vote-request' }

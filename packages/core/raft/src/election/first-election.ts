@@ -11,7 +11,7 @@
  */
 import { draw, type NodeId, ticks } from '@hivemind/base'
 import { hasQuorum } from '../membership/quorum.ts'
-import { configurationOf } from '../replication/log.ts'
+import { configurationOf } from '../log.ts'
 import type { Raft } from '../state.ts'
 
 export function startupPeerConnected (raft: Raft, peer: NodeId): void {

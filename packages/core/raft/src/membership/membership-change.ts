@@ -8,7 +8,7 @@
  */
 import { LIMITS } from '@hivemind/base'
 import type { Ready, Reason } from '../ready.ts'
-import { configurationIndexOf, configurationOf } from '../replication/log.ts'
+import { configurationIndexOf, configurationOf } from '../log.ts'
 import type { Configuration, LeaderState, Raft } from '../state.ts'
 import {
   formatConfiguration, isConfiguration, sameIds, votersChanged, votesIn, withoutOutgoing

@@ -11,7 +11,7 @@
 import { index } from '@hivemind/base'
 import type { Ready } from '../ready.ts'
 import type { Raft } from '../state.ts'
-import { termIn } from './log.ts'
+import { termIn } from '../log.ts'
 
 /** End the repair if the log is complete again. */
 export function finishRepair (raft: Raft, ready: Ready): void {

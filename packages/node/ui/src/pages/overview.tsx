@@ -10,9 +10,9 @@ import { hrefOf } from '../model/address.ts'
 import { headlines } from '../model/events.ts'
 import { countText, numberText, percentText } from '../model/format.ts'
 import { sumOf, toneOfErrors, totalOf } from '../model/series.ts'
-import { ApplicationTable } from './applications.tsx'
-import { NodeMap } from './node-map.tsx'
-import { useErrorsNow } from './route.tsx'
+import { ApplicationTable } from './applications/applications.tsx'
+import { NodeMap } from './nodes/node-map.tsx'
+import { useErrorsNow } from './traffic/route.tsx'
 
 const [ENTRIES, HEADLINES, APPLICATIONS] = [100, 9, 8]
 

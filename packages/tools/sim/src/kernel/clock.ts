@@ -1,26 +1,26 @@
 /**
- * One tick of the kernel simulation: links, network, disks, the clock of each node, operator and clients.
+ * One tick of the kernel simulation: links, network, disks, the clock of each node, operator and clients. Pure but for
+ * the promises of disks.
  *
- * Pure but for the promises of disks.
+ * Wall clocks may be wrong by hours or days for a while, and are then corrected. That must not remove or postpone
+ * anything (kernel/steady-clock.ts). These errors have their own random numbers, so that known seeds keep their
+ * meaning.
  */
-
-import type { NodeId } from '@hivemind/base'
+import { draw, type NodeId, type Prng, prng } from '@hivemind/base'
 import { arrivals } from '../network.ts'
 import { advance } from '../simulated-file-system.ts'
-import { guarded, tally } from '../simulation.ts'
-import { runClient } from './clients.ts'
+import { fail, guarded, tally } from '../simulation.ts'
+import { runClient } from './workload/clients.ts'
 import { linkFor, updateLinks } from './connections.ts'
 import { resumePaused } from './fault-injection.ts'
 import { forgeMessages } from './forged-messages.ts'
-import { tickNode } from './idle-ticks.ts'
-import { checkLiveness } from './liveness-checks.ts'
+import { checkLiveness, tickNode } from './node-checks.ts'
 import { continuePull } from './log-replication.ts'
-import { deliver, type KernelNode } from './node.ts'
-import { runOperator } from './operator.ts'
+import { deliver, type KernelNode, trueTime } from './node.ts'
+import { runOperator } from './workload/operator.ts'
 import type { Frame, KernelSimulation } from './simulation.ts'
-import { runSubscriber } from './subscribers.ts'
-import { runTasks } from './task-execution.ts'
-import { updateWrongClocks } from './wrong-clocks.ts'
+import { runSubscriber } from './workload/subscribers.ts'
+import { runTasks } from './workload/task-execution.ts'
 
 /** Run one tick, then let all promises settle that do not wait for a later one. */
 export async function runTick (sim: KernelSimulation): Promise<void> {
@@ -61,4 +61,36 @@ function receiveFrame (sim: KernelSimulation, from: NodeId, to: NodeId, { stamp,
   if (node?.kernel == null) return
   if (linkFor(sim, from, to).connection !== connection) return tally(sim, 'frames lost with their connection')
   deliver(sim, node, { type: 'frame', from, stamp, framed })
+}
+
+const HOUR_MS = 3_600_000
+const WRONG_PERMILLE = 3
+const WRONG_HOURS_MAX = 24 * 30
+const WRONG_TICKS_MIN = 20
+
+export const wrongClocks = (seed: Prng): { prng: Prng } => ({ prng: prng(seed ^ 0x636c6f63) })
+
+export function updateWrongClocks (sim: KernelSimulation): void {
+  for (const node of sim.nodes.values()) {
+    if (node.wrongUntil > sim.tick || node.kernel === null || node.clock === null) continue
+    node.wrongMs = 0
+    if (draw(sim.wrongClocks, 1_000) >= WRONG_PERMILLE || node.clock.other !== null) continue
+    const steadyTicks = sim.tick - node.clock.offset.since / 20
+    if (steadyTicks < 2 * WRONG_TICKS_MIN) continue
+    const hours = 2 + draw(sim.wrongClocks, WRONG_HOURS_MAX)
+    node.wrongMs = (draw(sim.wrongClocks, 3) === 0 ? -1 : 1) * hours * HOUR_MS
+    node.wrongUntil = sim.tick + WRONG_TICKS_MIN + draw(sim.wrongClocks, Math.floor(steadyTicks / 2))
+    tally(sim, 'clocks wrong by hours or days')
+  }
+}
+
+/** Clocks may be an hour ahead, and jobs with them. */
+export function checkPostponedJobs (sim: KernelSimulation): void {
+  for (const { id, kernel } of sim.nodes.values()) {
+    for (const job of kernel?.control.jobs.values() ?? []) {
+      const aheadMs = job.tickedAt - trueTime(sim.tick)
+      if (aheadMs > 1.1 * HOUR_MS)
+        return fail(sim, 'liveness', `${id}: job ${job.id} was postponed by ${Math.round(aheadMs / HOUR_MS)} hours`)
+    }
+  }
 }

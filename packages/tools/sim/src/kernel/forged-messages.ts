@@ -8,7 +8,7 @@
 import { draw, type Index, index, type NodeId, type Prng, prng, type Term, term } from '@hivemind/base'
 import { type Framed, stamp } from '@hivemind/kernel'
 import { type Entry, type Message, status } from '@hivemind/raft'
-import { FORGED_PAYLOAD } from '../checkers/forged-never-applied.ts'
+import { FORGED_PAYLOAD } from '../checkers/intruders.ts'
 import { bytesOf } from '../marks.ts'
 import { cut } from '../network.ts'
 import { pick } from '../random.ts'

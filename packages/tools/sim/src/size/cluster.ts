@@ -10,7 +10,7 @@ import {
   type Answer, clusterStatus, type Effect, type Input, idleTicks, type JoinPlan, type Kernel, stamp, startKernel, step
 } from '@hivemind/kernel'
 import type { Entry, HardState } from '@hivemind/raft'
-import { unreachable } from '../kernel/join-protocol.ts'
+import { unreachable } from '../kernel/connections.ts'
 import { toolsOf } from '../kernel/kernel-tools.ts'
 
 export const RELEASE = '0.1.2'

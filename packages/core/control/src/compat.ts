@@ -1,0 +1,90 @@
+/**
+ * What later releases added to the log, and since when: the leader writes it only when every member understands it.
+ *
+ * A member that does not know an entry type keeps the entry and counts it, so its state lacks the effect for good, also
+ * after its upgrade, and differs from that of all others. That holds for plain members as for voters: they serve the
+ * state to roles, and to nodes that join. So one member of an older release holds an addition back, reachable or not.
+ *
+ * Pure.
+ */
+import { type ErrorDetails, type Index, isOlder } from '@hivemind/base'
+import { declaresRights } from './access/protected-kinds.ts'
+import { changesSetting } from './settings.ts'
+import { errorOf } from './errors.ts'
+import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
+import { hasSelector } from './roles/placement.ts'
+import { declaresSize, namesArchive } from './roles/source.ts'
+import type { Control } from './state.ts'
+import { put } from './state-hash.ts'
+import type { Draft } from './entries/envelope.ts'
+
+type Content = Pick<Draft, 'type' | 'body'>
+
+export interface Addition {
+  /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
+  readonly name: string
+  /** The first release that applies it. */
+  readonly since: string
+  /** Whether an entry is of the new type, or has the new field or value. */
+  readonly isIn: (entry: Content) => boolean
+}
+
+/** Every addition since 0.1.0, in order. It stays here while clusters may have members of an older release. */
+export const ADDITIONS: readonly Addition[] = [
+  { name: 'distributing the code of a role', since: '0.1.1', isIn: namesArchive },
+  { name: 'feeds with a declared size', since: '0.1.1', isIn: declaresSize },
+  { name: 'secrets', since: '0.1.1', isIn: ({ type }) => type.startsWith('secret-') },
+  { name: 'enabling a role on nodes with certain tags, also later ones', since: '0.1.1', isIn: hasSelector },
+  { name: 'returning the use of a token after a failed join', since: '0.1.1', isIn: returnsUse },
+  { name: 'limiting what members write', since: '0.1.1', isIn: changesSetting('members.write') },
+  { name: 'join tokens with tags', since: '0.1.1', isIn: setsTags },
+  { name: 'join tokens for the successor of a node', since: '0.1.1', isIn: namesReplaced },
+  { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights },
+  { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') }
+]
+
+/** An addition that is not written yet, and the names of the members that must be upgraded first. */
+export interface HeldBack { readonly name: string, readonly since: string, readonly behind: readonly string[] }
+
+type Members = Pick<Control, 'members'>
+
+const namesBehind = ({ members }: Members, since: string): string[] =>
+  [...members.values()].filter(({ version }) => isOlder(version, since)).map(({ name }) => name).sort()
+
+/** Whether no member runs an older release. */
+export const everyoneRuns = (control: Members, release: string): boolean => namesBehind(control, release).length === 0
+
+export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] => additions
+  .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))
+  .filter(({ behind }) => behind.length > 0)
+
+const NAMES_SHOWN = 5
+
+/** Leader: the error for an entry that some member would not understand. */
+export function checkUnderstood (control: Members, entry: Content, additions = ADDITIONS): ErrorDetails | null {
+  const [first] = heldBack(control, additionsIn(entry, additions))
+  if (first === undefined) return null
+  const { name, since, behind } = first
+  const more = behind.length > NAMES_SHOWN ? ` and ${behind.length - NAMES_SHOWN} more` : ''
+  const names = `${behind.slice(0, NAMES_SHOWN).join(', ')}${more}`
+  return errorOf('HIVE_UPGRADE_PENDING', `${name} needs release ${since} on every node, and an older one runs on ${names}`)
+}
+
+/**
+ * What a role writes is inside another entry. Events, which most entries are, contain nothing that a node must know.
+ */
+function additionsIn (entry: Content, additions: readonly Addition[]): readonly Addition[] {
+  if (entry.type === 'event-appended') return []
+  const written = entry.type === 'role-wrote' ? (entry.body as { readonly fact: Content }).fact : entry
+  return additions.filter(({ isIn }) => isIn(entry) || isIn(written))
+}
+
+/** An entry was applied: remember the releases that every member needs from now on, also those that join later. */
+export function recordAdditions (control: Control, entry: Content, index: Index): void {
+  for (const { name, since } of additionsIn(entry, ADDITIONS))
+    if (!control.releases.has(since)) put(control, 'releases', since, { id: since, addition: name, index })
+}
+
+/** Whether the log has something that a release does not understand, so that it cannot join any more. */
+export const isTooOld = ({ releases }: Pick<Control, 'releases'>, version: string): boolean =>
+  [...releases.keys()].some(since => isOlder(version, since))

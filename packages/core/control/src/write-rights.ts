@@ -1,0 +1,150 @@
+/**
+ * Rights to write: what a member that does not vote may put into the log by itself, so that a compromised node is one
+ * lost node.
+ *
+ * Pure. The leader checks it with each proposal. An entry of the log was permitted when it was proposed, so applying it
+ * checks nothing, and members of older releases agree.
+ */
+import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
+import { settingOf } from './settings.ts'
+import { everyoneRuns } from './compat.ts'
+import type { Draft, EntryBodies, EntryType, } from './entries/envelope.ts'
+import { errorOf } from './errors.ts'
+import { mayRunOn } from './roles/placement.ts'
+import type { Control, JoinRequest, Role } from './state.ts'
+import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './access/protected-kinds.ts'
+
+/** In which the SDK keeps when the schedules of roles ran. */
+const LAST_RUN_KIND = 'role-schedule'
+/** For so long a new member may set the tags of its join token. */
+const TAGS_MS = 60 * 60_000
+
+type Body<Type extends EntryType> = EntryBodies[Type]
+
+/**
+ * Whether the successor of a member gets a role that named it. One that manages machines or users needs an operator, a
+ * token for that purpose, or a successor that votes.
+ */
+export function mayInherit (
+  control: Pick<Control, 'tokens' | 'roles'>, role: Role, { claim, voter, token }: JoinRequest,
+  by: 'token' | 'operator'
+): boolean {
+  const isForIt = token !== null && control.tokens.get(token.id)?.replaces === claim.name
+  return by === 'operator' || voter || isForIt || !managesOthers(control, role)
+}
+
+/** Whether members that do not vote are limited to writes of their own. */
+export const limitsMembers = (control: Pick<Control, 'settings' | 'epochs'>): boolean =>
+  settingOf(control, 'members.write') === 'own'
+
+/** Events with which a role lets nodes join, and removes them. */
+const MEMBERSHIP_EVENTS: ReadonlySet<string> = new Set(['token-created', 'member-removed'])
+
+/** Whether a role may write resources of some kinds, or let nodes join. */
+const writesAny = ({ proposes: { resources, events } }: Role, isOne: (kind: string) => boolean): boolean =>
+  resources.some(kind => kind === '*' || isOne(kind)) || events.some(event => MEMBERSHIP_EVENTS.has(event))
+
+/** Whether a role manages others, as one that creates machines or admits users does. */
+const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>
+  writesAny(role, kind => isPrivileged(control, kind))
+
+/**
+ * Whether a member may hold a role. One that lets nodes join only works on voters; one that manages machines or users
+ * also on members that somebody chose for it.
+ */
+export function mayHold (control: Control, role: Role, member: NodeId): boolean {
+  if (!limitsMembers(control) || !managesOthers(control, role) || control.voters.includes(member)) return true
+  if (role.proposes.events.some(event => MEMBERSHIP_EVENTS.has(event))) return false
+  return role.members.length > 0 || role.selector !== undefined
+}
+
+/**
+ * @param entry - it is well-formed
+ * @returns why a member may not write it; null when it may
+ */
+export function checkWriter (control: Control, writer: NodeId, entry: Draft, now: WallMs): ErrorDetails | null {
+  if (control.voters.includes(writer) || !limitsMembers(control)) return null
+  return mayWrite(control, writer, entry, now) ? null : denied(control, writer, `write an entry of type ${entry.type}`)
+}
+
+const denied = (control: Pick<Control, 'members'>, member: NodeId, wish: string): ErrorDetails => errorOf(
+  'HIVE_WRITE_DENIED', `${control.members.get(member)?.name ?? member} does not vote, so it may not ${wish}`
+)
+
+type Members = Pick<Control, 'members' | 'voters' | 'settings' | 'epochs'>
+
+/** @returns why a member may not get something done that only voters decide; null when it may */
+export const checkVoterOnly = (control: Members, member: NodeId, wish: string): ErrorDetails | null =>
+  control.voters.includes(member) || !limitsMembers(control) ? null : denied(control, member, wish)
+
+/** @returns why the role on another node does not change anything for a member; null when it may */
+export function checkAsker (control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string): ErrorDetails | null {
+  const role = control.roles.get(id)
+  return role === undefined || !writesAny(role, kind => isProtected(control, kind))
+    ? null
+    : checkVoterOnly(control, asker, `have role ${id} change anything`)
+}
+
+/**
+ * The same for a role on another node. One that observes machines runs them: it changes their disks and opens their
+ * consoles without a write to the log that the leader could refuse.
+ */
+export function checkRemoteAsker (
+  control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string
+): ErrorDetails | null {
+  const runsMachines = control.roles.get(id)?.observes?.some(kind => isPrivileged(control, kind)) === true
+  return runsMachines
+    ? checkVoterOnly(control, asker, `have role ${id} of another node change anything`)
+    : checkAsker(control, asker, id)
+}
+
+function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now: WallMs): boolean {
+  const fields = body as Readonly<Record<string, unknown>>
+  switch (type) {
+    case 'key-claimed':
+    case 'key-released': return !isName(String(fields['key'])) && !touchesAdminKind(control, { type, body })
+    case 'event-appended':
+    case 'role-update-reported':
+    case 'task-begun':
+    case 'task-reported': return true
+    case 'resource-created':
+    case 'resource-changed':
+    case 'resource-removed': return mayKeep(control, { type, body })
+    case 'role-wrote': return mayRoleWrite(control, writer, body as Body<'role-wrote'>)
+    case 'member-left':
+    case 'member-drained': return fields['member'] === writer
+    case 'member-tagged': return mayTag(control, writer, body as Body<'member-tagged'>, now)
+    default: return false
+  }
+}
+
+/** Whether a key is the name of a resource. Whoever claims one as an explicit key takes the name from others. */
+const isName = (key: string): boolean => key.startsWith('name-')
+
+/** A member keeps resources of kinds that no role defines. */
+function mayKeep (control: Control, entry: Pick<Draft, 'type' | 'body'>): boolean {
+  const { keys = [] } = entry.body as { readonly keys?: readonly string[] }
+  const kind = kindIn(control, entry)
+  const isReserved = isProtected(control, kind) || kind === LAST_RUN_KIND || control.kinds.get(kind)?.role !== undefined
+  return !isReserved && !keys.some(isName) && !touchesAdminKind(control, entry)
+}
+
+/** What a role declares, it may write; whether the member holds the role is checked with every entry. */
+function mayRoleWrite (control: Control, writer: NodeId, { role: id, fact }: Body<'role-wrote'>): boolean {
+  if (touchesAdminKind(control, fact)) return false
+  const role = control.roles.get(id)
+  return role === undefined || !isPrivileged(control, kindIn(control, fact)) || mayHold(control, role, writer)
+}
+
+/**
+ * Tags bring roles, so a member does not choose its own: it gets those of its join token. While a member of release
+ * 0.1.0 does not understand that, a new member writes them itself, once. None brings it a role that manages others.
+ */
+function mayTag (control: Control, writer: NodeId, { member, put, drop }: Body<'member-tagged'>, now: WallMs): boolean {
+  if (everyoneRuns(control, '0.1.1')) return false
+  const own = control.members.get(writer)
+  if (own === undefined || member !== writer || own.tags !== undefined || drop.length > 0) return false
+  const after = { id: writer, tags: put }
+  return now - own.joinedAt < TAGS_MS && ![...control.roles.values()].some(role =>
+    role.holders > 0 && managesOthers(control, role) && !mayRunOn(role, own) && mayRunOn(role, after))
+}

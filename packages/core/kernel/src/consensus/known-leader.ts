@@ -1,0 +1,65 @@
+/** The leader that this node knows, and whether the cluster is degraded because there is none. Pure. */
+
+import { type NodeId, TIMES } from '@hivemind/base'
+import { leaderOf, status as raftStatus } from '@hivemind/raft'
+import { dissentingMember } from './split-cluster.ts'
+import type { Kernel } from '../state.ts'
+import { appliedVoters } from './applied-configuration.ts'
+
+/** The leader to send requests to; null when none is known. */
+export function currentLeader (kernel: Kernel): NodeId | null {
+  return kernel.mode === 'follow' && kernel.upstream.degraded ? null : knownLeader(kernel)
+}
+
+/** The name of a leader that this node only hears of through others: it cannot send it requests. */
+export function unreachedLeader (kernel: Kernel): string | null {
+  const leader = currentLeader(kernel)
+  if (kernel.mode !== 'follow' || leader === null || kernel.open.has(leader) || isDegraded(kernel)) return null
+  return kernel.control.members.get(leader)?.name ?? leader
+}
+
+/** Whether there was no proof of a leader with a quorum for too long. */
+export const isDegraded = (kernel: Kernel): boolean =>
+  kernel.phase === 'member' && kernel.tick - kernel.leaderSeenAt > TIMES.degradedTicks
+
+/** Whether this node has caught up with a leader that its own log names as a voter. */
+export function isCaughtUp (kernel: Kernel): boolean {
+  const { control, mode, raft, upstream } = kernel
+  const leader = currentLeader(kernel)
+  if (leader === null || kernel.phase !== 'member' || isDegraded(kernel)) return false
+  const hasLog =
+    mode === 'raft' ? control.appliedTerm === raftStatus(raft).term : control.appliedIndex >= upstream.commit
+  return hasLog && appliedVoters(control).includes(leader)
+}
+
+/**
+ * A leader was heard. Once this node has caught up, it forgets what single members claimed, and for whom an operator
+ * vouched: none of that says anything about the next time without a leader.
+ *
+ * @returns whether it forgot something
+ */
+export function endDoubts (kernel: Kernel): boolean {
+  const { evictionNotice, doubtedPeers, vouchedPeers } = kernel
+  if ((evictionNotice === null && doubtedPeers.size + vouchedPeers.size === 0) || !isCaughtUp(kernel)) return false
+  if (dissentingMember(kernel) === null) kernel.evictionNotice = null
+  doubtedPeers.clear()
+  vouchedPeers.clear()
+  return true
+}
+
+/** Why nothing can be changed now, with the voters that this node does not reach. */
+export function degradedReason (kernel: Kernel): string {
+  const { members, voters, outgoing } = kernel.control
+  const missing = appliedVoters(kernel.control)
+    .filter(id => id !== kernel.self && !kernel.open.has(id))
+    .map(id => members.get(id)?.name ?? id)
+  const needed = (of: readonly NodeId[]): string => `${Math.floor(of.length / 2) + 1} of ${of.length}`
+  const joint = outgoing.length > 0 ? ` and ${needed(outgoing)} outgoing ones` : ''
+  const unreached = missing.length > 0 ? `; ${kernel.name} does not reach ${missing.join(', ')}` : ''
+  return `no leader has a quorum (it needs ${needed(voters)} voters${joint})${unreached}`
+}
+
+/** The latest known leader, even if its cluster is degraded; null when none is known. */
+export function knownLeader (kernel: Kernel): NodeId | null {
+  return kernel.mode === 'raft' ? leaderOf(kernel.raft) : kernel.upstream.leader
+}

@@ -1,0 +1,43 @@
+/**
+ * Calls: requests of an agent to another one, each answered with a stream of frames.
+ *
+ * Most members have no connection to each other, so a call dials the peer first. The connection is closed when it has
+ * been idle for a while (connection-pruning.ts), so an answer that takes longer must contain a frame now and then.
+ */
+import { LIMITS, type NodeId } from '@hivemind/base'
+import type { Connection } from '@libp2p/interface'
+import type { Libp2p } from 'libp2p'
+import { toMultiaddr } from '../addresses.ts'
+import { notConnected, requestFrames } from './bulk.ts'
+import { dialError } from '../dialing/dial-errors.ts'
+import { checkLength } from '../framing.ts'
+import { NET_LIMITS } from '../limits.ts'
+import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+
+/**
+ * @param own - a connection that nothing else uses
+ * @throws {HivemindError} see `Net.call`
+ */
+export async function * call (
+  node: Pick<Libp2p, 'dial'>, peers: PeerConnections, to: NodeId, frame: Uint8Array, signal: AbortSignal,
+  own?: Connection
+): AsyncGenerator<Uint8Array, void, void> {
+  checkLength(frame.byteLength, LIMITS.frameBytesMax)
+  signal.throwIfAborted()
+  const peer = peers.find(to)
+  if (peer?.options.admitted !== true) throw notConnected(to)
+  const connection = own ?? peers.first(to) ?? await dial(node, peer, signal)
+  yield * requestFrames(connection, 'call', frame, signal, peer.counters)
+}
+
+async function dial (node: Pick<Libp2p, 'dial'>, { id, options }: Peer, signal: AbortSignal): Promise<Connection> {
+  const { addresses } = options
+  if (addresses.length === 0) throw notConnected(id)
+  const either = AbortSignal.any([signal, AbortSignal.timeout(NET_LIMITS.dialTimeoutMs)])
+  try {
+    return await node.dial(addresses.map(text => toMultiaddr(text, id)), { signal: either })
+  } catch (error) {
+    signal.throwIfAborted()
+    throw dialError(error, `${id} at ${addresses.join(', ')}`)
+  }
+}

@@ -1,0 +1,34 @@
+/** Errors of other nodes (proto/error.proto). Long texts are truncated. */
+import { type ErrorDetails, EXIT, type ExitCode } from '@hivemind/base'
+import { BOUNDS } from '../bounds.ts'
+import { outOfRange } from '../errors.ts'
+import { code, count, enumField, text, truncate } from '../fields.ts'
+import type { hivemind } from '../generated/messages.js'
+
+const CHANGED = ['no', 'unknown'] as const
+const RETRY = ['no', 'yes'] as const
+const EXITS: ReadonlySet<number> = new Set(Object.values(EXIT))
+
+export const fromErrorDetails = (error: ErrorDetails): hivemind.ErrorDetails.$Properties => ({
+  code: error.code,
+  message: truncate(error.message, BOUNDS.errorMessageBytesMax),
+  hint: truncate(error.hint, BOUNDS.errorHintBytesMax),
+  exit: error.exit,
+  status: error.status,
+  changed: CHANGED.indexOf(error.changed),
+  retry: RETRY.indexOf(error.retry)
+})
+
+export function toErrorDetails (raw: hivemind.ErrorDetails.$Properties): ErrorDetails {
+  const exit = count(raw.exit, 'error exit', 255)
+  if (!EXITS.has(exit)) throw outOfRange('error exit', exit, `one of ${[...EXITS].join(', ')}`)
+  return {
+    code: code(raw.code, 'error code'),
+    message: text(raw.message, 'error message', BOUNDS.errorMessageBytesMax),
+    hint: text(raw.hint, 'error hint', BOUNDS.errorHintBytesMax),
+    exit: exit as ExitCode,
+    status: count(raw.status, 'error status', 599, 400),
+    changed: enumField(raw.changed, 'error changed', CHANGED),
+    retry: enumField(raw.retry, 'error retry', RETRY)
+  }
+}
