@@ -16,7 +16,7 @@ const WAIT_MS = 3_600_000
 const guest = z.object({ name: z.string().min(1).max(128) })
 const move = guest.extend({ to: z.string().min(1).max(128).optional() })
 
-/** A later attempt does not give the order again, but waits for what is left of it. */
+/** Make an order idempotent: a retry of the task does not give it again, and only waits for its result. */
 const once = (order: Order, task: string): Order => vm => vm.task === task ? {} : { ...order(vm), task }
 
 async function executeOrder (order: Order, vm: Vm, context: ActionContext<unknown, PlacementView>) {

@@ -1,14 +1,9 @@
 /**
- * Which addresses guests and nodes get in their networks. Pure.
+ * Assigns IP and MAC addresses to guests and nodes, and derives the unique keys that reserve them in the log. Pure.
  *
- * The log refuses an address that something else has, so this only has to avoid most conflicts. In each network the
- * next address is the one after the last, so that a released one rests until all others were used: neighbours may still
- * know its former MAC.
- *
- * The addresses and MACs of guests as unique keys. Pure.
- *
- * `placement` claims them, and not the schema of the kind: a schema with keys cannot be given to a kind that has
- * resources already, and people have described their machines as `vm` before this role existed.
+ * The log refuses an address that another resource has, so this code only has to make conflicts rare. Neighbours may
+ * still know the old MAC of a released address. So addresses are assigned round-robin, and a released one is used again
+ * as late as possible.
  */
 import { createHash } from 'node:crypto'
 import type { ResourceRow } from '@hivemind/role'
@@ -18,7 +13,7 @@ import { addressOf, numberOf } from '../shared/subnet.ts'
 import type { NetworkCard, Vm } from '../shared/vm.ts'
 import type { PlacementView } from './view.ts'
 
-/** As it is in the log, where an empty address would be a unique key. */
+/** A network card as the log stores it. An unassigned address is absent, because an empty one would be a unique key. */
 export type Card = Pick<NetworkCard, 'network'> & Partial<NetworkCard>
 
 export interface Assignment {
@@ -26,7 +21,7 @@ export interface Assignment {
   readonly cards: ReadonlyMap<string, readonly Card[]>
   /** Addresses that nodes get. */
   readonly added: ReadonlyArray<Omit<NodeAddress, 'id'>>
-  /** Those whose network or node is gone. */
+  /** The addresses of nodes to release, because their network or their node is gone. */
   readonly removed: readonly NodeAddress[]
 }
 
@@ -40,7 +35,7 @@ export class AddressAssigner {
   /** Number of the address that was given last, by the id of the network. */
   readonly #last: Map<string, number>
 
-  /** @param last - `last` of an earlier process */
+  /** @param last - the state that the role has saved before it went to sleep */
   constructor (last: LastAddresses = []) { this.#last = new Map(last) }
 
   get last (): LastAddresses { return [...this.#last] }
@@ -91,11 +86,11 @@ export class AddressAssigner {
 
 const isIncomplete = ({ address, mac }: NetworkCard): boolean => address === '' || mac === ''
 
-/** False for a guest whose network is full or unknown, and that has all else. */
+/** Whether the cards differ from those in the log. They may not, if a network is full or unknown. */
 const isNew = (vm: Vm | undefined, cards: readonly Card[]): boolean =>
   cards.some(({ address = '', mac }, index) => vm?.networks[index]?.address !== address || vm.networks[index]?.mac !== mac)
 
-/** Each hypervisor has an address in each network that guests use, so that it reaches them. */
+/** The hypervisors that lack an address in a VXLAN with guests. Each needs one to reach those guests. */
 function missingNodes (
   { vms, hosts, networks, nodeAddresses }: AddressView
 ): ReadonlyArray<{ readonly network: Network, readonly node: string }> {
@@ -108,7 +103,7 @@ function missingNodes (
       .filter(([node]) => !present.has(`${network.id} ${node}`)).map(([node]) => ({ network, node })))
 }
 
-/** What guests, nodes and gateways have. */
+/** The IP and MAC addresses that guests, kept disks, nodes and gateways have. */
 class UsedAddresses {
   readonly #numbers = new Set<number>()
   readonly #macs = new Set<string>()
@@ -131,21 +126,25 @@ class UsedAddresses {
     if (number !== null) this.#numbers.add(number)
   }
 
-  /** @returns whether it was free */
+  /**
+   * Reserve an address.
+   *
+   * @returns false if it was in use already
+   */
   take (number: number): boolean {
     if (this.#numbers.has(number)) return false
     this.#numbers.add(number)
     return true
   }
 
-  /** The highest one between two numbers; the one before the first if there is none. */
+  /** The highest address in use within a range; `first - 1` if there is none. */
   highest (first: number, last: number): number {
     let highest = first - 1
     for (const number of this.#numbers) if (number > highest && number <= last) highest = number
     return highest
   }
 
-  /** A locally administered one that follows from the guest, so that it is the same when it is assigned again. */
+  /** A locally administered MAC. It is derived from the guest's id, so a repeated assignment gives the same MAC. */
   newMac ({ id }: Vm, card: number): string {
     for (let attempt = 0; ; attempt++) {
       const hash = createHash('sha256').update(`${id} ${card} ${attempt}`).digest('hex').slice(0, 10)
@@ -162,7 +161,12 @@ const keysOf = ({ networks = [] }: { readonly networks?: readonly Partial<Card>[
     ...address === '' ? [] : [`ip-${address}`], ...mac === '' ? [] : [`mac-${mac}`]
   ])
 
-/** The keys of a guest with a new definition. Those that an operator gave it stay. */
+/**
+ * The unique keys of a guest after its definition has changed to `next`. Keys that an operator has added stay.
+ *
+ * `placement` claims these keys instead of the schema. A kind that has resources already cannot get a schema with keys,
+ * and a team may have used the kind `vm` before it enabled this role.
+ */
 export const vmKeys = ({ keys, definition }: Pick<ResourceRow, 'keys' | 'definition'>, next: object): string[] => {
   const before = keysOf(definition)
   return [...new Set([...keys.filter(key => !before.includes(key)), ...keysOf(next)])]

@@ -8,7 +8,7 @@ const machine = z.string().regex(
   new RegExp(`^(${CLOUD_NAMES.join('|')}):[A-Za-z0-9-]{1,64}$`),
   `expected PROVIDER:ID, where the provider is one of ${CLOUD_NAMES.join(', ')}`
 )
-/** An Ed25519 key as a peer ID. A name would pass to the node that replaces this one, on another machine. */
+/** `fence.machines` takes the IDs of nodes, because a name can pass to a new node on another machine. */
 const NODE_ID = /^12D3KooW\w+$/
 
 export const config = z.strictObject({
@@ -31,7 +31,7 @@ export const config = z.strictObject({
         .describe('How long a node is unreachable before it is switched off.'),
       timeoutSeconds: z.int().min(1).max(600).default(30)
         .describe('How long the command or the provider may take, before it is tried again.'),
-      // These have no defaults, which would reach the log: release 0.1.2 refuses settings that it does not know.
+      // Release 0.1.2 refuses settings that it does not know. A default would reach the log, so these have none.
       promote: z.boolean().optional()
         .describe('Whether a lost node is switched off so that the standbys of its volumes are promoted.'),
       providers: z.strictObject(powerSettings).optional().describe('Providers that switch machines off.'),

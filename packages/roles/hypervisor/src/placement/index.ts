@@ -38,7 +38,7 @@ import { standbyAges } from './standbys/status.ts'
 import { trackPlacement } from './view.ts'
 
 
-/** With descriptions of their fields, for the reference. */
+/** The kinds that this role writes. The reference manual is generated from the descriptions of their fields. */
 export const kinds = [VM, NETWORK, NODE_ADDRESS, IMAGE, FENCE]
 const KINDS = kinds.map(({ name }) => name)
 
@@ -49,7 +49,8 @@ export const role = defineRole({
   version: '1.0.0',
   about: 'Decides which node runs which virtual machine or container.',
   holders: 'one',
-  degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
+  // Lists keep working without a quorum. This is safe, because the log refuses the writes of an earlier holder.
+  degraded: 'continue',
   watches: {
     members: true,
     resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, ...ACCESS_KINDS],
@@ -103,5 +104,5 @@ export const role = defineRole({
   }
 })
 
-/** For the catalogue: what is wanted in vain while no node holds this role. */
+/** For the catalogue: the resources that go unserved while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }

@@ -1,4 +1,10 @@
-/** Writes what `revise.ts` decides. */
+/**
+ * The reconcile loop of `placement`, which writes to the log what the pure modules decide.
+ *
+ * Each pass handles, in this order: the addresses of nodes, automatic adoptions, fencing, restores and promotions,
+ * standbys, and one revision for each guest. Every change names the version that it is based on. The log refuses an
+ * outdated change, and the next pass decides again.
+ */
 import type { ResourceRow, RoleFact, Sleep, WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
@@ -23,11 +29,11 @@ import type { PlacementContext, PlacementView } from './view.ts'
 import type { Write } from './writes.ts'
 
 
-/** Writes at the same time. */
+/** The number of concurrent writes. */
 const WRITES_MAX = 32
-/** An address that something else has may be one that an operator chose, so it is not tried all the time. */
+/** The pause after a refused write. An operator may have taken the address, so an immediate retry could fail again. */
 const TAKEN_RETRY_MS = 1_000
-/** Switches and promotions have time limits, of which no change of the view tells. */
+/** Switches and promotions have deadlines, which pass without any change of the view. */
 const SWITCH_POLL_MS = 1_000
 
 export class Placement {
@@ -56,7 +62,8 @@ export class Placement {
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
-      // A container would choose its node by volumes that are about to go.
+      // Replacements and standbys were handled above. A new container waits until its volumes are switched, because it
+      // would otherwise go to the node of the old volumes.
       if (vm.replaces !== undefined || isStandby(vm) || (vm.parent === '' && awaitsSwitch(vm, view))) continue
       const due = reviseWithGroup(vm, view, capacity)
       if (due !== null && yieldsToPromotion(vm, due, view)) continue
@@ -75,7 +82,10 @@ export class Placement {
   }
 }
 
-/** Orders, failed moves and restores have time limits, standbys have an age, and power switches are checked. */
+/**
+ * Whether the role must stay awake: orders, failed moves and restores have deadlines, standbys age, and power switches
+ * are tested regularly.
+ */
 function hasTimers ({ view, config }: PlacementContext): boolean {
   const isTimed = (vm: Vm): boolean => !guestState(vm, view).isSettled || vm.problem !== '' ||
     vm.replaces !== undefined || vm.standbySeconds !== undefined || isStandby(vm)
@@ -128,7 +138,7 @@ function * runningFirst (vms: Iterable<Vm>): Generator<Vm, void, void> {
 
 const NO_REVISION: Revision = { change: {}, reason: 'it has its addresses' }
 
-/** Before guests get their nodes, so that these have joined the network when the guests start. */
+/** This comes before the guests are placed, so that a node has joined a network when its first guest starts. */
 async function writeNodeAddresses ({ added, removed }: Assignment, context: PlacementContext): Promise<void> {
   const { resources, view: { rows, members } } = context
   const writes = [
@@ -154,7 +164,9 @@ async function writeNodeAddresses ({ added, removed }: Assignment, context: Plac
 const OUTDATED: ReadonlySet<string> =
   new Set(['HIVE_RESOURCE_CHANGED', 'HIVE_RESOURCE_UNKNOWN', 'HIVE_ROLE_UNDECLARED'])
 
-/** The view will change, or something else has the address that was chosen. */
+/**
+ * Leave a conflict to a later pass, and throw any other error. An outdated write needs no timer: a new view follows.
+ */
 function decideAgain (error: unknown, { again }: PlacementContext): void {
   const { code = '' } = error as { readonly code?: string }
   if (code === 'HIVE_KEY_TAKEN') again(Date.now() + TAKEN_RETRY_MS)
@@ -176,7 +188,7 @@ function factOf ({ row, revision: { change, parent = row.parent }, networks }: D
   return { type: 'resource-changed', body: { id, from, name, definition, tags, parent, keys } }
 }
 
-/** The log refuses a change of a guest that somebody has changed since: then it is decided on again. */
+/** Write the revisions of all guests in one batch. */
 async function write (decisions: readonly Decision[], context: PlacementContext): Promise<void> {
   if (decisions.length === 0) return
   const facts = decisions.map(decision => ({ ...factOf(decision), ...decision.explanation }))

@@ -1,4 +1,7 @@
-/** Guests without a node, and those that are not as they were ordered. Their nodes report why one fails. Pure. */
+/**
+ * The problems that `placement` reports to monitoring, above all guests without a node and guests that do not reach
+ * their desired state. If a guest fails on its node, the role `hypervisor` reports that instead. Pure.
+ */
 import type { Problem } from '@hivemind/role'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import type { Vm } from '../shared/vm.ts'
@@ -12,7 +15,7 @@ import { standbyProblems } from './standbys/status.ts'
 import type { PlacementView } from './view.ts'
 
 
-/** Copying disks takes longer than everything else, and has no limit. */
+/** An order that takes longer is a problem. States in which disks are copied or wiped have no such limit. */
 const SLOW_MINUTES = 10
 const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping'])
 
@@ -41,7 +44,7 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   if (vm.follows !== undefined || setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
   const { name, wanted } = vm
   const { state, node, problem, isSettled } = guestState(vm, view)
-  // The deployer knows whether a service is down without this replica: in a drain, its predecessor still serves.
+  // A replica without a node is only a warning: its predecessor may still serve, which only the deployer knows.
   const isSuccessor = vm.type === 'replica' && state === 'placing'
   const about = {
     object: `vm/${name}`, remedy: remedyFor(vm, problem, view),
@@ -50,7 +53,8 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   const host = view.hosts.get(vm.parent)
   const isAbsent = host?.reachable === false
   const isLost = isAbsent || problem === DISKS_LOST
-  if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null // `volume-lost`
+  // `standbyProblems` reports this as `volume-lost`.
+  if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null
   if (state === 'placing')
     return problem === '' ? null : { ...about, type: 'no-node', cause: `${titleOf(vm)} has no node: ${problem}` }
   const fact = currentFact(vm, view)

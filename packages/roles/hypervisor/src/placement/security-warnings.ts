@@ -1,7 +1,6 @@
 /**
- * Networks whose frames may cross the internet as clear text. Pure.
- *
- * Hypervisors whose runc lets a prepared image out of its container. Pure.
+ * Two security warnings: for unencrypted networks whose frames may cross the internet, and for hypervisors whose runc
+ * lets a malicious image escape from its container. Pure.
  */
 import { addressesOf, type Problem, type ResourceRow } from '@hivemind/role'
 import { UNKNOWN_RUNC } from '../shared/facts.ts'
@@ -9,7 +8,7 @@ import { contains } from '../shared/network.ts'
 import { numberOf, parseSubnet } from '../shared/subnet.ts'
 import type { PlacementView } from './view.ts'
 
-/** What the internet does not route, and sites use: RFC 1918, 6598, 1122, 3927 and 2544. */
+/** Ranges that the internet does not route: RFC 1918, 6598, 1122, 3927 and 2544. */
 const PRIVATE = [
   '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', '127.0.0.0/8', '169.254.0.0/16', '198.18.0.0/15'
 ].flatMap(text => parseSubnet(text) ?? [])
@@ -37,7 +36,7 @@ export function clearNetworkProblems (
 export const ACCESS_KINDS = ['person', 'access-token']
 const NAMES_SHOWN = 3
 
-/** One for each version. `doctor` and `plan` show them, whether they are problems or not. */
+/** A warning for each vulnerable version of runc. `doctor` and `plan` always show these, unlike `runcProblems`. */
 export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly Problem[] {
   const exposed = [...hosts.values()]
     .flatMap(({ name, offer }) => offer?.runc === undefined ? [] : [{ name, ...offer.runc }])
@@ -59,13 +58,13 @@ export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly
   })
 }
 
-/** Single sign-on names a permission for each group. */
+/** Whether a resource makes somebody an operator, directly or through a group of single sign-on. */
 function admitsOperator ({ kind, definition }: ResourceRow, now: number): boolean {
   if (!ACCESS_KINDS.includes(kind)) return false
   const { permission, expiresAt = Infinity, groups = {} } = definition
   return Number(expiresAt) > now && [permission, ...Object.values(Object(groups) as object)].includes('operator')
 }
 
-/** Admins are root on every node anyway. */
+/** Admins are root on every node anyway, so an escape is a problem only in a cluster that has operators. */
 export const runcProblems = (view: Pick<PlacementView, 'hosts' | 'rows'>, now: number): readonly Problem[] =>
   [...view.rows.values()].some(row => admitsOperator(row, now)) ? runcWarnings(view) : []

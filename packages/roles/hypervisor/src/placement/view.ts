@@ -23,12 +23,12 @@ export interface Host {
   readonly name: string
   readonly reachable: boolean
   readonly isDraining: boolean
-  /** The role `fleet` deletes its machine as soon as that has no guests. */
+  /** Whether the role `fleet` will delete the node's machine as soon as it has no guests. */
   readonly isLeaving?: boolean
   readonly tags: Readonly<Record<string, string>>
   /** Set while it is switched off, or is to be. */
   readonly fence: Fence | null
-  /** Null while nothing has arrived from it. */
+  /** The capacity and features that the node reports; null until its first report. */
   readonly offer: HypervisorFact | null
   /** What it says about guests, by `factName`. */
   readonly guests: ReadonlyMap<string, GuestFact>
@@ -37,9 +37,9 @@ export interface Host {
 }
 
 export interface PlacementView {
-  /** Of the log: it changes with each recovery and restore. */
+  /** Identifies the history of the log. It changes with each recovery and restore of the cluster. */
   readonly lineage?: string
-  /** What the roles in the log perform. */
+  /** The capabilities that the enabled roles declare, which tell whether an upgrade is finished. */
   readonly capabilities?: readonly string[]
   /** By id. */
   readonly vms: ReadonlyMap<string, Vm>
@@ -102,7 +102,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
     const leaving = new Set(machines.filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name))
     const vms = rows.filter(({ kind }) => kind === VM_KIND).map(row => ({ row, vm: readVm(row) }))
     return {
-      // Changes arrive while `reconcile` works, whose writes must be based on what it has seen.
+      // A copy, because changes arrive while `reconcile` runs, and its writes must name the versions that it has seen.
       rows: new Map(this.#rows),
       fences, lineage: this.#lineage, capabilities: this.#capabilities,
       vms: new Map(vms.flatMap(({ vm }) => (typeof vm === 'string' ? [] : [[vm.id, vm]]))),
@@ -128,10 +128,10 @@ class PlacementTracker implements StateTracker<PlacementView> {
   }
 }
 
-/** Facts that have not changed are the same objects as before. */
+/** An unchanged fact is the same object as before, so it is parsed only once. */
 const cache = new WeakMap<object, GuestFact | null>()
 
-/** What a node says about the orders of another log is left out. */
+/** Parse a node's facts about guests. Those of another lineage refer to other orders, and are left out. */
 function readGuests (facts: Readonly<Record<string, unknown>>, lineage: string): ReadonlyMap<string, GuestFact> {
   const guests = new Map<string, GuestFact>()
   for (const [id, fact] of Object.entries(facts)) {

@@ -1,4 +1,7 @@
-/** Collects the writes of one step. Each names the version that was read, so an outdated one has no effect. Pure. */
+/**
+ * Collects the writes of one step of `replacements/` or `standbys/`. Each write names the version that was read, so the
+ * log refuses it if it is outdated. Pure.
+ */
 import type { GuestRow } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
 import type { Vm } from '../shared/vm.ts'
@@ -37,12 +40,14 @@ export class Writes {
     this.add(vm, reason, row => changeOf({ ...row, ...more }, change))
   }
 
-  /** Its node keeps the disks. */
+  /** Remove a resource. Its node keeps the disks. */
   remove (vm: Pick<Vm, 'id'>, reason: string): void {
     this.add(vm, reason, ({ id, version: from }) => ({ type: 'resource-removed', body: { id, from } }))
   }
 
-  /** Order its node to delete the disks, and remove it once that is done, or the node is silent. */
+  /**
+   * Order the node to delete the disks. A later call removes the resource, once they are gone or the node is silent.
+   */
   wipe (vm: Pick<Vm, 'id' | 'parent' | 'installed'>, reason: string): void {
     const fact = currentFact(vm, this.#view)
     const isEmpty = fact === undefined || fact.kept !== undefined || (fact.install === 0 && fact.state === 'stopped')

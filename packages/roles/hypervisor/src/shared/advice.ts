@@ -16,15 +16,19 @@ export function showCommand (vm: Vm): string {
   return isListed ? `hivemind volume show ${vm.volumeName}` : `hivemind vm show ${vm.name}`
 }
 
-/** For one that does not run. Only the deployer starts a replica. */
+/** Advice for a guest that does not run. Only the deployer starts a replica, so users can only look for the cause. */
 export const startAdvice = (vm: Vm): string =>
   vm.type === 'replica' ? `see why: ${showCommand(vm)}` : `start it with: hivemind vm start ${vm.name}`
 
-/** @param vm - null if it is unknown */
+/**
+ * Advice on how to find the node of a guest.
+ *
+ * @param vm - null if the guest is unknown
+ */
 export const whereAdvice = (vm: Vm | null): string =>
   `${vm?.type === 'replica' ? showCommand(vm) : 'hivemind vm list'} shows where it is`
 
-/** For a volume whose data is lost. Without a backup, a plain restore would be refused. */
+/** Advice for a volume whose data is lost. Without a backup, a restore is possible only with `--empty`. */
 export function restoreAdvice ({ volumeName, backup, tags: { [APPLICATION_TAG]: app } }: Volume): string {
   const own = app === undefined ? volumeName : volumeName.slice(`${app}_`.length)
   const command = app === undefined ? `hivemind volume restore ${own}` : `hivemind app restore ${app} --volume ${own}`

@@ -14,7 +14,7 @@ export const ARCHIVE_FILES = {
 export const diskEntry = (disk: string): string => `disk-${disk}.qcow2`
 export const volumeEntry = (volume: string): string => `volume-${volume}.tar`
 
-/** By which cloud-init knows whether a machine boots for the first time. */
+/** cloud-init treats a boot with a new instance ID as the first boot of a machine. */
 const instanceId = z.string().regex(/^[\w-]{0,80}$/)
 
 export const archivedGuest = z.object({
@@ -29,9 +29,9 @@ export type ArchivedGuest = z.output<typeof archivedGuest>
 
 /** What a driver adds to the description. */
 const content = z.object({
-  /** For a machine. */
+  /** For a machine: the names of its disks. */
   disks: z.array(z.string().regex(/^[a-z0-9][a-z0-9_-]{0,30}$/)).max(17).default([]),
-  /** For a machine that boots a kernel. */
+  /** For a machine that boots a kernel directly: the kernel's command line. */
   parameters: z.string().max(1_024).regex(/^[\x20-\x7e]*$/).optional(),
   /** For a container: what its image says, as in the configuration of an OCI image. */
   config: z.record(z.string(), z.unknown()).optional()
@@ -48,7 +48,7 @@ export const entriesOf = ({ disks, volumes, parameters, config }: Description): 
   ...config === undefined ? [] : [ARCHIVE_FILES.root]
 ]
 
-/** In a `vm` resource: where its first installation comes from. */
+/** The field `imported` of a `vm` resource, which names the archive that its first installation comes from. */
 export const importedFrom = z.object({
   id: z.uuid().describe('Of the unpacked archive on its node.'),
   volume: volumeName.optional().describe('For a volume: its name in the archive.'),

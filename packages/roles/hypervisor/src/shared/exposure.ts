@@ -2,7 +2,7 @@
 import { NAMES } from '@hivemind/role'
 import * as z from 'zod'
 
-/** What a hypervisor offers once all nodes understand these fields, and encrypted networks. */
+/** A hypervisor offers this feature once all nodes understand the fields below, and encrypted networks. */
 export const NETWORKS_FEATURE = 'guest-networks'
 export { WIREGUARD_FEATURE } from '@hivemind/contracts'
 
@@ -35,18 +35,18 @@ export const exposureFields = {
   ports: z.array(publishedPort).max(32).optional().describe('Ports of its node that lead to it.')
 }
 
-/** For the schema in the log. */
+/** The same fields as JSON Schema, which the log enforces. */
 export const exposureProperties = {
   aliases: { type: 'array', maxItems: 16, items: { type: 'string' } },
   services: { type: 'array', maxItems: 40, items: { type: 'object' } },
   ports: { type: 'array', maxItems: 32, items: { type: 'object' } }
 }
 
-/** The name of a guest may contain what a label of DNS cannot. */
+/** Turn the name of a guest into a DNS label, which allows fewer characters. */
 export const labelOf = (name: string): string =>
   name.toLowerCase().replace(/[^a-z0-9-]+/g, '-').slice(0, 63).replace(/^-+|-+$/g, '') || 'guest'
 
-/** A port of a node; without an address, at all of them. */
+/** A port of a node. Without an address, it stands for that port on all addresses of the node. */
 export type NodePort = Omit<PublishedPort, 'target'>
 
 export const portText = ({ address, port, protocol }: NodePort): string =>
@@ -56,21 +56,21 @@ export const collides = (one: NodePort, other: NodePort): boolean =>
   one.port === other.port && one.protocol === other.protocol &&
   (one.address === undefined || other.address === undefined || one.address === other.address)
 
-/** What decides which ports of a node guests can get. */
+/** What a node reports so that `placement` knows which ports guests can publish there. */
 export const nodePorts = z.object({
-  /** Those on which its own programs listen. */
+  /** The ports on which the node's own programs listen. */
   taken: z.array(publishedPort.omit({ target: true })),
-  /** Those below 1024 that an admin has permitted. */
+  /** The ports below 1024 that an admin has permitted. */
   permitted: z.array(port),
   addresses: z.array(z.string())
 })
 export type NodePorts = z.output<typeof nodePorts>
 
-/** Of VXLAN, the agent and its roles, and live migrations. Nobody may listen there at the moment. */
+/** The ports of VXLAN, the agent and its roles, and live migrations. They are reserved even while nothing listens. */
 const RESERVED = [[VXLAN_PORT, VXLAN_PORT], [7_400, 7_499], [49_152, 49_215]] as const
 const FIRST_UNPRIVILEGED_PORT = 1_024
 
-/** Why no node gives a port to a guest; null if one may. */
+/** Why no guest can publish this port on any node; null if the port is allowed. */
 export function reservedProblem (wanted: NodePort, permitted: readonly number[]): string | null {
   const { port } = wanted
   if (RESERVED.some(([first, last]) => port >= first && port <= last)) return `port ${port} is reserved for hivemind`
@@ -79,7 +79,7 @@ export function reservedProblem (wanted: NodePort, permitted: readonly number[])
     : `port ${port} is below ${FIRST_UNPRIVILEGED_PORT}: an admin must add it to the setting "lowPorts" of the role hypervisor`
 }
 
-/** Why a node does not give a port to a guest, whatever other guests have; null if it does. */
+/** Why no guest can publish this port on one node, or null. Conflicts between guests are not checked here. */
 export const portProblem = (wanted: NodePort, { taken, permitted }: NodePorts): string | null =>
   reservedProblem(wanted, permitted) ??
   (taken.some(one => collides(one, wanted)) ? `a program of the node has the port ${portText(wanted)}` : null)

@@ -1,4 +1,9 @@
-/** What hypervisors tell `placement` and each other, without the log. Pure. */
+/**
+ * The facts that hypervisors publish on their feeds, for `placement` and for each other. Pure.
+ *
+ * The log has the desired state of a guest, and these facts have its observed state. They repeat the counters of the
+ * `vm` resource (`install`, `run`, `move`), so that a reader can tell which order a report is about.
+ */
 import { copiedAt, GUEST_TOPICS, receivedFact } from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
@@ -12,29 +17,33 @@ export const GUESTS = GUEST_TOPICS.guests
 export const factName = (vm: string): string => vm.toLowerCase()
 
 export const guestFact = z.object({
-  /** What the node does, or has. `unknown`: it cannot find out, and `problem` says why. */
+  /** The state of the guest on this node. With `unknown`, the node cannot find out, and `problem` says why. */
   state: z.enum([
     'stopped', 'installing', 'starting', 'running', 'restarting', 'stopping', 'migrating', 'wiping', 'unknown'
   ]),
   /** Number of the installation whose disks are complete on the node; 0 for none. */
   install: z.int().default(0),
-  /** Number of the move that brought them: only those of the last move that happened are valid. */
+  /** Number of the move that brought the disks here. Only the disks of the last completed move are valid. */
   origin: z.int().default(0),
   /** Number of the start that the guest runs for. */
   run: z.int().default(0),
   /** Number of the start after which the guest shut itself down; 0 for none. */
   ended: z.int().default(0),
-  /** For a replica: number of the start that the node knows to be called off. An earlier `stopped` says nothing. */
+  /**
+   * For a replica: the number of the start that the node knows to be cancelled. Until the node reports this, the state
+   * `stopped` does not prove that the replica will not start.
+   */
   calledOff: z.int().optional(),
   /**
-   * What of a move is complete here: `live-3` or `files-3` for the third move. The guest moves when both nodes agree.
+   * The transfer that this node has completed, such as `live-3` or `files-3` for the third move. The guest gets its new
+   * node when both nodes report the same value.
    */
   exchanged: z.string().default(''),
   /** Number of the move that this node has given up. */
   refused: z.int().default(0),
   /** Whether the definition has changed since the guest was started. */
   changed: z.boolean().default(false),
-  /** Why it is not as it was ordered; empty if it is. */
+  /** Why the guest is not in its desired state; empty if it is. */
   problem: z.string().default(''),
   /** For a volume: how full it is. */
   usedPercent: z.int().optional(),
@@ -43,20 +52,20 @@ export const guestFact = z.object({
   /** For a volume: whether it has btrfs, and so takes `protectedFileMiB`. It keeps that when `backup` is removed. */
   isProtected: z.boolean().optional(),
   copiedAt,
-  /** For a standby that has a complete copy. */
+  /** For a standby with a complete copy: the last transfer that it has received. */
   received: receivedFact.optional(),
   ...programFacts.shape,
   /** For a replica, in all its time on the node: restarts for any reason, and processes killed for memory. */
   allRestarts: z.int().optional(),
   memoryKills: z.int().optional(),
   usage: usageFact.optional(),
-  /** Since when it has the state, in milliseconds since 1970. */
+  /** When the guest entered this state, in milliseconds since 1970. */
   since: z.int().default(0),
-  /** Of the log whose orders this is about: after a recovery, the same numbers mean something else. */
+  /** The lineage of the log that this fact refers to. After a recovery, the same counters mean other orders. */
   lineage: z.string().optional(),
-  /** The node has saved that the guest is being undefined. */
+  /** The node has saved the mark of `vm undefine`, so the disks may expire once the resource is gone. */
   mayExpire: z.boolean().optional(),
-  /** The log does not describe its disks here, so the node follows no order for it. */
+  /** Set if the log does not describe the disks on this node. The node then ignores all orders for the guest. */
   kept: keptFact.optional(),
   /** A guest that runs here and that no resource describes, and how it was started. */
   unknown: z.object({
@@ -72,15 +81,15 @@ export const HYPERVISORS = GUEST_TOPICS.hypervisors
 
 export const hypervisorFact = z.object({
   cpus: z.int().min(0),
-  /** Of the node, without what it keeps for itself. */
+  /** The memory for guests: that of the node, minus what the node reserves for itself. */
   memoryMiB: z.int().min(0),
   /** Free space by storage. */
   storages: z.record(z.string(), z.object({ freeMiB: z.int().min(0), shared: z.boolean().default(false) })),
-  /** Drivers that work there. */
+  /** The drivers that work on the node. */
   drivers: z.array(z.string()),
-  /** What guests can ask for there, besides what every release has. */
+  /** Optional capabilities, which depend on the node's release, hardware and installed programs. */
   features: z.array(z.string()).optional(),
-  /** Why the others do not work, by driver; and storages, by `storageProblem`. */
+  /** Why a driver, a feature or a storage does not work, by its name. `storageProblem` gives that of a storage. */
   problems: z.record(z.string(), z.string()).default({}),
   /** How long it keeps the disks of removed guests. */
   keepRemovedDays: z.number().default(0),
@@ -88,13 +97,13 @@ export const hypervisorFact = z.object({
   ports: nodePorts.optional(),
   /** Number of guests whose disks it keeps beside those in the log. Absent in release 0.1.1. */
   keptDisks: z.int().min(0).optional(),
-  /** Whether it has a replica that should run, for whose successor a shrinking pool waits. */
+  /** Whether the node has a replica that should run. A shrinking pool waits until such a replica is replaced. */
   runsReplicas: z.boolean().optional(),
   /** Whether it has the setting `unknownGuests=adopt`. Absent up to release 0.1.2. */
   adopts: z.boolean().optional(),
-  /** What runs its containers, and the CVEs that are known for it. Absent before release 0.1.3. */
+  /** The version of the node's runc, and its known container escapes as CVEs. Absent before release 0.1.3. */
   runc: z.object({ version: z.string().max(64), escapes: z.array(z.string().max(32)).max(16) }).optional(),
-  /** The `receiptOf` the last images that it has received. Absent up to release 0.1.2. */
+  /** The receipts (`receiptOf`) of the last images that the node has received. Absent up to release 0.1.2. */
   receipts: z.array(z.string()).optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])
@@ -108,7 +117,7 @@ export const hasFeature = (offer: HypervisorFact | null, feature: string): boole
 /** Stands for the version of a runc that does not tell it. */
 export const UNKNOWN_RUNC = 'unknown'
 
-/** Name of what is wrong with a storage: no driver has a space in its name. */
+/** The key of a storage in `problems`. It cannot clash with the name of a driver, which has no space. */
 export const storageProblem = (storage: string): string => `storage ${storage}`
 
 /** Topic on which two hypervisors agree on a move, by `factName`. */
@@ -117,28 +126,31 @@ export const MOVES = 'guest-moves'
 export const moveFact = z.object({
   /** Number of the move. */
   move: z.int(),
-  /** Of the log that has ordered it. */
+  /** The lineage of the log that has ordered the move. */
   lineage: z.string().optional(),
-  /** From the node that has the guest: whether it still runs, or the files can be fetched. */
+  /** From the source node: whether the guest still runs, or has stopped so that its files can be fetched. */
   source: z.enum(['running', 'files']).optional(),
   /**
-   * From the node where it runs: what it was started with, which may have changed since, for which start, and the
-   * SHA-256 of the image that its disks need.
+   * From the source node of a running guest: the number of its start, the definition that it was started with (the log
+   * may have a newer one), and the SHA-256 of the image that its disks need.
    */
   started: z.object({
     run: z.int(), definition: z.record(z.string(), z.unknown()), image: z.string().optional(),
-    /** What its driver needs to know on the next node. */
+    /** What the driver on the target node needs to know. */
     machine: z.record(z.string(), z.int()).optional()
   }).optional(),
-  /** From the node that has the guest: the space that its disks take, and the SHA-256 of the image that they need. */
+  /** From the source node: the space that the disks take, and the SHA-256 of the image that they need. */
   needs: z.object({ bytes: z.int(), image: z.string().optional() }).optional(),
-  /** From the next node: whether it has that, and the networks. */
+  /** From the target node: whether it has that space, that image, and the guest's networks. */
   prepared: z.boolean().optional(),
-  /** From the next node: TCP ports at which its driver receives the guest; empty while it gets ready. */
+  /** From the target node: the TCP ports at which its driver receives the guest; empty while it gets ready. */
   ports: z.record(z.string(), z.int()).optional(),
-  /** From the next node: it has everything. */
+  /** From the target node: it has received everything. */
   complete: z.boolean().optional(),
-  /** Of the copy of a volume, which has the move 0: its node can freeze the originals, has done so, or has given up. */
+  /**
+   * Only for the copy of a volume, which uses the move number 0: whether its node is ready to freeze the original
+   * volumes, has frozen them, or has given up.
+   */
   copying: z.enum(['ready', 'frozen', 'failed']).optional()
 })
 export type MoveFact = z.output<typeof moveFact>

@@ -1,8 +1,8 @@
 /**
  * The resource kind `fence`: an unreachable node that is switched off, so that its guests may start elsewhere. Pure.
  *
- * It is written before the node is switched off, and removed when the node is back. A node that starts meanwhile finds
- * it, and starts none of the guests that may have another node by then.
+ * The fence is written before the node is switched off, and removed when the node is back. A node that boots in between
+ * finds its fence, and starts none of the guests that may have another node by then.
  */
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -22,13 +22,13 @@ export interface Fence extends z.output<typeof fields> { readonly id: string }
 
 export const FENCE = { name: FENCE_KIND, schema: fields }
 
-/** What the log checks. */
+/** The JSON Schema that the log enforces. */
 export const fenceSchema = {
   type: 'object', required: ['node'],
   properties: { node: { type: 'string' }, isOff: { type: 'boolean' }, reason: { type: 'string', maxLength: 500 } }
 }
 
-/** @returns what is wrong with it, if it cannot be used */
+/** @returns the fence, or the reason why the resource is invalid */
 export function readFence ({ id, definition }: ResourceRow): Fence | string {
   const read = fields.safeParse(definition)
   return read.success ? { ...read.data, id } : read.error.issues[0]?.message ?? 'invalid'

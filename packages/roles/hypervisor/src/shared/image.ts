@@ -1,4 +1,4 @@
-/** The resource kind `image`: what the first disk of a guest begins with, by its hash. Pure. */
+/** The resource kind `image`: the name and hash of a file from which the first disk of a guest is made. Pure. */
 import { hash } from 'node:crypto'
 import { appOfImage, GUEST_KINDS } from '@hivemind/contracts'
 import { coversApp, isGranted, type ResourceRow, type TokenScope } from '@hivemind/role'
@@ -8,13 +8,13 @@ export const IMAGE_KIND = GUEST_KINDS.image
 
 /** Docker allows about 125. */
 export const LAYERS_MAX = 200
-/** What the log keeps of the volumes that an image names. */
+/** Limits for the `VOLUME` paths of an image that are stored in the log. */
 export const VOLUME = { count: 16, characters: 255 } as const
 
-/** What a hypervisor offers that can use an image with `layers`. */
+/** A hypervisor offers this feature if it can use an image with `layers`. */
 export const LAYERS_FEATURE = 'image-layers'
 
-/** Enough of its hash to find the nodes that probably have it. */
+/** A prefix of a layer's hash, long enough to find the nodes that probably have the layer. */
 export const layerId = (sha256: string): string => sha256.slice(0, 12)
 
 export const imageFields = {
@@ -35,7 +35,7 @@ export interface Image extends z.output<typeof fields> { readonly id: string, re
 
 export const IMAGE = { name: IMAGE_KIND, schema: fields }
 
-/** What the log checks. */
+/** The JSON Schema that the log enforces. */
 export const imageSchema = {
   type: 'object', required: ['sha256', 'bytes', 'format'],
   properties: {
@@ -48,7 +48,7 @@ export const imageSchema = {
   }
 }
 
-/** @returns what is wrong with it, if it cannot be used */
+/** @returns the image, or the reason why the resource is invalid */
 export function readImage ({ id, name, definition }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): Image | string {
   const read = fields.safeParse(definition)
   return read.success ? { ...read.data, id, name } : read.error.issues[0]?.message ?? 'invalid'
@@ -61,8 +61,8 @@ export function coversImage (scope: TokenScope | undefined, { name }: Pick<Image
 }
 
 /**
- * What a hypervisor reports when a caller with this scope has brought an image. A hash is no secret, so without this a
- * deployer could give a name of its own to the image of another application.
+ * The proof that a caller with this scope has uploaded or pulled an image, which the receiving hypervisor reports. A
+ * hash is no secret, so without the receipt a deployer could register another application's image under its own name.
  */
 export const receiptOf = (scope: TokenScope | undefined, { sha256, bytes }: Pick<Image, 'sha256' | 'bytes'>): string =>
   hash('sha256', JSON.stringify([scope?.apps, sha256, bytes]), 'base64url').slice(0, 22)

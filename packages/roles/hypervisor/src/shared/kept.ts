@@ -1,12 +1,15 @@
 /**
- * Kept disks: those of a guest that the log does not know, or knows in another state. Their node changes nothing in
- * them, and tells `placement` what it needs to define the guest again.
+ * The fields and facts that describe kept disks.
+ *
+ * A node keeps disks when the log does not know their guest, or knows it in another state, for example after `vm
+ * undefine` or a restore of the cluster. The node leaves such disks unchanged, and publishes what `placement` needs to
+ * define the guest again, which is called an adoption.
  */
 import { randomBytes } from 'node:crypto'
 import { deflateSync, inflateSync } from 'node:zlib'
 import * as z from 'zod'
 
-/** Fields of the kind `vm`. */
+/** The fields of the kind `vm` by which a node decides whether the log describes its disks. */
 export const keepingFields = {
   stamp: z.string().max(64).optional()
     .describe('Random name of the installation: after a restore, its number may be given to another one.'),
@@ -23,21 +26,21 @@ export const newStamp = (): string => randomBytes(6).toString('hex')
 export const keptFact = z.object({
   id: z.string().max(128),
   name: z.string().max(128),
-  /** How the log differs. */
+  /** Why the disks are kept: how the log differs from them. */
   why: z.string().max(200),
   install: z.int().min(0),
-  /** Number of the move that brought them. */
+  /** Number of the move that brought the disks here. */
   origin: z.int().min(0),
   /** Number of the start that the guest runs for; null if it does not run. */
   run: z.int().min(0).nullable(),
   /** A container has mounted this volume. */
   isMounted: z.boolean().optional(),
   isShared: z.boolean(),
-  /** For shared disks that another node may have used since: the id that their last user had then. */
+  /** For shared disks that another node may have used since: the id that this other node had at the time. */
   holder: z.string().max(128).optional(),
-  /** No other guest gets them by itself. */
+  /** The addresses of the guest, which `placement` does not assign to other guests. */
   addresses: z.array(z.string().max(15)).max(8),
-  /** When the node deletes them, in milliseconds since 1970; 0 for never. */
+  /** When the node deletes the disks, in milliseconds since 1970; 0 for never. */
   deleteAt: z.int().min(0).max(8e15)
 })
 export type KeptFact = z.output<typeof keptFact>
@@ -60,14 +63,18 @@ const SAVED_BYTES_MAX = 1_048_576
 
 const partName = (id: string, at: number): string => `${id.toLowerCase()}-saved-${at}`
 
-/** As facts of the topic with guests. */
+/** Compress a saved guest, and split it into facts for the topic `GUESTS`. */
 export function savedFacts (saved: SavedGuest): ReadonlyArray<readonly [string, string]> {
   const text = deflateSync(JSON.stringify(saved)).toString('base64')
   return Array.from({ length: Math.ceil(text.length / PART_LENGTH) }, (_, at) =>
     [partName(saved.row.id, at), text.slice(at * PART_LENGTH, (at + 1) * PART_LENGTH)])
 }
 
-/** @returns null when the facts do not have it, or it is invalid */
+/**
+ * The reverse of `savedFacts`.
+ *
+ * @returns null if the parts are missing or invalid
+ */
 export function readSaved (id: string, facts: Readonly<Record<string, unknown>>): SavedGuest | null {
   const parts: unknown[] = []
   while (typeof facts[partName(id, parts.length)] === 'string') parts.push(facts[partName(id, parts.length)])

@@ -42,13 +42,13 @@ const fields = z.object({
 export interface Network extends Omit<z.output<typeof fields>, 'range'> {
   readonly id: string
   readonly name: string
-  /** Numbers of the first and last address that guests get by themselves. */
+  /** The first and last address that is assigned automatically, as numbers. */
   readonly range: readonly [first: number, last: number]
 }
 
 export const NETWORK = { name: NETWORK_KIND, schema: fields }
 
-/** What the log checks. Nobody else can have the address of a gateway. */
+/** The JSON Schema that the log enforces. The gateway is a unique key, so no other resource can have its address. */
 export const networkSchema = {
   type: 'object', required: ['subnet'],
   properties: {
@@ -59,7 +59,7 @@ export const networkSchema = {
   }
 }
 
-/** @returns what is wrong with it, if it cannot be used */
+/** @returns the network, or the reason why the resource is invalid */
 export function readNetwork ({
   id,
   name,
@@ -84,7 +84,7 @@ export function readNetwork ({
 /** A device that a hypervisor makes for a network, of whichever cluster. */
 export const isNetworkDevice = (name: string): boolean => /^hn[0-9a-z]{4}[bxgp][0-9a-z]{7}$/.test(name)
 
-/** Its guests would be in the network of that bridge, which may be isolated. @returns null for any other bridge */
+/** Refuse a bridge that hivemind has made: its network may be isolated, and the new guests would be inside it. */
 export const ownBridgeProblem = ({ bridge }: Pick<Network, 'bridge'>): string | null => isNetworkDevice(bridge)
   ? `bridge: ${bridge} belongs to another network of hivemind; expected a bridge that you have made on the nodes`
   : null
@@ -97,12 +97,16 @@ export function contains ({ subnet: { first, last } }: Pick<Network, 'subnet'>, 
 }
 
 /**
- * Where the guests of a VXLAN ask for names. Each node has that address, so it stays when they move. Without a gateway
- * it is that of the network itself, which nobody else can have.
+ * The address of the DNS resolver in a VXLAN. Every node has this address, so it stays valid when a guest moves. A
+ * network without a gateway uses its own network address, which no guest can have.
  */
 export const resolverAddress = ({ gateway, subnet }: Network): string => gateway || addressOf(subnet.first)
 
-/** The card through which a guest answers the outside, if that goes through its node: the first with a gateway. */
+/**
+ * The card with a guest's default route, which is its first card in a network with a gateway.
+ *
+ * @returns undefined unless that route leads through the guest's node
+ */
 export function routedCard ({ networks: cards }: Vm, networks: readonly Network[]): NetworkCard | undefined {
   const networkOf = (card: NetworkCard): Network | undefined => networks.find(({ name }) => name === card.network)
   const card = cards.find(one => (networkOf(one)?.gateway ?? '') !== '')
@@ -111,7 +115,7 @@ export function routedCard ({ networks: cards }: Vm, networks: readonly Network[
 
 export const NO_ROUTED_CARD = 'it needs a network whose gateway is on its node: one without --bridge or --gateway none'
 
-/** Whether a guest or node can have it. */
+/** Whether an address is inside the subnet, and is neither its network address nor its broadcast address. */
 const isUsable = ({ first, last }: Subnet, number: number | null): number is number =>
   number !== null && number > first && number < last
 

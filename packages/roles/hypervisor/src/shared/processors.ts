@@ -2,7 +2,7 @@
 import type { Vm } from './vm.ts'
 
 export interface Processor {
-  /** Of QEMU, with its version: a name without one means something else with each machine type. */
+  /** QEMU's name of the model. It includes the version, without which its meaning depends on the machine type. */
   readonly model: string
   /** Features besides those of the model. */
   readonly flags: readonly string[]
@@ -34,14 +34,14 @@ export const PROCESSORS = {
 
 export const PROCESSOR_NAMES = Object.keys(PROCESSORS) as ReadonlyArray<keyof typeof PROCESSORS>
 
-/** The choice that leaves it to `placement`. */
+/** The value of the field `processor` that leaves the choice to `placement`. */
 export const BEST = 'best'
 
-/** The one that it starts with; empty for the one of release 0.1.1, which every hypervisor has. */
+/** The processor that a machine starts with. Empty means that of release 0.1.1, which every hypervisor has. */
 export const processorOf = ({ processor = BEST, commonProcessor = '' }: Pick<Vm, 'processor' | 'commonProcessor'>) =>
   processor === BEST ? commonProcessor : processor
 
-/** How the offer of a node says that it has one, or firmware for UEFI. */
+/** The features by which a node offers a processor, and UEFI firmware. */
 export const processorFeature = (name: string): string => `processor ${name}`
 export const UEFI_FEATURE = 'uefi'
 

@@ -3,7 +3,7 @@ import { constants } from 'node:os'
 import { programExit } from '@hivemind/contracts'
 import * as z from 'zod'
 
-/** What a hypervisor offers if it knows these fields. One of 0.1.1 would ignore them. */
+/** A hypervisor offers this feature if it knows these fields. */
 export const RUN_OPTIONS = 'run-options'
 
 /** Real-time signals as the C library of GNU counts them, which is what images mean. */
@@ -19,7 +19,7 @@ export function signalNumber (text: string): number | null {
   return number >= 1 && number <= SIGRTMAX ? number : null
 }
 
-/** Of a program. It ends at a zero. */
+/** An argument of a program. A NUL character would cut it short. */
 export const argument = z.string().max(4_096).regex(/^[^\0]*$/, 'expected no NUL character')
 
 const DAY_SECONDS = 86_400
@@ -35,7 +35,7 @@ export type HealthCheck = z.output<typeof healthCheck>
 
 export const RESTART_POLICIES = ['no', 'on-failure', 'always'] as const
 
-/** Those that a container is started with. */
+/** The options that take effect when a container starts. */
 const containerFields = {
   entrypoint: z.array(argument).max(256).optional()
     .describe('For containers: replaces the entry point of the image, whose command is then not used.'),
@@ -59,13 +59,13 @@ export const runFields = {
 export type RunFields = z.output<z.ZodObject<typeof runFields>>
 export const RUN_FIELDS = Object.keys(runFields) as ReadonlyArray<keyof RunFields>
 
-/** Those that a guest has. */
+/** The run options that are set for a guest. */
 export const runFieldsOf = (vm: RunFields): RunFields =>
   Object.fromEntries(RUN_FIELDS.flatMap(name => vm[name] === undefined ? [] : [[name, vm[name]]]))
 
 const text = { type: 'string' } as const
 
-/** What the log checks. */
+/** The same fields as JSON Schema, which the log enforces. */
 export const runSchema = {
   entrypoint: { type: 'array', maxItems: 256, items: text }, runAs: text, workdir: text, stopSignal: text,
   restartPolicy: { type: 'string', enum: [...RESTART_POLICIES] }, healthCheck: { type: 'object' },
@@ -74,15 +74,15 @@ export const runSchema = {
 
 /** What a driver finds out about the program of a guest. */
 export const programFacts = z.object({
-  /** Set in the first second of a run: who waits for the start learns of a program that crashes at once. */
+  /** Set in the first second of a run. `vm start` waits that long, so that it notices an immediate crash. */
   young: z.boolean().optional(),
   /** Absent without a health check, and while it does not run. */
   health: z.enum(['starting', 'healthy', 'unhealthy']).optional(),
   /** Set once its health check has passed, until its program ends. */
   wasHealthy: z.boolean().optional(),
-  /** The last end of its program on this node, also if it runs again. */
+  /** How the program last ended on this node. It stays set after a restart. */
   exit: programExit.optional(),
-  /** How often it was started again, without a longer time in which it ran. Absent for never. */
+  /** The number of restarts since the program last ran for a longer time. Absent if there were none. */
   restarts: z.int().optional()
 })
 export type ProgramFacts = z.output<typeof programFacts>

@@ -1,8 +1,9 @@
 /**
- * The resource kind `vm`, as operators order it and `placement` assigns it. Pure.
+ * The resource kind `vm`: what users define and order, and the node that `placement` assigns. Pure.
  *
  * The log stores four things under this kind, because they are placed, moved and kept in the same way: machines,
- * containers, replicas and volumes. `readVm` decides once which of them a record is.
+ * containers, replicas and volumes. `readVm` parses a record once into the tagged union `Vm`. Its `type` is derived,
+ * and is never stored.
  */
 import {
   backupSchedule, type Follows, followsField, GUEST_KINDS, programExit, type ReplicaFields, replacedField,
@@ -18,7 +19,9 @@ import { VOLUME_DRIVER, volumeMount, volumeNameOf } from './volume.ts'
 
 export const VM_KIND = GUEST_KINDS.guest
 
-/** Names of drivers, disks and storages: parts of file names and options of programs. */
+/**
+ * The name of a driver, disk or storage. It becomes part of file names and command lines, so few characters are safe.
+ */
 const word = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case letters, digits and dashes')
 
 function isSelector (text: string): boolean {
@@ -41,7 +44,10 @@ const networkCard = z.object({
 })
 export type NetworkCard = z.output<typeof networkCard>
 
-/** A team may have had a field of that name, such as `backup: true`. Its value is left alone, and has no effect. */
+/**
+ * A field that a later release has added. A team may already use that name for its own data, such as `backup: true`. So
+ * a value of another shape is ignored, and does not make the resource invalid.
+ */
 const added = <Field extends z.ZodType>(field: Field) => field.optional().catch(undefined)
 
 const fields = z.object({
@@ -70,7 +76,7 @@ const fields = z.object({
   whenLost: z.enum(['wait', 'restart']).default('wait')
     .describe('What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off.'),
 
-  // What was ordered. Numbers instead of commands: an order that is carried out twice has no further effect.
+  // The desired state. Orders are counters instead of commands, so a node that sees an order twice carries it out once.
   wanted: z.enum(['running', 'stopped']).default('stopped').describe('Whether it should run.'),
   run: z.int().min(0).default(0)
     .describe('Number of the wanted start. A guest that runs for an earlier one is restarted.'),
@@ -98,7 +104,8 @@ const fields = z.object({
     .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.'),
   ...keepingFields,
 
-  // Of the replicas of applications. No start is recorded with them, so no node or archive can bring them into the log.
+  // Fields for applications. They are not part of the definition that a node records at a start or in an archive, so
+  // neither a node nor an archive can bring them into the log.
   replica: replicaFields.optional().describe('Makes it a replica of an application, which only the deployer changes.'),
   secret: z.string().max(63).optional()
     .describe('The secret with the environment and secret files of a replica, or with the keys of a backup.'),
@@ -125,17 +132,17 @@ export interface Machine extends VmRecord { readonly type: 'machine' }
 export interface Container extends VmRecord { readonly type: 'container' }
 /** A container of an application, which only the deployer changes. */
 export interface Replica extends VmRecord { readonly type: 'replica', readonly replica: ReplicaFields }
-/** It never runs, and has one disk that containers mount. */
+/** A disk that containers mount. It never runs. */
 export interface Volume extends VmRecord {
   readonly type: 'volume'
-  /** By which containers and commands know it. */
+  /** The name that containers and commands use. The name of the resource has a prefix before it. */
   readonly volumeName: string
 }
 /** The copy of a volume on another node. No container can mount it. */
 export interface Standby extends Volume { readonly follows: Follows }
 export type Vm = Machine | Container | Replica | Volume
 
-/** Call it again after changing the name or the driver. */
+/** Derive the type of a record. Call it again after changing the name or the driver. */
 export function classify (record: VmRecord): Vm {
   const { driver, replica } = record
   if (driver === VOLUME_DRIVER) return { ...record, type: 'volume', volumeName: volumeNameOf(record) }
@@ -175,8 +182,9 @@ const count = { type: 'integer', minimum: 0 } as const
 export const VM = { name: VM_KIND, schema: fields }
 
 /**
- * What the log checks. Other fields are allowed and no field claims a key, so that a kind `vm` that somebody used
- * before goes on with its resources. `placement` claims the keys.
+ * The JSON Schema that the log enforces. A team may have had its own kind `vm` before it enabled this role. So that
+ * those resources stay valid, other fields are allowed, and no field is a unique key: `placement` claims the keys
+ * itself.
  */
 export const vmSchema = {
   type: 'object',
@@ -228,10 +236,10 @@ export const vmSchema = {
   }
 }
 
-/** What was read from rows that have not changed since: reading thousands takes longer than all the rest. */
+/** An unchanged row is parsed only once, because parsing thousands of rows takes longer than deciding about them. */
 const cache = new WeakMap<ResourceRow, Vm | string>()
 
-/** @returns what is wrong with it, if it cannot be used */
+/** @returns the machine, container, replica or volume, or the reason why the resource is invalid */
 export function readVm (row: ResourceRow): Vm | string {
   const present = cache.get(row)
   if (present !== undefined) return present
@@ -255,23 +263,23 @@ const STARTED_WITH = [
   'storage'
 ] as const satisfies ReadonlyArray<keyof VmFields>
 
-/** What users define comes before what was ordered. */
+/** The fields that users define. In `fields`, they are those before `wanted`. */
 const DEFINED = Object.keys(fields.shape).slice(0, Object.keys(fields.shape).indexOf('wanted')) as Array<keyof VmFields>
 
-/** Without orders, and what `placement` has noted. */
+/** The definition of a guest without its orders, and without the state that `placement` records. */
 export const definedFields = (vm: Vm): Readonly<Record<string, unknown>> =>
   Object.fromEntries(DEFINED.flatMap(field => vm[field] === undefined ? [] : [[field, vm[field]]]))
 
 export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> => ({
   ...Object.fromEntries(STARTED_WITH.map(field => [field, vm[field]])),
-  // For a node that shuts down, which has no log. Otherwise a change of it counts at once.
+  // A change of this field applies at once. It is recorded only for a node that shuts down, and cannot read the log.
   ...vm.stopSeconds === undefined ? {} : { stopSeconds: vm.stopSeconds }
 })
 
 /** A guest as it was started. Fields that the definition lacks are as they are now. */
 export function withDefinition (vm: Vm, definition: Readonly<Record<string, unknown>>): Vm {
   const started = fields.parse(definition)
-  // A field without a default was not set then, unless nothing at all is known.
+  // An optional field that the record lacks was unset at the start. An empty record, however, tells nothing.
   const isKnown = Object.keys(definition).length > 0
   const known = STARTED_WITH
     .filter(field => definition[field] !== undefined || (isKnown && started[field] === undefined))
@@ -281,7 +289,7 @@ export function withDefinition (vm: Vm, definition: Readonly<Record<string, unkn
 export const isChangedSince = (definition: Readonly<Record<string, unknown>>, vm: Vm): boolean =>
   STARTED_WITH.some(field => JSON.stringify(definition[field]) !== JSON.stringify(vm[field]))
 
-/** A guest whose resource is gone, as it was started. */
+/** Rebuild a guest from a saved definition, without a resource. */
 export const restoreVm = (id: string, name: string, definition: Readonly<Record<string, unknown>>): Vm =>
   classify({ ...fields.parse(definition), id, name, parent: '', tags: {} })
 

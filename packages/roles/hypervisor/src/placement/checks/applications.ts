@@ -1,4 +1,7 @@
-/** Keeps the guests of operators out of applications, whose services may have the rights of an admin. Pure. */
+/**
+ * Checks for callers who are not admins. The services of an application may have the rights of an admin, so an operator
+ * must not give a guest the volumes or networks of an application. Pure.
+ */
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
@@ -10,7 +13,7 @@ type View = Pick<PlacementView, 'vms' | 'rows'>
 const partsOf = ({ volumes = [], networks }: Vm): readonly string[] =>
   [...volumes.map(({ name }) => `volume ${name}`), ...networks.map(({ network }) => `network ${network}`)]
 
-/** The application by volume or network: by their tag, and by the replicas that have them. */
+/** The application that owns each volume and network, as told by its tag or by a replica that uses it. */
 function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined> {
   const networks = [...rows.values()].filter(({ kind }) => kind === NETWORK_KIND)
   const guests = [...vms.values()]
@@ -21,7 +24,9 @@ function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined>
   ])
 }
 
-/** What a guest has already is not checked again. @returns null unless it takes a part of an application */
+/**
+ * Why only an admin may write this resource, or null. Volumes and networks that a guest has already are not checked.
+ */
 export function applicationProblem (row: ResourceRow, view: View): string | null {
   const vm = row.kind === VM_KIND ? readVm(row) : 'another kind'
   if (typeof vm === 'string' || vm.type === 'replica') return null
@@ -37,7 +42,7 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
       'hivemind vm define'
 }
 
-/** It would end the backups or standbys of an application, or stop its replicas for a conversion. */
+/** Another schedule could end the backups or standbys of an application, or stop its replicas to convert the volume. */
 function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: Vm, view: View): string | null {
   const isSame = backup === next.backup && standbySeconds === next.standbySeconds
   const owner = isSame ? undefined : ownersIn(view).get(`volume ${volumeName}`)
@@ -46,7 +51,7 @@ function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: 
     : `the volume ${volumeName} belongs to the application ${owner}; only an admin changes its backup schedule or standby`
 }
 
-/** Under another name, or without its tag, it would be open to every guest. */
+/** Under another name, or without its tag, the volume of an application would be open to every guest. */
 function ownershipProblem (before: Volume, { name, tags, driver }: Vm): string | null {
   const owner = before.tags[APPLICATION_TAG]
   if (owner === undefined || (name === before.name && driver === before.driver && tags[APPLICATION_TAG] === owner))

@@ -1,4 +1,4 @@
-/** Why an image cannot be changed, or a guest cannot have it. Pure. */
+/** Checks a change of an image, and the image that a guest is to get. Each returns the problem, or null. Pure. */
 import type { ResourceRow } from '@hivemind/role'
 import { readImage } from '../../shared/image.ts'
 import { isQemuMachine, type Vm } from '../../shared/vm.ts'
@@ -24,7 +24,7 @@ export function imageInUseProblem (name: string, view: ImageView): string | null
   return guests.length === 0 ? null : `the image ${name} is used by ${some}`
 }
 
-/** The disks of guests only have what differs from their image. */
+/** The disk of a guest stores only its differences from the image, so an image in use keeps its content and name. */
 export function imageChangeProblem (row: Checked, view: ImageView): string | null {
   const image = readImage(row)
   if (typeof image === 'string') return image
@@ -34,7 +34,7 @@ export function imageChangeProblem (row: Checked, view: ImageView): string | nul
   return problem === null ? null : `${problem}, whose disks need it: give the new one another name`
 }
 
-/** A guest can keep the image that it has. */
+/** The image must exist, and suit the guest's driver and node. An unchanged image and driver are not checked again. */
 export function guestImageProblem (vm: Vm, { vms, images, hosts }: ImageView): string | null {
   const { image: name, driver } = vm
   const before = vms.get(vm.id)

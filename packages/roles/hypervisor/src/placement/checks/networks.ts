@@ -1,7 +1,6 @@
 /**
- * Why a network, or a guest's card in one, cannot be as a user wants it. Pure.
- *
- * Why a guest cannot have its aliases, services or published ports, and on which nodes it cannot. Pure.
+ * Checks a network before it is written, and the network cards, aliases, services and published ports of a guest. Each
+ * check returns the problem, or null. Pure.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { addressesOf, type ResourceRow } from '@hivemind/role'
@@ -52,13 +51,13 @@ export function checkNetwork (row: Checked, view: NetworkView): string | null {
 
 const isSameSubnet = (one: Network, other: Network): boolean => subnetText(one) === subnetText(other)
 
-/** Its nodes would ask a guest for their metadata. */
+/** With a VXLAN in the link-local range, nodes would send their requests for cloud metadata to a guest. */
 function takesLinkLocal ({ subnet, bridge }: Network): boolean {
   const linkLocal = parseSubnet(LINK_LOCAL)
   return bridge === '' && linkLocal !== null && overlaps(subnet, linkLocal)
 }
 
-/** A node that would not find the others any more, because their addresses seem to be in the network of guests. */
+/** Describes a node whose address is in the subnet. Other nodes would route its traffic to the guests, and lose it. */
 function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkView): string | null {
   for (const member of members.values()) {
     const found = addressesOf(member).find(address => {
@@ -70,7 +69,7 @@ function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkVie
   return null
 }
 
-/** Cards that the guest has already are not checked again. */
+/** Check the network cards of a guest, and then its exposure. Cards that it has already are not checked again. */
 export function cardsProblem (vm: Vm, view: NetworkView): string | null {
   const { vms, networks, nodeAddresses } = view
   const before = vms.get(vm.id)?.networks ?? []
@@ -90,13 +89,13 @@ export function cardsProblem (vm: Vm, view: NetworkView): string | null {
   return exposureProblem(vm, view)
 }
 
-/** No hypervisor offers the feature before the upgrade is finished. @returns null once one does */
+/** Refuse an option that needs the feature `guest-networks`, which no node offers until an upgrade is finished. */
 export const upgradeProblem = (what: string, { hosts }: Pick<PlacementView, 'hosts'>): string | null =>
   [...hosts.values()].some(host => supportsGuestNetworks(host.offer))
     ? null
     : `${what}: no hypervisor has reported that it can do this; after an upgrade, run: hivemind upgrade finish`
 
-/** What the guest has already is not checked again. */
+/** Check the aliases, services and published ports of a guest, unless they and its networks are unchanged. */
 function exposureProblem (vm: Vm, view: NetworkView): string | null {
   const [field] = Object.entries(exposureOf(vm)).find(([, list]) => list.length > 0) ?? []
   if (field === undefined) return null

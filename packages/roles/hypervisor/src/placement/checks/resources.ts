@@ -1,11 +1,7 @@
 /**
- * Checks a resource before it is written, by a command of this role or by `hivemind resource`. Pure.
+ * Admission control: checks a resource before a command of this role or `hivemind resource` writes it. Pure.
  *
- * What cannot happen to a guest because of its disks or its process. Pure.
- *
- * Options that the driver or the node of a guest would ignore. Pure.
- *
- * What backups, standbys and restores need of a guest and of its node. Pure.
+ * A `vm` row is parsed once, and then passes through all checks. The user sees the first problem.
  */
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
@@ -35,10 +31,9 @@ export function resourceProblem (row: ResourceRow, view: PlacementView): string 
 }
 
 /**
- * Its node would look for the disks elsewhere, and the present ones would be left over. Or it would keep a disk that is
- * larger than the next node makes it, so the guest could not move while it runs.
- *
- * @returns null if it can be
+ * A guest with disks keeps its driver and storage, because its node would otherwise look for the disks elsewhere and
+ * abandon the present ones. Nor can a disk shrink: the target of a live migration would make it smaller than it really
+ * is.
  */
 function installationProblem (vm: Vm, view: PlacementView): string | null {
   const before = view.vms.get(vm.id)
@@ -56,7 +51,7 @@ function installationProblem (vm: Vm, view: PlacementView): string | null {
   return `${found}. To change that, wipe them first: hivemind vm deprovision ${name}`
 }
 
-/** @returns null if they take effect */
+/** Refuse run options that the guest's driver, or the release on its node, would silently ignore. */
 function runOptionsProblem (vm: Vm, { hosts }: PlacementView): string | null {
   const foreign = CONTAINER_FIELDS.find(name => vm[name] !== undefined)
   if (isQemuMachine(vm) && foreign !== undefined)
@@ -66,7 +61,7 @@ function runOptionsProblem (vm: Vm, { hosts }: PlacementView): string | null {
   return refusals[0] ?? null
 }
 
-/** @returns null for other resources, and those that can be written */
+/** Check the backup and standby settings. Users cannot change a standby or an unfinished replacement at all. */
 function backupProblem (vm: Vm, { vms, hosts, capabilities = [] }: PlacementView): string | null {
   const before = vms.get(vm.id)
   if (before !== undefined && (before.replaces ?? before.follows) !== undefined) return managedProblem(before)

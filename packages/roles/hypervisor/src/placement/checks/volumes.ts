@@ -1,4 +1,4 @@
-/** Why a guest cannot have its volumes, or a container its disks. Pure. */
+/** Checks the disk of a volume or container, the mounts of a container, and the removal of volumes. Pure. */
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { predatesVolumes } from '../../compat.ts'
@@ -9,7 +9,7 @@ import { volumeResource } from '../cluster/lookup.ts'
 import { managedProblem } from '../cluster/replacement-sets.ts'
 import type { PlacementView } from '../view.ts'
 
-/** @throws when one of them is the volume of a container that is not removed with it */
+/** @throws if a volume is to be removed while a container that mounts it stays */
 export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 'vms'>): void {
   const ids = new Set(removed.map(({ id }) => id))
   for (const volume of removed.filter(isVolume)) {
@@ -21,7 +21,7 @@ export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 
 
 const CHECKED = ['driver', 'disks', 'volumes', 'whenLost', 'storage'] as const
 
-/** @returns null for other resources, and those that can be written */
+/** Why a resource cannot have these disks or mounts; null if it can, or if they are unchanged. */
 export function volumeProblem (vm: Vm, view: PlacementView): string | null {
   const before = view.vms.get(vm.id)
   if (CHECKED.every(field => isDeepStrictEqual(before?.[field], vm[field]))) return null
@@ -39,7 +39,7 @@ export function volumeProblem (vm: Vm, view: PlacementView): string | null {
   return oldNodeProblem(view) ?? volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
 }
 
-/** It would start the container without its volumes. */
+/** A container may move to any hypervisor, so all of them must know volumes. */
 function oldNodeProblem ({ hosts }: PlacementView): string | null {
   const older = [...hosts.values()].find(({ offer }) => predatesVolumes(offer))
   return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
@@ -56,7 +56,7 @@ function mountProblem (vm: Vm, name: string, view: PlacementView): string | null
   const leader = leaderOf(group, view)
   if (leader === undefined || !isPlaced(vm) || leader.parent === vm.parent || group.some(({ id }) => id === vm.id))
     return null
-  // One of the two would have to stop and move.
+  // The volume is in use on another node, so this mount would force a container to stop and move.
   const node = view.hosts.get(leader.parent)?.name ?? leader.parent
   return `the volume ${name} is on ${node} with ${leader.name}; first run: hivemind vm migrate ${vm.name} --to ${node}`
 }

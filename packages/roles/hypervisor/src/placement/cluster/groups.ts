@@ -1,4 +1,7 @@
-/** Containers that share volumes or a network namespace form a group with those volumes, on one node. Pure. */
+/**
+ * Finds the groups that must stay on one node: containers, the volumes that they mount, and all other containers that
+ * share one of those volumes or a network namespace with them. Pure.
+ */
 import { isGuest, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
@@ -6,19 +9,19 @@ import { isOff } from './nodes.ts'
 
 type View = Pick<PlacementView, 'vms' | 'hosts'>
 
-/** Sorted by id. */
+/** The members, sorted by id. */
 export type Group = readonly Vm[]
 
 const cache = new WeakMap<View['vms'], ReadonlyMap<string, Group>>()
 
-/** Empty for a guest that depends on no other one. */
+/** The group of a guest or volume, including itself. It is empty if nothing has to stay with it. */
 export function groupOf ({ id }: Pick<Vm, 'id'>, { vms }: Pick<View, 'vms'>): Group {
   const groups = cache.get(vms) ?? findGroups([...vms.values()])
   cache.set(vms, groups)
   return groups.get(id) ?? []
 }
 
-/** The same for all replicas that share a network namespace; undefined for other guests. */
+/** A key for the network namespace that a replica shares with others; undefined if it shares none. */
 export const namespaceOf = ({ replica }: Vm): string | undefined =>
   replica?.runtime?.networkOf === undefined ? undefined : `${replica.application}/${replica.runtime.networkOf}`
 
@@ -42,15 +45,17 @@ function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
 }
 
 export const isPlaced = ({ parent, installed }: Vm): boolean => parent !== '' && installed
-/** It has disks, and they are on no node of the cluster. */
+/** Whether the disks of a guest or volume were on a node that has left the cluster. */
 export const isLost = ({ parent, installed, placed, install }: Vm): boolean =>
   parent === '' && installed && placed === install
 /** Whether it moves because another member of its group does. */
 export const isFollowing = ({ moveTo, move, followed }: Vm): boolean => moveTo !== '' && followed === move
 
 /**
- * The container to whose node the others go: the one that was ordered to move, or has just arrived, or else one that is
- * with a volume. Undefined while no container has a node.
+ * The container whose node the rest of the group follows. In order of preference, it is the container that was ordered
+ * to move, the one that has just arrived, or one on the node of a volume.
+ *
+ * @returns undefined while no container has a node
  */
 export function leaderOf (group: Group, view: View): Vm | undefined {
   const placed = group.filter(vm => isGuest(vm) && isPlaced(vm))
@@ -62,7 +67,7 @@ export function leaderOf (group: Group, view: View): Vm | undefined {
     containers[0]
 }
 
-/** Names of the containers that these follow. The move of a group only ends with theirs. */
+/** The names of the leaders that these guests are following. To cancel a group's move, cancel that of its leader. */
 export const leadersOf = (vms: readonly Vm[], view: View): readonly string[] =>
   vms.filter(isFollowing).flatMap(vm => leaderOf(groupOf(vm, view), view)?.name ?? [])
 

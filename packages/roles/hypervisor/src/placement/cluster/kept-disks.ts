@@ -1,4 +1,7 @@
-/** The disks that nodes keep, because the log does not describe them: how they are found, and their problems. Pure. */
+/**
+ * Finds kept disks in the reports of the nodes, and lists those that need a decision as problems. A node keeps the
+ * disks that the log does not describe, until they are adopted, are discarded or expire. Pure.
+ */
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { isInUse, type KeptFact } from '../../shared/kept.ts'
@@ -16,8 +19,8 @@ export const allKept = ({ hosts }: Hosts): readonly KeptDisks[] => [...hosts.val
     kept !== undefined && key === factName(kept.id) ? [{ ...kept, host }] : []))
 
 /**
- * The node that keeps disks of a guest without a node, which may be newer than any that it could get. Somebody who has
- * ordered another installation does not want them.
+ * For a guest without a node: the node that keeps disks of it. Those disks may be newer than any others, so the guest
+ * must wait for them. They do not count once a user has ordered a fresh installation.
  */
 export const keeperOf = ({ id, install, placed }: Vm, hosts: Iterable<Host>): Host | undefined =>
   placed === install || placed === 0
@@ -25,11 +28,11 @@ export const keeperOf = ({ id, install, placed }: Vm, hosts: Iterable<Host>): Ho
     : undefined
 
 /**
- * One copy of each guest.
+ * Find exactly one copy of the disks of each named guest.
  *
- * @param names - names, patterns or ids
- * @param node - name or id of the one that has them
- * @throws when there is none, or it is not clear which one is meant
+ * @param names - names, patterns or ids of guests
+ * @param node - the name or id of a node, to search only there
+ * @throws if there is no copy, or if the choice is ambiguous
  */
 export function findKept (names: readonly string[], node: string | undefined, view: Hosts): readonly KeptDisks[] {
   const all = allKept(view)
@@ -50,7 +53,7 @@ export function findKept (names: readonly string[], node: string | undefined, vi
   return [...found.values()]
 }
 
-/** Several nodes may report the same shared disks. */
+/** Choose among the reports for one name. There may be several only if they are all about the same shared disks. */
 function choose (copies: readonly KeptDisks[], all: readonly KeptDisks[]): KeptDisks {
   const [one] = copies.toSorted((a, b) => rank(b) - rank(a)) as [KeptDisks]
   const { id, name, host } = one
@@ -95,7 +98,10 @@ export function whyKept (kept: KeptDisks, view: View): string {
   return at === undefined ? kept.why : `${kept.why} at ${new Date(at).toISOString()}, and --undo returns to them`
 }
 
-/** Those that wait for a decision. An object has one problem of a type, so that names all disks of a guest. */
+/**
+ * A problem for each guest with kept disks that never expire. An object can have only one problem of a type, so that
+ * problem covers all copies.
+ */
 export function keptProblems (view: View): readonly Problem[] {
   const waiting = allKept(view).filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
     .sort((one, other) => (lastReplacedAt(other, view) ?? 0) - (lastReplacedAt(one, view) ?? 0))
@@ -115,7 +121,7 @@ export function keptProblems (view: View): readonly Problem[] {
   })
 }
 
-/** With the setting `unknownGuests=ignore`, a node does not say how such a guest was started. */
+/** Whether a guest runs under the setting `unknownGuests=ignore`. Its node then omits the field `unknown`. */
 function isIgnored ({ guests }: Host, id: string, run: number | null): boolean {
   const fact = guests.get(factName(id))
   return run !== null && fact?.state === 'running' && fact.unknown === undefined

@@ -21,11 +21,15 @@ export function expectVm (row: ResourceRow): Vm {
   return vm
 }
 
-/** Others are only found by their whole names. */
+/** Patterns match only these guests. Replicas, volumes and replacements must be named in full. */
 const isOrdinary = ({ type, replaces }: Vm): boolean =>
   (type === 'machine' || type === 'container') && replaces === undefined
 
-/** @throws for a name that no guest has, with the closest one */
+/**
+ * Find guests by names, ids or patterns.
+ *
+ * @throws if a name matches nothing, and suggests a similar name
+ */
 export function findVms (names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {
   const byName = new Map([...vms.values()].map(vm => [vm.name, vm]))
   const found = new Map<string, Vm>()
@@ -58,6 +62,6 @@ export const rowsOf = (vms: readonly Vm[], { rows }: PlacementView): readonly Re
 export const rowNamed = (name: string, { rows }: PlacementView): ResourceRow | undefined =>
   [...rows.values()].find(row => row.kind === VM_KIND && row.name === name)
 
-/** The resource with the name of a volume, which may be something else. */
+/** The resource that has the name of a volume. Check its type, because a guest may have taken that name. */
 export const volumeResource = (volume: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
   [...vms.values()].find(({ name }) => name === resourceNameOf(volume))

@@ -1,8 +1,4 @@
-/**
- * X
- *
- * The log has only the first size of a disk that grows. Its node reports the present one. Pure.
- */
+/** Queries about the state of a hypervisor, and about what it reports of a guest. Pure. */
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { sizeOf } from '../../shared/volume.ts'
@@ -25,7 +21,10 @@ export const lastFact = (vm: Pick<Vm, 'id' | 'parent'>, view: Pick<PlacementView
 export const currentFact = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): GuestFact | undefined =>
   isReachable(vm.parent, view) ? lastFact(vm, view) : undefined
 
-/** For counting and showing; it is not written to the log. */
+/**
+ * The guest or volume with the disk size that its node reports. The log has only the initial size of a disk that grows.
+ * The result is for scheduling and display, and is not written back.
+ */
 export function withRealSize (vm: Vm, hosts: PlacementView['hosts']): Vm {
   const { sizeMiB = 0 } = lastFact(vm, { hosts }) ?? {}
   if (sizeMiB <= sizeOf(vm)) return vm

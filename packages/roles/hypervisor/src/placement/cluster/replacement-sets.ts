@@ -1,4 +1,9 @@
-/** Finds the sets of replacements in a view, and the guests that each one concerns. Pure. */
+/**
+ * Finds the restores and promotions in progress, and the guests that they affect. Pure.
+ *
+ * A replacement is a new `vm` resource that takes the name of an old one once its disks are complete. The replacements
+ * of one restore or promotion form a set, and switch together.
+ */
 import { type ReplacementSet, replacementSets } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
@@ -9,14 +14,14 @@ export type RowSet = ReplacementSet<ResourceRow>
 
 const cache = new WeakMap<PlacementView['rows'], readonly RowSet[]>()
 
-/** @returns the oldest first */
+/** All sets in the log, the oldest first. */
 export function setsIn ({ rows }: Pick<PlacementView, 'rows'>): readonly RowSet[] {
   const sets = cache.get(rows) ?? replacementSets([...rows.values()])
   cache.set(rows, sets)
   return sets
 }
 
-/** Names of the resources of its volumes. */
+/** The resource names of the volumes that a container mounts. */
 export const mountedBy = ({ volumes = [] }: Vm): readonly string[] => volumes.map(({ name }) => resourceNameOf(name))
 
 /** The containers that mount one of these volumes. */
@@ -30,7 +35,11 @@ export const awaitsSwitch = (vm: Vm, view: Pick<PlacementView, 'rows'>): boolean
 export const successorOf = (id: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
   [...vms.values()].find(({ replaced }) => replaced?.ids.includes(id))
 
-/** @returns null unless it is a replacement or a standby, to which no order applies */
+/**
+ * Only `placement` changes replacements and standbys.
+ *
+ * @returns the explanation for a user who tries, or null for any other resource
+ */
 export function managedProblem ({ name, replaces, follows }: Vm): string | null {
   if (follows !== undefined) return `${name} is a standby, which follows the settings of its volume`
   return replaces === undefined

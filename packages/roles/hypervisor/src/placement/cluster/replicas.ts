@@ -1,9 +1,15 @@
-/** What is different for the replicas of applications. The deployer gives their orders, and replaces them. Pure. */
+/**
+ * The kinds of replicas that `placement` tells apart, and the guards that protect replicas from `vm` commands. The
+ * deployer creates, starts and removes replicas; `placement` gives them their nodes. Pure.
+ */
 import { isJob, isReplica, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf } from './groups.ts'
 
-/** Only a replica with volumes or a shared network namespace moves, since its group does. */
+/**
+ * Whether the deployer replaces a replica instead of having it moved. A replica moves only as part of a group, that is,
+ * if it has volumes or shares a network namespace.
+ */
 export const isReplaceable = (vm: Vm): boolean =>
   isReplica(vm) && (vm.volumes ?? []).length === 0 && vm.replica.runtime?.networkOf === undefined
 
@@ -13,7 +19,7 @@ export const isGlobal = (vm: Vm): boolean => isReplica(vm) && vm.replica.runtime
 /** Whether a guest is meant to keep running, unlike a job or a stopped guest. */
 export const isService = (vm: Vm): boolean => vm.wanted === 'running' && !isJob(vm)
 
-/** A move would keep it from running to its end. */
+/** Whether a job runs or is about to start. It must not move, because that would end it early. */
 export const isPendingJob = (vm: Vm): boolean => isJob(vm) && (vm.wanted === 'running' || vm.run === 0)
 
 /** @throws when a job has to move with that guest or volume */

@@ -1,4 +1,7 @@
-/** The types with which the asks and commands of `placement` are written. */
+/**
+ * What the commands of `placement` share. A command describes a command line, and an ask is the request handler in the
+ * role that answers it.
+ */
 import type { Ask, CommandInput } from '@hivemind/role'
 import type { Config } from '../config.ts'
 import type { PlacementView } from '../view.ts'

@@ -1,13 +1,8 @@
 /**
- * The options of `hivemind vm define`, and the definition that they make. Pure.
+ * The options of `hivemind vm define`, and how they become the fields of a `vm` resource. Pure.
  *
- * The options of `hivemind vm define` that only virtual machines have. Pure.
- *
- * The options of `hivemind vm define` that say how others find and reach a guest. Pure.
- *
- * The options of `hivemind vm define` that `docker run` has too, and the fields that they make. Pure.
- *
- * The option `--backup` of `hivemind volume define` and `vm define`, and `--standby` of the former. Pure.
+ * In this order: options of machines, exposure (aliases, services and ports), sizes and general options, the options
+ * that `docker run` has too, and backups and standbys. `vm place`, `vm import` and `volume define` use some of them.
  */
 import { backupSchedule, parseStandby, STANDBY_EXPECTED } from '@hivemind/contracts'
 import { parseSize, type Tags } from '@hivemind/role'
@@ -27,10 +22,10 @@ const machineOptions = {
 }
 
 /**
- * The disks besides the first one.
+ * Apply `--data-disk` to the disks after the first one.
  *
  * @param given - such as `data=100G`
- * @param present - the guest, with the driver that it gets
+ * @param present - the guest, with the driver that it is to have
  */
 function dataDisks (given: readonly string[], present: Vm): Disk[] {
   const [root, ...others] = present.disks
@@ -72,7 +67,7 @@ function parseService (text: string): { name: string, port: number } {
   return { name, port: Number(port) }
 }
 
-/** As `docker run --publish` takes it. */
+/** Parse a port in the syntax of `docker run --publish`. */
 export function parsePort (text: string): PublishedPort {
   const [, address = '0.0.0.0', port, target, protocol] =
     /^(?:(\d+(?:\.\d+){3}):)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? []
@@ -134,7 +129,7 @@ export const definitionOptions = {
   'when-lost': z.enum(['wait', 'restart']).optional()
     .describe('What happens when its node is lost: restart needs a shared storage.')
 }
-/** How commands take them. */
+/** How the command line treats commas and repetitions in these options. */
 export const definitionOptionStyles = { environment: { split: false }, 'node-tags': { join: ',' } } as const
 
 export type DefinitionOptions = z.output<z.ZodObject<typeof definitionOptions>>
@@ -175,7 +170,7 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
   return withValues(all) as Partial<VmFields>
 }
 
-/** A card in a network that the guest has already keeps what is not given. An empty address would be a unique key. */
+/** Parse `NETWORK[:ADDRESS]`. If the guest is in that network already, it keeps its MAC, and by default its address. */
 function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinition['networks']>[number] {
   const [network = '', given = ''] = text.split(/:(.*)/)
   const { address = '', mac = '' } = present.find(card => card.network === network) ?? {}
@@ -224,7 +219,7 @@ export const runOptions = {
 }
 export type RunOptions = z.output<z.ZodObject<typeof runOptions>>
 
-/** They choose what runs, or with which rights. */
+/** Only admins may set these fields, because they choose what runs in a container, or with which rights. */
 export const ADMIN_FIELDS: ReadonlyArray<keyof RunFields> = ['entrypoint', 'runAs', 'workdir', 'healthCheck']
 
 export const needsAdmin = (options: RunOptions): boolean =>

@@ -42,7 +42,11 @@ function sizeNotes (options: DefinitionOptions & { readonly shmSize?: string | u
   return roundingNotes([options.memory, options.disk, options.shmSize, ...dataSizes])
 }
 
-/** When a change takes effect. @param image - the new one, if it was given */
+/**
+ * Tell the user when a change takes effect.
+ *
+ * @param image - the value of `--image`, if it was given
+ */
 function noteOf ({ name, definition }: ResourceRow, image: string | undefined, { images }: PlacementView): string {
   const isDisk = images.some(one => one.name === image && one.format !== 'kernel')
   if (isDisk && definition['installed'] === true && definition['image'] !== image)
@@ -64,7 +68,7 @@ export const definitionAsks: Asks = {
       return { name, state: 'defined', note: notes.join('; '), removed: [] }
     }
     let before = present
-    // Its node or its address may be written at the same time.
+    // The reconcile loop may assign a node or an address at the same time, so the change is made to the latest row.
     const row = await context.resources.change({ id: present.id }, now => {
       before = now
       expectNoReplica(expectVm(now))

@@ -1,7 +1,6 @@
 /**
- * `hivemind vm nodes`: the nodes that run guests, and what they have left; what `doctor` and a drain warn of.
- *
- * `hivemind vm fence`: an operator says that an unreachable node is off.
+ * Commands about nodes: `hivemind vm nodes` lists their free capacity, and with `vm fence` an operator declares that an
+ * unreachable node is off. Two further asks give `doctor` and `node drain` their warnings.
  */
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'

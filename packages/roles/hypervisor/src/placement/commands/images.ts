@@ -14,9 +14,9 @@ const name = z.string().min(1).max(63).describe('Name of the image.')
 
 /** Each node tells others the hashes of its images, for which a topic has 32 KiB. */
 const IMAGES_MAX = 256
-/** Deployers leave the rest to operators. */
+/** Tokens for deployments have a lower limit, so that they leave room for the images of operators. */
 const DEPLOYER_IMAGES_MAX = 224
-/** Time until what a hypervisor says has arrived. */
+/** How long to wait for the report of the hypervisor that has received an image. */
 const RECEIPT_WAIT = { limitMs: 10_000, pollMs: 50 } as const
 
 function find (name: string, { images }: PlacementView): Image {

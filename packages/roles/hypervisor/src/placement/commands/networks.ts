@@ -17,7 +17,7 @@ function find (name: string, { view: { networks } }: PlacementAskContext): Netwo
   return found
 }
 
-/** Addresses that guests can still get by themselves. */
+/** The number of addresses that can still be assigned automatically. */
 function countFree ({ id, gateway, range: [first, last] }: Network, { vms, nodeAddresses }: PlacementView): number {
   const isInRange = (address: string): boolean => {
     const number = numberOf(address) ?? 0

@@ -23,7 +23,11 @@ const waitOptions = {
 
 interface OrderInput { readonly names: readonly string[], readonly detach: boolean, readonly wait: string }
 
-/** @param prepare - makes the order, or says why it cannot be given */
+/**
+ * Give an order to the named guests, and yield their progress.
+ *
+ * @param prepare - makes the order, or throws if it cannot be given
+ */
 async function * executeOrder (
   { names, detach, wait }: OrderInput, context: PlacementAskContext,
   prepare: (view: PlacementView, vms: readonly Vm[]) => Order
@@ -42,7 +46,7 @@ async function * executeOrder (
   }
 }
 
-/** What an order would do. */
+/** Describe the effect of an order, for `--dry-run`. */
 function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string {
   const steps = [
     after.moveTo !== '' && after.moveTo !== before.moveTo && `move to ${hosts.get(after.moveTo)?.name}`,
@@ -61,7 +65,7 @@ const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
-/** What deletes data needs the names of the guests again. */
+/** A command that deletes data must repeat the names of the guests in `--name`. */
 function checkConfirmed (vms: readonly Vm[], confirmed: readonly string[], command: string): void {
   const missing = vms.filter(({ installed, name }) => installed && !confirmed.includes(name)).map(({ name }) => name)
   if (missing.length === 0) return

@@ -1,7 +1,6 @@
 /**
- * `hivemind vm logs` and `vm exec`: this role knows where the guest is, and the role `hypervisor` there does the rest.
- *
- * `hivemind vm console`: this role knows where the guest is, and the role `hypervisor` there has its console.
+ * `hivemind vm console`, `vm logs` and `vm exec`. `placement` only finds the node of the guest, and the command line
+ * then sends the request to the role `hypervisor` there (`next`).
  */
 import { execOptions, execRequestOf } from '@hivemind/contracts'
 import { defineAsk, requireApp } from '@hivemind/role'
@@ -44,7 +43,8 @@ export const programAsks: Asks = {
     tail: z.int().min(0).optional().describe('Only so many of the last lines.'),
     health: z.boolean().optional().describe('Show what its health check printed when it was last unhealthy instead.')
   }), ({ name, health, ...options }, { view, caller }) => {
-    // `apply` shows the output of a replica that has failed. The error for an unknown name would suggest other names.
+    // A token for one application may read the logs of its replicas, because `apply` shows them after a failure. Its
+    // scope is checked first, since the error for an unknown name would reveal other names.
     requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
     const vm = findVm(name, view)
     if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)

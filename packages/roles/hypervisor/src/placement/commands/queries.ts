@@ -28,7 +28,7 @@ function describe (vm: Vm, { view, isHolder }: PlacementAskContext) {
   return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
 }
 
-/** Only what is known, because the length of a list has a limit. */
+/** Health and usage for `vm list`. Unknown values are omitted, because the size of an answer is limited. */
 const measuresOf = ({ health, usage }: Partial<GuestFact>): { health?: string, cpu?: string, memory?: string } => ({
   ...health !== undefined && { health }, ...usage?.cpuPercent !== undefined && { cpu: `${usage.cpuPercent}%` },
   ...usage !== undefined && { memory: sizeText(usage.memoryMiB) }
@@ -100,7 +100,7 @@ export const queryAsks: Asks = {
         definition: { ...vm, wanted: 'stopped', moveTo: '' }
       })
       if (typeof read === 'string') throw new Error(read)
-      // Where it is now counts like any other node.
+      // Leave the guest itself out, so that its present node is ranked like any other.
       const others = new Map([...view.vms].filter(([id]) => id !== vm.id))
       const nodes = new ClusterCapacity({ ...view, vms: others }, scorers.present)
         .rank(read)

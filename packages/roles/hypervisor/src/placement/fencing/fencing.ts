@@ -18,7 +18,7 @@ const CHECK_MS = { passed: 600_000, failed: 60_000 } as const
 /** One failure of a node. */
 interface Loss {
   readonly failedIndex: number | undefined
-  /** When to switch it off, or to try again, in milliseconds since 1970. */
+  /** When to switch the node off, or to try again, in milliseconds since 1970. */
   dueMs: number
   error: string | null
 }
@@ -34,7 +34,10 @@ export class Fencing {
   readonly #checks = new Map<string, Check>()
   #isSwitching = false
 
-  /** It does not wait for a power-off, which can take long. */
+  /**
+   * Lift the fences of nodes that are back, begin the next power-off that is due, and promote standbys. A power-off can
+   * take long, so it runs in the background, for one node at a time.
+   */
   async update (context: PlacementContext): Promise<void> {
     const { view, config: { fence: settings } } = context
     for (const fence of view.fences) if (isBack(fence, view)) void lift(fence, context)
@@ -73,7 +76,7 @@ export class Fencing {
     if (!context.signal.aborted) context.again(Date.now())
   }
 
-  /** Look for the switch of each node while it works, so that a wrong ID or token shows before it is needed. */
+  /** Test the power switch of each healthy node, so that a wrong ID or token shows before the switch is needed. */
   async check (context: PlacementContext): Promise<void> {
     const hosts = guardedHosts(context.view, context.config.fence).filter(({ reachable }) => reachable)
     for (const id of this.#checks.keys()) if (!hosts.some(host => host.id === id)) this.#checks.delete(id)
@@ -104,7 +107,7 @@ export class Fencing {
 async function switchOff (host: Host, { failedIndex }: Loss, context: PlacementContext): Promise<void> {
   const power = await findSwitch(host, context)
   const row = await orderFence(host, 'it is unreachable', context)
-  // Another node may hold the role by now, and this one may be the one that is cut off.
+  // This node may itself be the one that is cut off. So it confirms that it still holds the role.
   await context.refresh()
   await context.confirm(1_000)
   const isSameLoss = (): boolean => context.view.members.get(host.id)?.failedIndex === failedIndex
@@ -140,11 +143,11 @@ async function lift (fence: Fence, { resources, view, log }: PlacementContext): 
   } catch (error) { log('warn', `the fence of ${fence.node} stays: ${(error as Error).message}`) }
 }
 
-/** A node that was forgotten needs none. */
+/** Whether a fence can be lifted: its node is reachable again, or has left the cluster. */
 const isBack = ({ node }: Fence, { hosts, members }: PlacementView): boolean =>
   !members.has(node) || hosts.get(node)?.reachable === true
 
-/** Write it ahead: from now on the node starts none of the guests that may start elsewhere. */
+/** Write the fence before the power-off. A node that sees its fence starts no guest that may restart elsewhere. */
 export const orderFence = async (
   { id: node, name }: Host, reason: string, { resources, view }: Pick<PlacementContext, 'resources' | 'view'>
 ): Promise<ResourceRow> => {
@@ -155,9 +158,9 @@ export const orderFence = async (
 }
 
 /**
- * The node is certainly off.
+ * Record that the node is certainly off, which lets its guests start elsewhere.
  *
- * @param verified - the index of its failure, unless there is only a person's word for it
+ * @param verified - the log index of the node's failure; absent if only a person says that the node is off
  */
 export async function confirmFence (
   row: ResourceRow, reason: string, { resources }: Pick<PlacementContext, 'resources'>, verified?: number

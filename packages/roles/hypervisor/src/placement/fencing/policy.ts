@@ -1,9 +1,8 @@
 /**
- * Decides which lost nodes are switched off, and which standbys are promoted then. Pure.
+ * Decides which lost nodes are switched off and which standbys are promoted then, and words the problems that tell why
+ * this does not happen. Pure.
  *
  * A node that is only cut off may still serve its users, so it is switched off only if something can take its place.
- *
- * Why a lost node is not switched off, or would not be. Pure.
  */
 import { BEHIND_INTERVALS } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
@@ -21,15 +20,16 @@ const FIRST_LINEAGE = '0'
 /** What follows from the loss of a node. */
 export interface FailoverPlan {
   readonly switchesOff: boolean
-  /** Those to order now, because the node is verified to be off. */
+  /** The promotions to order now, because the node is verified to be off. */
   readonly promotions: readonly Promotion[]
   /** Why guests or volumes are left to a person. */
   readonly obstacles: readonly string[]
 }
 
 /**
- * A restored cluster may be a copy, which takes the healthy nodes of its original for lost. A command alone needs no
- * confirmation: it runs only for a node that has told this very cluster of a shared storage.
+ * Whether an admin must allow fencing again. A restored cluster may be a copy, which would take the healthy nodes of
+ * its original for lost. A fence command alone needs no confirmation, because it runs only for a node that has reported
+ * a shared storage to this very cluster.
  */
 export const needsConfirmation = (settings: FenceSettings, { lineage }: PlacementView): boolean =>
   (settings.promote === true || settings.providers !== undefined) &&
@@ -84,7 +84,10 @@ export function planFailover (node: string, view: PlacementView, settings: Fence
   }
 }
 
-/** The age counts up to the loss, because the wait for the fence would make every standby too old. */
+/**
+ * Why a standby is too old for an automatic promotion, or null. Its age is taken at the time of the failure, because
+ * the wait for the fence would make every standby too old.
+ */
 function ageObstacle ({ volumes, receivedAt, everySeconds }: Promotion, failedAt: number, now: number): string | null {
   const standby = `the standby of ${volumes.map(({ volumeName }) => volumeName).join(', ')}`
   if (receivedAt > now + everySeconds * 1_000) return `${standby} has a time in the future, so its age is unknown`
@@ -92,7 +95,7 @@ function ageObstacle ({ volumes, receivedAt, everySeconds }: Promotion, failedAt
   return `${standby} was more than ${BEHIND_INTERVALS} intervals behind`
 }
 
-/** Nodes that are known to be off or stopped explain their own silence. */
+/** Whether most hypervisors are unreachable. Nodes that are known to be off or stopped are not counted. */
 function hasLostMost ({ hosts, members }: PlacementView): boolean {
   const expected = [...hosts.values()].filter(({ id, fence }) => !fence?.isOff && !members.get(id)?.isStopped)
   return expected.filter(({ reachable }) => !reachable).length * 2 > expected.length

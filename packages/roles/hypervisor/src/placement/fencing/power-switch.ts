@@ -20,7 +20,11 @@ export interface PowerSwitch {
 
 interface Server { readonly provider: CloudName, readonly id: string, readonly isOfFleet: boolean }
 
-/** It changes nothing. @throws when the node has no switch, or its machine may be the wrong one */
+/**
+ * Find the power switch of a node, without using it.
+ *
+ * @throws if the node has no switch, or if the switch may belong to another machine
+ */
 export async function findSwitch (host: Host, context: PlacementContext): Promise<PowerSwitch> {
   const server = serverOf(host, context)
   if (server !== null) return await providerSwitch(server, host, context)
@@ -28,7 +32,10 @@ export async function findSwitch (host: Host, context: PlacementContext): Promis
   throw new Error(`neither fence.command nor fence.machines.${host.id} is set`)
 }
 
-/** A node chooses its own name when it joins, but neither the ID of another node nor the tag of a pool. */
+/**
+ * The server of a node at its provider. A joining node chooses its own name, so the name alone proves nothing. The
+ * node's ID must be in the settings, or the node must also have the tag of the machine's pool.
+ */
 function serverOf ({ id: node, name, tags }: Host, { config: { fence }, view }: PlacementContext): Server | null {
   const named = fence.machines?.[node]
   if (named !== undefined) return { ...parseMachine(named), isOfFleet: false }
@@ -60,7 +67,10 @@ async function providerSwitch (server: Server, host: Host, context: PlacementCon
   }
 }
 
-/** An operator can edit the resource of a machine but not its label, and an admin can mix up two IDs. */
+/**
+ * Why the server may not be that of this node, or null. An operator can edit a `machine` resource, and an admin can mix
+ * up two IDs. So the provider's labels or addresses are compared with the node.
+ */
 function mismatchOf ({ isOfFleet }: Server, found: ServerState, host: Host, { members }: PlacementView): string | null {
   if (isOfFleet) return found.machine === host.name ? null : `lacks the labels of ${host.name} in this cluster`
   const owners = [...members.values()].filter(member => addressesOf(member).some(ip => found.addresses.includes(ip)))

@@ -1,4 +1,4 @@
-/** What has led to a revision of a guest, for `hivemind why`. Pure. */
+/** Gives each revision of a guest a reason, and the log entry that has caused it, for `hivemind why`. Pure. */
 import type { WriteOptions } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
 import { groupOf, leaderOf } from '../cluster/groups.ts'
@@ -17,7 +17,7 @@ export function explainRevision (vm: Vm, revision: Revision, view: View): WriteO
   return { cause: causeOf(vm, revision, view), reason: text }
 }
 
-/** @returns undefined for what its node has seen */
+/** @returns the log index of the cause, or undefined if the cause is a node's report, which is not in the log */
 function causeOf (vm: Vm, { change, parent }: Revision, view: View): number | undefined {
   const lastOf = (id = ''): number | undefined => view.rows.get(id)?.changedIndex
   if (change.wanted === 'stopped') return undefined

@@ -1,9 +1,9 @@
-/** What follows a move that failed: a guest on a drained node tries again later, and the failure is forgotten. */
+/** The timers after a failed move: a backoff before the next attempt, and the expiry of the recorded problem. */
 import type { Vm } from '../../shared/vm.ts'
 import { NOT_MOVED, type Revision } from './revisions.ts'
 
 const RETRY_MS = 60_000
-/** The guest is as it was before, so that is only a problem for as long as somebody may wonder. */
+/** A failed move leaves the guest unharmed, so the problem is shown only long enough for a user to notice it. */
 const FORGET_MS = 600_000
 
 export class FailedMoves {
@@ -12,7 +12,11 @@ export class FailedMoves {
   /** When a failure was first seen, by the id of the guest. */
   readonly #failed = new Map<string, { readonly move: number, readonly atMs: number }>()
 
-  /** @returns null for a move that has to wait */
+  /**
+   * Apply the timers to the revision that is due for a guest.
+   *
+   * @returns that revision, null while a move is backing off, or a revision that clears an expired problem
+   */
   allow (vm: Vm, revision: Revision | null, again: (atMs: number) => void): Revision | null {
     if (revision === null) return this.#forget(vm, again)
     if (revision.change.moveTo === undefined || revision.change.moveTo === '') return revision

@@ -30,7 +30,7 @@ export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity):
   if (group.length === 0 || isLost(vm)) return reviseAlone(vm)
   const leader = leaderOf(group, view)
   if (leader === undefined) {
-    // Two containers could get different nodes.
+    // Only one container is placed at first, because two could get different nodes.
     const first = group.find(one => isGuest(one) && one.installed)
     return vm.parent !== '' || vm.id === first?.id ? reviseAlone(vm) : null
   }
@@ -88,7 +88,7 @@ function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
 /** A volume gets its disk when a container needs it. */
 function install (volume: Vm, leader: Vm, { group, view }: GroupContext): Revision | null {
   if (leader.moveTo !== '' || !group.some(({ wanted }) => wanted === 'running')) return null
-  // The log is older than its content. An empty one would only hide that.
+  // A node keeps data of this volume that the log does not know. A new, empty disk would hide that data.
   if (volume.parent === '' && keeperOf(volume, view.hosts.values()) !== undefined) return null
   const { parent } = leader
   return {

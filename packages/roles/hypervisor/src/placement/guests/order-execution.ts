@@ -1,9 +1,6 @@
 /**
- * Writes orders for many guests in few requests.
- *
- * Waits until guests are as ordered, and tells what happens to them meanwhile.
- *
- * The program of a container has ended before its start was confirmed. Pure.
+ * Writes the order of a user to the log (`giveOrder`), and then reports the progress of the guests until their nodes
+ * have carried it out (`awaitGuests`).
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Context, incomplete, type ResourceRow } from '@hivemind/role'
@@ -21,8 +18,8 @@ const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] =>
 /**
  * Give an order to guests. If it is refused for one of them, nothing is written.
  *
- * @param rows - as in the view
- * @returns the guests as they are in the log since then
+ * @param rows - the resources of the guests, from the view
+ * @returns the guests as they are in the log after the order
  */
 export async function giveOrder (
   order: Order, rows: readonly ResourceRow[], { proposeAll, resources, refresh }: Context<unknown>
@@ -30,7 +27,7 @@ export async function giveOrder (
   const changes = rows.map(row => ({ row, change: order(expectVm(row)) }))
   for (const { row, change } of changes) checkOrder(expectVm(row), change)
   const changed = changes.filter(({ change }) => Object.keys(change).length > 0)
-  // Many commands for one guest each can come at the same time, and few batches can.
+  // Only a few batches can be in flight at once. So a single change is not sent as a batch, but in the loop below.
   const results = changed.length === 1 ? [] : await proposeAll(changed.map(({ row, change }) => {
     const { id, version: from, name, tags, parent, keys } = row
     const definition = { ...row.definition, ...change }
@@ -42,7 +39,7 @@ export async function giveOrder (
     const result = results[index]
     if (result !== undefined && result.error === undefined) continue
     if (result !== undefined && result.error.code !== 'HIVE_RESOURCE_CHANGED') throw result.error
-    // Its node or its address may be written at the same time.
+    // The reconcile loop may assign a node or an address at the same time, so apply the order to the latest row.
     const present = await resources.change({ id: row.id }, now => ({ definition: revised(now, order) }), {
       reason: orderText(change)
     })
@@ -54,7 +51,7 @@ export async function giveOrder (
 
 /** The view is in memory, so that looking at it often costs little. */
 const POLL_MS = 50
-/** A problem that lasts so long does not go away by itself. */
+/** The wait ends when a guest has had the same problem for this long. */
 const PROBLEM_MS = 10_000
 
 export interface Progress {
@@ -72,7 +69,7 @@ export const describeProgress = (name: string, { state, node, problem }: GuestSt
   message: `${name}: ${state}${node === '' ? '' : ` on ${node}`}${problem === '' ? '' : `: ${problem}`}`
 })
 
-/** Why an order cannot come about any more; empty while it can. */
+/** Why an order can no longer be fulfilled; empty while it still can. */
 export function failureOf (ordered: Vm, now: Vm | undefined): string {
   if (now === undefined) return 'it was undefined meanwhile'
   if (ordered.moveTo !== '' && now.moveTo === '' && now.moved < ordered.move)
@@ -82,7 +79,9 @@ export function failureOf (ordered: Vm, now: Vm | undefined): string {
   return 'it stopped right after its start: it shut itself down, or somebody stopped it'
 }
 
-/** What nodes say during a move is how far it is: they give up one that fails. */
+/**
+ * During a move, nodes report their progress in `problem`. A move that fails is given up, which `failureOf` detects.
+ */
 const hasFailure = ({ state, problem }: GuestState): boolean => problem !== '' && state !== 'migrating'
 
 interface Waiting { readonly ordered: Vm, message: string, sinceMs: number }
@@ -90,8 +89,10 @@ interface Waiting { readonly ordered: Vm, message: string, sinceMs: number }
 export interface WatchContext { readonly view: PlacementView, readonly signal: AbortSignal }
 
 /**
- * @param ordered - guests as they are in the log since the order
- * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that are not as ordered
+ * Yield each change in the state of the guests, until all have reached their desired state or have failed.
+ *
+ * @param ordered - the result of `giveOrder`
+ * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that have failed
  */
 export async function * awaitGuests (
   ordered: readonly Vm[], limitMs: number, context: WatchContext
@@ -145,11 +146,15 @@ const LAST_LINES = 20
 
 export interface EarlyEnd {
   readonly text: string
-  /** Set if it has crashed: the input with which the role `hypervisor` tells its last lines. */
+  /** Set after a crash: the request with which the command line gets the last lines of output from the node. */
   readonly explain?: { readonly on: string, readonly vm: string, readonly tail: number }
 }
 
-/** @returns null if it has not ended, or runs again */
+/**
+ * Detect a container whose program has ended before its start was confirmed.
+ *
+ * @returns null if the program has not ended, or runs again
+ */
 function earlyEndOf (ordered: Vm, { vms, hosts }: PlacementView): EarlyEnd | null {
   const vm = vms.get(ordered.id)
   if (vm === undefined || ordered.wanted !== 'running' || ordered.moveTo !== '') return null

@@ -1,9 +1,8 @@
 /**
- * What users order for a guest, as a change of its definition. Pure.
+ * The orders that users give to a guest: start, stop, reboot, provision and migrate. Pure.
  *
- * An order that is given again changes nothing, except `reboot` and `provision`.
- *
- * The processor that a virtual machine gets when it starts, and what its node needs for it. Pure.
+ * An order only changes the desired state in the guest's resource, and the guest's node then acts on that. Repeating an
+ * order changes nothing, except for `reboot` and `provision`.
  */
 import { notFound, parseSelector, selects } from '@hivemind/role'
 import { hasFeature } from '../../shared/facts.ts'
@@ -16,13 +15,13 @@ import { ClusterCapacity } from '../scheduler/rank.ts'
 import type { PlacementView } from '../view.ts'
 import { nextInstallation, NOT_MOVED } from './revisions.ts'
 
-/** @throws {Error} when the guest is not in a state for it; then nothing is changed */
+/** Returns the fields to change, or throws if the state of the guest does not allow the order. */
 export type Order = (vm: Vm) => Partial<VmFields>
 
 /**
- * A stopped guest keeps its node, but not its memory there.
+ * A stopped guest keeps its node but reserves no memory there, so a start checks that it still fits.
  *
- * @param capacity - the guests that start are added to it
+ * @param capacity - each guest that starts is added to it
  */
 export const start = (capacity: ClusterCapacity): Order => {
   const counted = new Set<string>()
@@ -42,7 +41,7 @@ export const start = (capacity: ClusterCapacity): Order => {
   }
 }
 
-/** End it without asking. */
+/** Stop a guest at once, without asking it to shut down. */
 export const stop: Order = ({ wanted, force, resumes }) => ({
   ...wanted === 'stopped' && force ? {} : { wanted: 'stopped', force: true, problem: '' },
   ...resumes && { resumes: false }
@@ -58,13 +57,13 @@ export const reboot: Order = ({ name, wanted, run }) => {
   return { run: run + 1, problem: '' }
 }
 
-/** Install it afresh. A running guest runs again afterwards, and one that moves stays, since its data is not needed. */
+/** Reinstall a guest. A running guest is restarted, and a move is cancelled, since the old data is not needed. */
 export const provision: Order = vm => ({
   ...nextInstallation(vm), problem: '', ...vm.wanted === 'running' ? { run: vm.run + 1 } : {},
   ...vm.moveTo === '' ? {} : { moveTo: '' }
 })
 
-/** Wipe its disks. */
+/** Wipe the disks of a stopped guest. */
 export const deprovision: Order = ({ name, wanted }) => {
   if (wanted === 'running') throw new Error(`${name} is running; shut it down first: hivemind vm shutdown ${name}`)
   return { installed: false, problem: '' }
@@ -90,8 +89,8 @@ export const migrate = (to: string | undefined, { hosts }: PlacementView, capaci
 }
 
 /**
- * The guest goes on where it is, and a move that has failed is forgotten. A drained node tries again a minute after
- * it has begun this move, because of the problem.
+ * Cancel a move, or clear the problem of a failed one. A drained node would begin the next move at once. So there the
+ * cancellation is recorded as a failure, which delays the next move until a minute after this one began.
  */
 export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => ({ moveTo, parent, problem }) => {
   if (moveTo === '') return problem.startsWith(NOT_MOVED) ? { problem: '' } : {}
@@ -101,7 +100,7 @@ export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => ({
 const isNode = (hosts: PlacementView['hosts'], id: string, text: string): boolean =>
   id === text || hosts.get(id)?.name === text
 
-/** The best one that all nodes have to which the guest might move; empty if one of them offers none. */
+/** The best processor that is offered by all nodes to which the guest might move; empty if there is none. */
 function commonProcessorOf ({ nodeTags, parent }: Vm, hosts: PlacementView['hosts']): string {
   const selector = nodeTags === '' ? null : parseSelector(nodeTags)
   if (hosts.get(parent)?.offer === null) return '' // Nothing is known of its own node.
@@ -111,7 +110,7 @@ function commonProcessorOf ({ nodeTags, parent }: Vm, hosts: PlacementView['host
   return PROCESSOR_NAMES.find(name => possible.every(host => hasFeature(host.offer, processorFeature(name)))) ?? ''
 }
 
-/** An order that starts a virtual machine also fixes its processor, which it keeps on every node until the next one. */
+/** Extend an order so that a start also chooses the machine's processor, which it keeps until its next start. */
 export const withProcessor = (order: Order, { hosts }: Pick<PlacementView, 'hosts'>): Order => vm => {
   const change = order(vm)
   if (change.run === undefined || !isQemuMachine(vm)) return change
@@ -126,14 +125,14 @@ export const withProcessor = (order: Order, { hosts }: Pick<PlacementView, 'host
 
 const MOVE_FIELDS: ReadonlySet<string> = new Set(['moveTo', 'move', 'problem', 'task'])
 
-/** @throws unless users may give this order */
+/** @throws unless users may give this order. Of the replicas, they may only move those in a group, and stop jobs */
 export function checkOrder (vm: Vm, change: Partial<VmFields>): void {
   expectNoReplacement(vm)
-  if (isJob(vm) && change.wanted === 'stopped') return // Nothing else ends one that hangs.
+  if (isJob(vm) && change.wanted === 'stopped') return // Nothing else ends a job that hangs.
   if (isReplaceable(vm) || Object.keys(change).some(field => !MOVE_FIELDS.has(field))) expectNoReplica(vm)
 }
 
-/** The order of a person in words; undefined if its fields tell it as well. */
+/** The reason that the log records for an order; undefined if the changed fields say enough. */
 export function orderText ({ wanted, moveTo }: Partial<VmFields>): string | undefined {
   if (moveTo) return 'it is to move'
   return wanted && `it is to be ${wanted}`

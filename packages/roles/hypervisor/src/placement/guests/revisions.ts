@@ -1,4 +1,10 @@
-/** What `placement` changes in the order for a guest, because of what its nodes say. Pure. */
+/**
+ * The central decision of `placement`: from one guest's resource and the reports of the nodes to the next change of
+ * that resource, which is called a revision. Pure.
+ *
+ * A revision gives a guest a node, records that its disks are complete or that it has ended, or begins, completes or
+ * gives up a move. A guest that has disks gets another node only if that node has the same disks.
+ */
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { newStamp } from '../../shared/kept.ts'
@@ -27,25 +33,25 @@ export function reviseVm (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capac
   const asReplica = reviseReplica(vm, fact, host)
   if (asReplica !== null) return asReplica
   if (vm.moveTo !== '') return reviseMove(vm, fact, hosts.get(vm.moveTo))
-  if (fact === undefined) return null // Unknown is not stopped.
+  if (fact === undefined) return null // A guest without a report may still be running.
   if (vm.wanted === 'running' && vm.run > 0 && fact.ended === vm.run && fact.state === 'stopped')
     return { change: { wanted: 'stopped' }, reason: 'it shut itself down' }
   return host.isDraining && !isReplaceable(vm) ? evacuate(vm, fact, capacity) : null
 }
 
-/** A guest that is on no node: where its disks are, or where it fits best. */
+/** Give a node to a guest that has none: the node with its disks, or the best node for a new installation. */
 function findNode (vm: Vm, hosts: readonly Host[], capacity: ClusterCapacity): Revision | null {
   if (!vm.installed || keeperOf(vm, hosts) !== undefined) return null
   if (vm.placed === vm.install) {
-    // A node would get the secret of a replica by saying that it has its disks.
+    // Any node could claim to have the disks of a replica, and would then get its secret.
     if (vm.type === 'replica') return null
-    // All nodes have the disks, and the one that has left may still write to them.
+    // All nodes see shared disks, and the node that has left may still write to them.
     if (isOnShared(vm, hosts)) return null
     const owner = hosts.find(({ guests }) => {
       const fact = guests.get(factName(vm.id))
       return fact?.install === vm.install && fact.origin === vm.moved
     })
-    // Another installation would be empty, and the node with the disks may come back.
+    // If no node has the disks, wait: their node may come back, and a new installation would be empty.
     return owner === undefined
       ? null
       : { change: { problem: '', moveTo: '' }, parent: owner.id, reason: 'its disks are there' }
@@ -63,7 +69,7 @@ function findNode (vm: Vm, hosts: readonly Host[], capacity: ClusterCapacity): R
 const isOnShared = ({ storage }: Vm, hosts: Iterable<Host>): boolean =>
   [...hosts].some(({ offer }) => offer?.storages[storage]?.shared === true)
 
-/** Its node is certainly off, and others have the same disks. */
+/** Fail a guest over to another node, if its own node is certainly off and its disks are on a shared storage. */
 function restartElsewhere (
   vm: Vm,
   { name, offer, fence, reachable }: Host,
@@ -83,8 +89,8 @@ function restartElsewhere (
 export const WAITS_TO_LEAVE = 'it waits to leave its node'
 
 /**
- * Why `reviseVm` does not do what is necessary; empty if nothing is. It is not in the log, because it changes with
- * every other guest.
+ * Why a guest gets no node, or does not leave a drained one; empty if it is not blocked. The reason changes with every
+ * other guest, so it is computed on demand instead of being written to the log.
  */
 export function whyBlocked (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacity: ClusterCapacity): string {
   const host = hosts.get(vm.parent)
@@ -106,12 +112,12 @@ export function whyBlocked (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, cap
 
 export const DISKS_LOST = 'its disks were on a node that has left the cluster'
 
-/** How the problem of a guest begins whose move was given up. */
+/** The prefix of `problem` after a move was given up. */
 export const NOT_MOVED = 'it did not move'
 
 function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefined): Revision | null {
   const { move, moveTo } = vm
-  // It was ordered before the guest had a node.
+  // The move was ordered before the guest had a node.
   if (moveTo === vm.parent) return { change: { moveTo: '' }, reason: 'it is there already' }
   const other = target?.guests.get(factName(vm.id))
   const giveUp = (why: string): Revision => ({
@@ -119,9 +125,9 @@ function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefin
     reason: why
   })
   if (target === undefined) return giveUp('the other node has left')
-  // What it has received is of no use then, and the guest can go on where it is.
+  // What an unreachable target has received is of no use, and the guest can continue where it is.
   if (!target.reachable) return giveUp(`${target.name} is unreachable`)
-  // One that follows its group goes on: the first of them that has arrived keeps the machine.
+  // A follower continues its move, because a machine is not deleted once the first member of the group has arrived.
   if (target.isLeaving && vm.followed !== move) return giveUp(`the machine ${target.name} is being deleted`)
   if (fact?.exchanged.endsWith(`-${move}`) === true && fact.exchanged === other?.exchanged)
     return {
@@ -133,7 +139,7 @@ function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefin
   return refusal === undefined ? null : giveUp(refusal.problem || 'it failed')
 }
 
-/** Guests that leave a node at the same time. */
+/** How many guests leave a drained node at the same time. */
 const LEAVING_MAX = 2
 
 function evacuate (vm: Vm, { state, install }: GuestFact, capacity: ClusterCapacity): Revision | null {
@@ -144,10 +150,14 @@ function evacuate (vm: Vm, { state, install }: GuestFact, capacity: ClusterCapac
   return { change: { moveTo: best.id, move: vm.move + 1 }, reason: 'its node is drained' }
 }
 
-/** @returns null when it is revised like other guests */
+/**
+ * The revisions that only replicas have.
+ *
+ * @returns null if the rules for all guests apply
+ */
 function reviseReplica (vm: Vm, fact: GuestFact | undefined, { isDraining }: Host): Revision | null {
   if (vm.type !== 'replica' || fact?.state !== 'stopped' || vm.run === 0) return null
-  // In the log, so that the result of a job outlives its node.
+  // The exit is recorded in the log, so that the result of a job outlives its node.
   if (vm.wanted === 'running' && fact.ended === vm.run)
     return { change: { wanted: 'stopped', ready: false, ...fact.exit && { exit: fact.exit } }, reason: 'it has ended' }
   return isDraining && isReplaceable(vm) && vm.wanted === 'stopped' && vm.installed
@@ -155,7 +165,7 @@ function reviseReplica (vm: Vm, fact: GuestFact | undefined, { isDraining }: Hos
     : null
 }
 
-/** The deployer reads in the log why a replica gets no node. */
+/** Record why a replica gets no node, because the deployer can only read that from the log. */
 function noteRefusal (vm: Vm, explain: () => string): Revision | null {
   if (vm.type !== 'replica') return null
   const problem = `no node can run it: ${explain()}`.slice(0, 500)
@@ -164,10 +174,10 @@ function noteRefusal (vm: Vm, explain: () => string): Revision | null {
 
 const withoutNumbers = (text: string): string => text.replace(/[\d.]+/g, '').slice(0, 300)
 
-/** Free space changes all the time, and is no news. */
+/** Compare two reasons without their numbers. Free space changes all the time, and must not cause a write each time. */
 export const isSameRefusal = (one: string, other: string): boolean => withoutNumbers(one) === withoutNumbers(other)
 
-/** Another installation on the node that the guest has, or on the one that it gets. */
+/** The fields that order a fresh installation, on the guest's present node or on the node that it will get. */
 export function nextInstallation (vm: Pick<Vm, 'install' | 'parent' | 'placed'>): Partial<VmFields> {
   const install = vm.install + 1
   return { installed: true, install, placed: vm.parent === '' ? vm.placed : install, stamp: newStamp() }

@@ -42,7 +42,7 @@ export function guestState (vm: Vm, view: PlacementView): GuestState {
   if (fact === undefined && vm.wanted === 'stopped') return unknown(`${host.name} has not reported it yet`)
   return {
     state: fact === undefined ? 'starting' : nextState(vm, fact), node: host.name,
-    // The next node of a move says how far it is.
+    // During a move, the target node reports the progress.
     problem: fact?.problem || hosts.get(vm.moveTo)?.guests.get(factName(vm.id))?.problem ||
       vm.problem || whyBlocked(vm, view, capacityOf(view)),
     isSettled: fact !== undefined && isAsOrdered(vm, fact)
@@ -51,7 +51,9 @@ export function guestState (vm: Vm, view: PlacementView): GuestState {
 
 const NO_HOLDER = 'the role placement does not answer'
 
-/** For a process that has the log, but may lack what the nodes report. */
+/**
+ * The state as told by a process that answers in place of the holder. It has the log, but may lack the nodes' facts.
+ */
 export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
   if (vm.parent === '' && vm.installed) return { state: 'placing', node: '', problem: NO_HOLDER, isSettled: false }
   if (vm.parent === '' || view.hosts.get(vm.parent)?.guests.has(factName(vm.id)) === true) return guestState(vm, view)
@@ -59,7 +61,7 @@ export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
   return { state: 'unknown', node, problem: `${NO_HOLDER}; it should be ${vm.wanted}`, isSettled: false }
 }
 
-/** A node learns of an order a moment after it was given. */
+/** A node learns of an order with a delay. Until then, show the state that the guest is about to enter. */
 function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownState {
   if (vm.moveTo !== '') return 'migrating'
   if (state === 'running') {
@@ -77,7 +79,7 @@ function isAsOrdered (vm: Vm, { state, run, install, young }: GuestFact): boolea
   return vm.wanted === 'running' ? state === 'running' && run === vm.run && young !== true : state === 'stopped'
 }
 
-/** An installation that fails again and again must not keep a guest from being removed. */
+/** These states count as stopped, so that an installation that keeps failing does not prevent the guest's removal. */
 const WITHOUT_PROCESS: ReadonlySet<ShownState> = new Set(['stopped', 'placing', 'installing', 'wiping'])
 
 /** @throws {Error} with what to do first, unless a guest is stopped, or its node is certainly off */

@@ -1,5 +1,8 @@
 /**
- * A container is adopted with its volumes: without them it would not start, or start with the data of another. Pure.
+ * Decides what `hivemind vm adopt` adopts, in which order, and under which names. Pure.
+ *
+ * Without its own volumes a container would not start, or would start with the data of another container. So its kept
+ * volumes are adopted with it, and are renamed if their names are taken.
  */
 import { readSaved } from '../../shared/kept.ts'
 import { isGuest, isVolume, newVm, readVm, type Vm, type VmFields } from '../../shared/vm.ts'
@@ -12,19 +15,22 @@ type View = Pick<PlacementView, 'vms' | 'hosts'>
 
 export interface Adoption {
   readonly kept: KeptDisks
-  /** From now on; by default the one that it has. */
+  /** The new name; undefined to keep the present one. */
   readonly name: string | undefined
   readonly change?: Partial<VmFields>
 }
 
-/** What cannot be read fails later, and keeps no other guest from being adopted. */
+/** The guest as its node has saved it. An unreadable guest fails later, so that the others are still adopted. */
 function savedVm ({ id, name, host }: KeptDisks): Vm {
   const saved = readSaved(id, host.facts ?? {})
   const vm = saved === null ? 'missing' : readVm({ ...saved.row, parent: '', keys: [], version: 1 })
   return typeof vm === 'string' ? newVm(name) : vm
 }
 
-/** @param as - another name for the only one that is named. @returns volumes before containers */
+/**
+ * @param as - a new name, if only one guest is named
+ * @returns the adoptions in their order: volumes before containers
+ */
 export function planAdoptions (named: readonly KeptDisks[], as: string | undefined, view: View): readonly Adoption[] {
   const all = allKept(view)
   const volumes = new Map<string, Adoption>()
@@ -47,7 +53,7 @@ export function planAdoptions (named: readonly KeptDisks[], as: string | undefin
   return [...volumes.values(), ...guests]
 }
 
-/** @returns the name of its resource */
+/** Validate the name of a volume, and return the name of its resource. */
 function checkedName (name: string): string {
   const { error } = volumeName.safeParse(name)
   if (error === undefined) return resourceNameOf(name)
@@ -61,9 +67,9 @@ function ownVolume (container: KeptDisks, name: string, all: readonly KeptDisks[
     .sort((one, other) => expiryOf(other) - expiryOf(one))
   const present = volumeResource(name, view)
   if (newest === undefined || present === undefined) return newest
-  // The copy on another node may be the newer one.
+  // If the log has this volume on another node, the copy there may be newer.
   if (present.id === newest.id) return present.parent === '' || present.parent === host.id ? newest : undefined
-  // The log has lost both, and somebody has used the name again.
+  // Another volume has the name. If neither kept disk expires, the log has lost both, and they belong together.
   return container.deleteAt === 0 && newest.deleteAt === 0 ? newest : undefined
 }
 

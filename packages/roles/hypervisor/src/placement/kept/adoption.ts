@@ -14,10 +14,10 @@ import { expectStopped } from '../guests/state.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 
 /**
- * The order that describes exactly the kept disks, and leaves a guest that runs alone. Pure.
+ * The fields with which the log describes exactly the kept disks, so that a running guest is not restarted. Pure.
  *
  * @param saved - the guest as its node saw it last
- * @param present - as the log has it: its numbers of moves are not used again
+ * @param present - the guest in the log, if any, whose move numbers must not be used again
  */
 export function adoptionOrder (
   { install, origin, run }: Pick<KeptFact, 'install' | 'origin' | 'run'>, saved: Vm, present: Vm | undefined,
@@ -44,7 +44,11 @@ const NEW = { parent: '', keys: [], version: 1 }
 
 export interface Adopted { readonly name: string, readonly node: string, readonly note: string }
 
-/** @param wanted - its name from now on */
+/**
+ * Write the resource for kept disks, after the image and networks that it needs.
+ *
+ * @param wanted - a new name for the guest
+ */
 export async function adopt (
   kept: KeptDisks, wanted: string | undefined, context: PlacementAskContext, change: Partial<VmFields> = {}
 ): Promise<Adopted> {
@@ -76,7 +80,7 @@ export async function adopt (
   return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
 }
 
-/** With these fields, the word of a node would replace, stop or read another guest. */
+/** Drop the fields of restores and standbys. A node could forge them to replace, stop or read another guest. */
 function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
   if (saved === null) return null
   const { replaces, replaced: _replaced, resumes: _resumes, follows: _follows, ...definition } = saved.row.definition
@@ -86,7 +90,7 @@ function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
 
 function savedOf ({ id, name, host }: KeptDisks): SavedGuest {
   const saved = withoutRestore(readSaved(id, host.facts ?? {}))
-  // No honest node keeps one. It would get the secret that it names.
+  // An honest node never keeps a replica. A forged one would give the node whichever secret it names.
   if (saved !== null && ['replica', 'secret'].some(field => field in saved.row.definition))
     throw new Error(`${host.name} says that ${name} is a replica of an application, which cannot be adopted`)
   if (saved !== null) return saved
@@ -94,7 +98,7 @@ function savedOf ({ id, name, host }: KeptDisks): SavedGuest {
     'adopt or discard others first')
 }
 
-/** @throws when its name is taken, or it may run on the node that the log names */
+/** @throws if the name is taken, or if the guest may be running on another node that the log names */
 function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView): void {
   const row = view.rows.get(id)
   if (row !== undefined && row.kind !== VM_KIND) throw new Error(`${id} is no guest`)
@@ -108,7 +112,7 @@ function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView):
   if (!isIdle) for (const user of isVolume(vm) ? [...containersOf(vm, view), vm] : [vm]) expectStopped(user, view)
 }
 
-/** @throws when the guest is in order on another node: these disks are then probably an old copy */
+/** @throws if the guest has intact disks on another node, because the kept disks are then probably an old copy */
 export function expectNoRollback ({ id, name, host, isShared }: KeptDisks, { vms, hosts }: PlacementView): void {
   const vm = vms.get(id)
   const parent = hosts.get(vm?.parent ?? '')
@@ -120,7 +124,7 @@ export function expectNoRollback ({ id, name, host, isShared }: KeptDisks, { vms
     `older: hivemind vm adopt ${name} --node ${host.name}`)
 }
 
-/** A node may have got one before the disks were reported. It gets another one, which is easier for it. */
+/** Release the guest's addresses where a node has got them in the meantime. A node can easily take another address. */
 async function freeAddresses ({ addresses }: KeptDisks, { view, resources }: PlacementAskContext): Promise<void> {
   for (const { id, address } of view.nodeAddresses) {
     const row = view.rows.get(id)
@@ -134,7 +138,11 @@ function isTaken ({ address, mac }: Vm['networks'][number], id: string, { rows }
     row.id !== id && row.kind !== NODE_ADDRESS_KIND && row.keys.some(key => keys.includes(key)))
 }
 
-/** With their ids, by which nodes know their devices. @returns what was added, as `network lan` */
+/**
+ * Create the image and the networks that the log lacks. They keep their ids, from which nodes name their devices.
+ *
+ * @returns what was added, such as `network lan`
+ */
 async function addDependencies ({ needs }: SavedGuest, context: PlacementAskContext): Promise<readonly string[]> {
   const added: string[] = []
   for (const need of needs.filter(({ kind }) => kind === IMAGE_KIND || kind === NETWORK_KIND)) {

@@ -16,7 +16,7 @@ import type { PlacementAskContext, PlacementView } from '../view.ts'
 const POLL_MS = 20
 const WAIT_MS = 10_000
 
-/** Nodes of release 0.1.1 need no mark. */
+/** Only a reachable node that knows kept disks can save the mark. */
 function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): boolean {
   const host = hosts.get(parent)
   return host?.reachable === true && supportsKeptDisks(host.offer)
@@ -25,8 +25,8 @@ function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): b
 const isNoted = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolean => lastFact(vm, view)?.mayExpire === true
 
 /**
- * @param vms - as in the view, and stopped
- * @returns for each what happens to its disks; empty if it has none
+ * @param vms - stopped guests or unused volumes, from the view
+ * @returns a note for each on what happens to its disks; empty if it has none
  * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time
  */
 export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
@@ -43,7 +43,11 @@ export async function undefine (vms: readonly Vm[], context: PlacementAskContext
   return notes
 }
 
-/** @returns the rows with the versions that may be removed */
+/**
+ * Mark the resources, and wait until their nodes have saved the mark.
+ *
+ * @returns the rows with the versions to remove
+ */
 async function mark (rows: readonly ResourceRow[], context: PlacementAskContext): Promise<readonly ResourceRow[]> {
   const wanted = rows.filter(row => needsMark(row, context.view))
   if (wanted.length === 0) return rows

@@ -1,7 +1,9 @@
 /**
- * Guests that run, and that no resource describes: with the policy `adopt` they get their resource again. All that is
- * known of one is what its node says, and the guest may later move to others. Those that are left out here wait for an
- * admin's `vm adopt`. Pure.
+ * Automatic adoption: with the setting `unknownGuests=adopt`, a guest that runs without a resource gets one again.
+ * Pure.
+ *
+ * Only the guest's node says how it is defined, and the guest may later move to other nodes. So the report is not
+ * trusted further than an operator would be. A guest that fails these checks waits for an admin's `vm adopt`.
  */
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { isGuest, readVm, startDefinition, type Vm, VM_KIND } from '../../shared/vm.ts'
@@ -14,10 +16,10 @@ import type { PlacementView } from '../view.ts'
 
 interface Adoption { readonly name: string, readonly fact: RoleFact }
 
-/** The resources to create. One has the same id as before, because its node knows the guest by that. */
+/** The resources to create. Each gets its former id, by which the node knows the guest. */
 export function automaticAdoptions (view: PlacementView): readonly Adoption[] {
   const { hosts, rows, vms } = view
-  // The policy is a setting of the other role, and the same on all its nodes. So one of them cannot make it up.
+  // The setting belongs to the role `hypervisor`, so it is known only from reports. No single node can switch it on.
   if ([...hosts.values()].some(({ reachable, offer }) => reachable && (offer === null || offer.adopts === false)))
     return []
   const names = new Set([...vms.values()].map(({ name }) => name))
@@ -35,7 +37,7 @@ export function automaticAdoptions (view: PlacementView): readonly Adoption[] {
       const body = { id: unknown.id, kind: VM_KIND, name, parent, tags: {}, keys: [], definition: unknown.definition }
       const vm = readVm({ ...body, version: 1 })
       if (typeof vm === 'string') continue
-      // A node only says how it was started, and orders nothing with that.
+      // Take only the fields of a start from the report, so that a node cannot slip in orders.
       const fields = Object.keys(startDefinition(vm))
       const started = Object.fromEntries(Object.entries(unknown.definition).filter(([field]) => fields.includes(field)))
       const keys = vmKeys(body, started)

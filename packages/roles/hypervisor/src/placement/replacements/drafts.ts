@@ -1,4 +1,4 @@
-/** X */
+/** Drafts of the guests that a restore or a promotion creates in place of existing guests. Pure. */
 import { isStranded, type ReplacementDraft } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { definedFields, type Vm } from '../../shared/vm.ts'
@@ -9,7 +9,7 @@ import { isReachable } from '../cluster/nodes.ts'
 import { mountedBy, usersOf } from '../cluster/replacement-sets.ts'
 import type { PlacementView } from '../view.ts'
 
-/** What the successor of a guest takes over from it. */
+/** The fields that a replacement inherits from the guest that it replaces. */
 export const guestLike = (vm: Vm): ResourceRow['definition'] => ({
   ...definedFields(vm), wanted: vm.wanted, run: vm.run, commonProcessor: vm.commonProcessor, networks: storedCards(vm)
 })
@@ -19,9 +19,9 @@ export const freshContainer = (vm: Vm): ReplacementDraft => ({
 })
 
 /**
- * A container whose node is away cannot come to its new volumes, so it is installed afresh beside them.
+ * A container on an unreachable node cannot move to its restored volumes, so it is installed afresh beside them.
  *
- * @throws when it has another volume there
+ * @throws if the container also needs a volume on such a node that is not being restored
  */
 export function strandedContainers (names: ReadonlySet<string>, view: PlacementView): readonly ReplacementDraft[] {
   const isAway = (name: string): boolean =>

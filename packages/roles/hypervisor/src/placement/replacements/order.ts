@@ -1,4 +1,7 @@
-/** Orders a set of replacements for a command, and tells how it gets on. */
+/**
+ * Creates a set of replacements for a restore or import command, and reports its progress to the user. The reconcile
+ * loop does the work (`step.ts`), so a fully written set takes effect even if the command is interrupted.
+ */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type ReplacementDraft, replacementRows, restoreStatus, restoreText, stallWatch } from '@hivemind/contracts'

@@ -51,7 +51,7 @@ export class PromotionStep {
       (!isSwitchover || this.#transfer(participants.site, id, 'it catches up before the containers stop'))
     const failure = transferFailure(participants.site, this.#view)
     if (isReady) {
-      // A replica has this time twice: for its open requests, and to stop.
+      // The stop time counts twice: a replica first finishes its open requests, and then stops.
       const stopSeconds = Math.max(0, ...participants.group.guests.map(vm => vm.stopSeconds ?? STOP_SECONDS_DEFAULT))
       const limit = isSwitchover && { tentativeUntil: this.#now + 2_000 * stopSeconds + LAST_TRANSFER_MS }
       this.#advance({ phase: 'switching', since: this.#now, count: members.length, ...limit }, 'its promotion begins')
@@ -75,7 +75,11 @@ export class PromotionStep {
     }
   }
 
-  /** Order stopped containers to the new node, or their volumes would follow them back. @returns whether all are */
+  /**
+   * Order the stopped containers to move to the new node. Otherwise the promoted volumes would follow them back.
+   *
+   * @returns whether no container needs that order any more
+   */
   bringAlong (users: readonly Vm[]): boolean {
     const { parent: moveTo } = this.#head.row
     const left = users.filter(vm =>
@@ -111,7 +115,9 @@ export class PromotionStep {
   }
 
   /**
-   * Add the other standbys, and a new installation of each container whose node is away. @returns whether all are in
+   * Add the group's other standbys to the set, and a fresh installation of each container whose node is unreachable.
+   *
+   * @returns whether the set was complete already
    */
   #addMembers ({ group: { volumes, guests }, site }: Participants): boolean {
     const { id: set, at, names } = this.#set
@@ -129,7 +135,11 @@ export class PromotionStep {
     return missing.length + rows.length === 0
   }
 
-  /** Ask for a transfer that begins from now on. @returns whether it is complete */
+  /**
+   * Ask for a transfer that begins after this request. The node reports `handover` back when it has received one.
+   *
+   * @returns whether all standbys have done so
+   */
   #transfer ({ standbys }: Site, handover: string, reason: string): boolean {
     for (const standby of standbys.filter(({ follows }) => follows.handover !== handover))
       this.#writes.change(standby, { follows: { ...standby.follows, handover } }, reason)

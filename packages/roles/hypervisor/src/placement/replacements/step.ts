@@ -1,11 +1,14 @@
 /**
- * One step of all replacements: from the log and the facts of the nodes to the writes that are due. Pure.
+ * Advances all restores and promotions by one step: from the log and the nodes' facts to the writes that are due. Pure.
  *
- * Each write names the version that was read, and none depends on another one of its step. So any part of them may
- * reach the log, at any time, and the next holder goes on from what is there. `contracts/src/replacement.ts` has the
- * overview.
+ * A replacement is a new resource that takes the name of an old one. The replacements of one restore form a set, whose
+ * first member, the head, records the phase:
+ * - `filling`: each member gets a node, which fills its disks. The old guests keep running.
+ * - `switching`: the guests stop, the old resources are removed, and the members take their names, the head last.
+ * - `cancelled`: the members are discarded.
  *
- * Chooses the node of a replacement, by ranking the nodes in the cluster as it will be after the switch. Pure.
+ * Each write names the version that was read, and none depends on another write of its step. So any subset of them may
+ * reach the log, at any time, and the next holder continues from what is there.
  */
 import { cancelledReplacement, NO_RESTORE, type Replaced, type Replacement } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
@@ -24,10 +27,10 @@ import { PromotionStep } from './promotion-step.ts'
 
 type Member = Replacement<ResourceRow>
 
-/** For a guest without a time of its own, which would otherwise keep the others waiting for ever. */
+/** A guest without its own stop timeout is stopped by force after this time, so that it cannot block a switch. */
 const SHUTDOWN_MS = 30_000
 const PREDECESSORS_MAX = 16
-/** With these, a node recognises the disks that it keeps. */
+/** The fields by which a node recognises its disks. They are saved so that `--undo` can return to the old disks. */
 const DISK_FIELDS =
   ['driver', 'image', 'disks', 'storage', 'install', 'move', 'moved', 'stamp', 'imported', 'restored'] as const
 
@@ -51,7 +54,7 @@ class ReplacementStep {
   readonly #view: PlacementView
   readonly #now: number
   readonly #scorer: Scorer | undefined
-  /** The next choice of a node has to count this one. */
+  /** A step places only one member, because the next choice must count the space that this member takes. */
   #hasPlaced = false
 
   constructor (view: PlacementView, now: number, scorer: Scorer | undefined) {
@@ -77,7 +80,10 @@ class ReplacementStep {
     else this.#note(head, obstacle)
   }
 
-  /** Each member is first bound to its node. A write that would take it from there may still be on its way. */
+  /**
+   * Begin the switch. A delayed write could still take a member from its node, so each member is first bound to that
+   * node by a write of its own, which makes the delayed write outdated.
+   */
   #commit (members: readonly Vm[], head: Member): void {
     const unbound = members.filter(({ made, install }) => made !== install)
     for (const vm of unbound) this.writes.change(vm, { made: vm.install }, 'its disks are complete')
@@ -86,7 +92,11 @@ class ReplacementStep {
     this.writes.change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
   }
 
-  /** @returns why a member gets no node; empty for nothing */
+  /**
+   * Give the next member a node, and take members from unreachable nodes.
+   *
+   * @returns why no node fits, or an empty string
+   */
   #place (members: readonly Vm[], set: RowSet): string {
     const orphans = members.filter(vm => vm.placed > 0 && !isReachable(vm.parent, this.#view) && this.#mayLeave(vm))
     for (const vm of orphans) this.writes.change(vm, { placed: 0 }, 'its node is away', { parent: '' })
@@ -99,13 +109,16 @@ class ReplacementStep {
     return ''
   }
 
-  /** An archive and bound disks are on one node, and on a shared storage the first node may still be writing. */
+  /**
+   * Whether a member can start over on another node. It cannot if its archive or its complete disks are on the first
+   * node, or if that node may still write to a shared storage.
+   */
   #mayLeave ({ imported, made, parent, storage }: Vm): boolean {
     const isLocal = this.#view.hosts.get(parent)?.offer?.storages[storage]?.shared === false
     return isLocal && imported === undefined && made === undefined
   }
 
-  /** Why the containers could not run after a switch, or must not stop now; empty for nothing. */
+  /** Why the containers could not run after a switch, or must not stop now; empty if the switch may begin. */
   #obstacleOf (members: readonly Vm[], set: RowSet): string {
     const { names } = set
     const isAway = ({ parent }: Vm): boolean => !isReachable(parent, this.#view)
@@ -143,7 +156,11 @@ class ReplacementStep {
     if (isLate) this.#note(head, busy === undefined ? 'its switch has not ended' : `${busy.name} has not stopped`)
   }
 
-  /** @returns whether it is out of the way */
+  /**
+   * Take the next step to stop a guest.
+   *
+   * @returns whether the switch need not wait for it any more
+   */
   #stop (vm: Vm, { names, promotion, head }: RowSet, isLate: boolean): boolean {
     if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
     if (vm.parent === '') return true
@@ -156,11 +173,11 @@ class ReplacementStep {
     if (state === 'stopped' || state === 'installing' || !isReachable(vm.parent, this.#view)) return true
     if (isLate && !vm.force && vm.stopSeconds === undefined)
       this.writes.change(vm, { force: true }, 'it does not shut down')
-    // One whose disks are damaged may never report, and needs its restore most.
+    // A guest with damaged disks may never report a state, and that must not block its own restore.
     return isLate && names.has(vm.name) && state === 'unknown'
   }
 
-  /** Three writes: note the old resource, remove it, and take its name. */
+  /** Give a member its final name, in three steps: record the old resource, remove that, and rename the member. */
   #takeName ({ row, replaces }: Member, old: Vm | undefined, { promotion }: RowSet, isLate: boolean): void {
     const { set, at, name, fields } = replaces
     const { replaced = { set, at, ids: [] }, type } = this.#view.vms.get(row.id) ?? {}
@@ -182,14 +199,18 @@ class ReplacementStep {
     const change = {
       ...others, replaced, problem: '', replaces: undefined, secret: undefined, follows: undefined,
       networks: (networks as Card[] | undefined)?.map(card => isFree(card) ? card : { network: card.network }),
-      // Its volumes may not have their names yet.
+      // `resumeGuests` starts the guest later, because its volumes may not have their names yet.
       resumes: wanted === 'running' || undefined,
       ...type === 'volume' && promotion === undefined && { nodeTags: undefined }
     }
     this.writes.change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
   }
 
-  /** Mark it as `kept/undefine.ts` does, so that its disk does not hold up a drain. @returns whether it can go */
+  /**
+   * Mark the old volume as `kept/removal.ts` does, so that its disk expires and does not hold up a drain.
+   *
+   * @returns whether its resource can be removed
+   */
   #letExpire (old: Vm, isLate: boolean): boolean {
     const { version = 0 } = this.#view.rows.get(old.id) ?? {}
     if (old.removed === version)
@@ -198,7 +219,7 @@ class ReplacementStep {
     return false
   }
 
-  /** Start what a switch has stopped or brought, once all its volumes are there. */
+  /** Start the guests that a switch has stopped or created, once all their volumes have their names. */
   resumeGuests (): void {
     const switching = setsIn(this.#view).filter(({ phase }) => phase === 'switching')
     for (const vm of this.#view.vms.values()) {
@@ -209,7 +230,7 @@ class ReplacementStep {
     }
   }
 
-  /** What was downloaded is wiped. Disks that were kept before are kept again, and a standby goes on following. */
+  /** Clean up a cancelled set. Downloaded disks are wiped, adopted disks are kept again, and a standby stays one. */
   discard ({ members }: RowSet): void {
     const reason = 'its restore was cancelled'
     for (const { row } of members) {
@@ -220,7 +241,7 @@ class ReplacementStep {
     }
   }
 
-  /** The deployer and the commands read in the log what a set waits for. */
+  /** Record on the head what the set waits for, where the deployer and the commands can read it. */
   #note ({ row }: Member, text: string): void {
     const problem = text.slice(0, 500)
     if (!isSameRefusal(problem, String(row.definition['problem'] ?? '')))
@@ -228,14 +249,18 @@ class ReplacementStep {
   }
 }
 
-/** @param own - the id of the new resource, which after an undo is among the predecessors of the old one */
+/**
+ * Add the old resource to the history of its replacement.
+ *
+ * @param own - the id of the replacement, which after an undo is among the predecessors of the old resource
+ */
 function withPredecessor (replaced: Replaced, old: Vm, own: string): Replaced {
   const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
   const fields = Object.fromEntries(DISK_FIELDS.flatMap(field => old[field] === undefined ? [] : [[field, old[field]]]))
   return { ...old.installed && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids }
 }
 
-/** The replacements have their names, and the replicas that will be made again have no node. */
+/** The cluster as it will be after the switch: the members have their names, and the affected replicas need a node. */
 function afterSwitch ({ names, members }: RowSet, view: PlacementView): PlacementView {
   const replicas = new Set<Vm>(usersOf(names, view).filter(isReplica))
   const namespaces = new Set([...replicas].flatMap(vm => namespaceOf(vm) ?? []))
@@ -251,7 +276,10 @@ function afterSwitch ({ names, members }: RowSet, view: PlacementView): Placemen
 
 export type Choice = { readonly node: string, readonly reason: string } | { readonly refusal: string }
 
-/** It prefers the node of the old disks, which has the images, and else that of another member. */
+/**
+ * Choose the node of a member, by ranking the nodes as they will be after the switch. The node of the old disks is
+ * preferred, because it has the images, and then the node of another member.
+ */
 function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer: Scorer | undefined): Choice {
   const future = afterSwitch(set, view)
   const vm = future.vms.get(member.id) ?? member
@@ -262,7 +290,7 @@ function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer: Score
   const possible = capacity.rank(largest).filter(({ score }) => score !== null)
   const old = [...view.vms.values()].find(({ name }) => name === vm.name)
   const siblings = set.members.map(({ row }) => row.parent)
-  // Without a container nothing tells which volumes belong together, and those that do would have to move again.
+  // Without a container, it is unknown which volumes belong together. Keeping the set on one node avoids later moves.
   const preferred = isGuest(largest) ? [old?.parent, ...siblings] : [...siblings, old?.parent]
   const [best = possible[0]] = preferred.flatMap(node => possible.filter(({ id }) => id === node))
   return best === undefined

@@ -1,7 +1,8 @@
 /**
- * X
+ * Feasibility checks: the hard constraints that keep a guest from a node. Pure.
  *
- * Why a node cannot have a guest because of its volumes, and the containers that share them. Pure.
+ * Each function returns its reasons as phrases for operators, in which "it" is the node. An empty list means that the
+ * node is feasible. Only feasible nodes get a score (`scoring.ts`).
  */
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
@@ -21,7 +22,7 @@ import { isGlobal } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
 
-/** Why a node cannot run a guest; nothing if it can. */
+/** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
 export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
   const { host: { reachable, isDraining, offer, tags }, freeMemoryMiB } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
@@ -62,10 +63,10 @@ function selectorOf (text: string): Selector {
   return known
 }
 
-/** Why a node cannot give a guest its processor or its firmware; nothing if it can. */
+/** Check that a node has the processor and the firmware of a machine. */
 export function machineRefusals (vm: Vm, host: Pick<Host, 'offer'>): readonly string[] {
   if (!isQemuMachine(vm) || host.offer?.drivers.includes(QEMU_DRIVER) !== true) return []
-  // One that is stopped gets the best one anew.
+  // A stopped machine chooses its common processor again when it starts, so the last choice does not matter.
   const processor = processorOf(vm.wanted === 'running' ? vm : { ...vm, commonProcessor: '' })
   return [
     ...processor === '' || hasFeature(host.offer, processorFeature(processor)) ? [] : [`it lacks the processor ${processor}`],
@@ -80,7 +81,7 @@ export function runRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly s
   return field !== undefined && predatesRunOptions(offer) ? [`${field} needs a newer release`] : []
 }
 
-/** Why a node cannot have a guest; nothing if it can. */
+/** Check that a node can make and restore backups, if the guest or volume needs that. */
 export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
   const isNeeded = isProtected(vm) || vm.backup !== undefined || (vm.replaces && vm.restored) !== undefined
   if (!isNeeded || offer === null || hasFeature(offer, PROTECTION_FEATURE)) return []
@@ -95,7 +96,7 @@ export const exposureOf = ({ aliases = [], services = [], ports = [] }: Vm) => (
 
 export const networkNames = ({ networks }: Vm): readonly string[] => networks.map(({ network }) => network)
 
-/** Why the networks and ports of a guest keep it from a node; nothing if they do not. */
+/** Check that a node supports the networks of a guest, and that its published ports are free there. */
 export function networkRefusals (
   vm: Vm, host: Host, neighbours: readonly Vm[], networks: readonly Network[]
 ): readonly string[] {
@@ -110,7 +111,7 @@ export function networkRefusals (
   ]
 }
 
-/** @param neighbours - the guests of the node. Stopped ones keep their ports, so that they can always start */
+/** @param neighbours - all guests of the node. Stopped guests keep their ports, so that they can always start */
 export function portRefusals ({ id, ports = [] }: Vm, { offer }: Host, neighbours: readonly Vm[]): readonly string[] {
   const node = offer?.ports
   const refusalOf = (port: PublishedPort): string | null => {
@@ -123,7 +124,12 @@ export function portRefusals ({ id, ports = [] }: Vm, { offer }: Host, neighbour
   return ports.flatMap(port => refusalOf(port) ?? [])
 }
 
-/** @param more - what else keeps one of the others from the node */
+/**
+ * Check that a node can take the whole group of a guest: its volumes, and the containers that share them. A guest
+ * without a node can go only where its group is.
+ *
+ * @param more - further checks for each other member
+ */
 export function groupRefusals (
   vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>, more: (other: Vm) => readonly string[]
 ): readonly string[] {

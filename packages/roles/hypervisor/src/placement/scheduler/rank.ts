@@ -1,4 +1,7 @@
-/** On which node a guest fits best, and why. Pure. */
+/**
+ * The scheduler: tracks what is allocated on each node, and ranks the nodes for a guest. It filters the nodes with
+ * `feasibility.ts`, and orders the rest by their scores. Pure.
+ */
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import { isJob, isReplica, type Vm } from '../../shared/vm.ts'
@@ -8,7 +11,7 @@ import type { Host, PlacementView } from '../view.ts'
 import { canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
 import { cpusOf, diskMiB, type NodeCapacity, scoreNode, type Scorer } from './scoring.ts'
 
-/** Few enough for the reason to fit into an error. */
+/** A reason names only so many nodes, so that it fits into an error message. */
 const NAMES_SHOWN = 4
 
 const namesOf = (nodes: readonly RankedNode[]): string =>
@@ -28,11 +31,11 @@ interface Allocation {
   memoryMiB: number
   cpus: number
   guests: number
-  /** Guests that move away. */
+  /** The number of guests that are moving away. */
   leaving: number
   readonly reservedMiB: Map<string, number>
   readonly tags: Map<string, number>
-  /** Memory of the running replicas with volumes, by their service. */
+  /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
   readonly handedOverMiB: Map<string, number>
   /** Guests with published ports. */
   readonly publishing: Vm[]
@@ -42,15 +45,18 @@ type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, '
 
 const serviceOf = ({ replica }: Vm): string => `${replica?.application}/${replica?.service}`
 
-/** Guests that have one in common are spread over the nodes. */
+/** The keys for anti-affinity: guests that have one of them in common are spread over the nodes. */
 const spreadTags = (vm: Vm): readonly string[] => vm.type !== 'replica'
   ? Object.entries(vm.tags).map(([key, value]) => `${key}=${value}`)
   : [`revision ${serviceOf(vm)}/${vm.replica.revision}`]
 
-/** Such a replica stops before the next one of its service starts. */
+/** Whether a replica stops before its successor starts, so that the node needs memory for only one of them. */
 const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
 
-/** What guests use of each node. Made with one look at all guests, so that thousands are placed one after the other. */
+/**
+ * What the guests use of each node. It is built in one pass and then updated with `add`, so that placing thousands of
+ * guests does not count all others again for each.
+ */
 export class ClusterCapacity {
   readonly #used = new Map<string, Allocation>()
   /** Guests with each tag, on all nodes. */
@@ -96,7 +102,7 @@ export class ClusterCapacity {
       used.tags.set(tag, (used.tags.get(tag) ?? 0) + 1)
       this.#tags.set(tag, (this.#tags.get(tag) ?? 0) + 1)
     }
-    // Its disks take space on the node as they are written. Until they are there, that space must stay free.
+    // The free space that a node reports does not count disks that have yet to arrive, so reserve their space.
     const isThere = this.#hosts.get(node)?.guests.get(factName(vm.id))?.install === vm.install
     if (vm.installed && !isThere) {
       const neededMiB = diskMiB(withRealSize(vm, this.#hosts))

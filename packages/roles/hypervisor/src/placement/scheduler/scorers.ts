@@ -11,10 +11,11 @@ class Scorers {
   get present (): Scorer { return this.#present }
 
   /**
-   * Guests that move wait for decisions, so an invalid module stops none.
+   * Load the scorer of the settings. Moves must not stall, so the previous scorer stays in use if the module is
+   * invalid.
    *
    * @param path - of a module that exports `score`; empty for the default
-   * @returns a note for operators when it cannot be used, and the one before stays in use; otherwise nothing
+   * @returns a note for operators if the module is invalid, and otherwise an empty string
    */
   async load (path: string): Promise<string> {
     if (path === this.#path) return ''
@@ -44,12 +45,12 @@ const checked = (score: Scorer): Scorer => (vm, capacity) => {
   }
 }
 
-/** A process has one role, and its commands score as its decisions do. */
+/** The commands and the reconcile loop share this instance, so that they rank nodes alike. */
 export const scorers = new Scorers()
 
 const cache = new WeakMap<PlacementView, ClusterCapacity>()
 
-/** The same for all who ask about one view. Nobody may add guests to it. */
+/** The capacity of a view, computed once. All callers share the result, so none may add guests to it. */
 export function capacityOf (view: PlacementView): ClusterCapacity {
   const capacity = cache.get(view) ?? new ClusterCapacity(view, scorers.present)
   cache.set(view, capacity)

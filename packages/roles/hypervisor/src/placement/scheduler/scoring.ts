@@ -1,7 +1,9 @@
 /**
- * Whether a guest can run on a node, and how well it fits there, in sentences for operators. Pure.
+ * The default score of a node for a guest, and the types that a team's own scorer uses. Pure.
  *
- * A team can replace `score` by a module of its own; what a node cannot run stays refused.
+ * The score is the average share of memory, CPUs and disk space that would stay free. Related guests on the node lower
+ * it, and having the image raises it. The setting `scorer` names a module that exports another `Scorer` as `score`.
+ * That module cannot override `feasibility.ts`.
  */
 import { formatSize } from '@hivemind/system'
 import { isProtected, type Vm } from '../../shared/vm.ts'
@@ -20,8 +22,8 @@ export interface NodeCapacity {
   /** Space that guests on their way there will use, by storage. */
   readonly reservedMiB: ReadonlyMap<string, number>
   /**
-   * Share of the guests with a tag in common that are on this node, and that tag: `service=web`. For a replica,
-   * the share is the number of those of its revision.
+   * The tag, such as `service=web`, that speaks most against this node: how many guests with that tag are here, and
+   * which share of all such guests that is. For a replica, both are the number of replicas of its revision here.
    */
   readonly related: { readonly share: number, readonly count: number, readonly tag: string }
   /** Whether it has the image already. */
@@ -38,7 +40,7 @@ export type Scorer = (vm: Vm, capacity: NodeCapacity) => Score
 
 /** Virtual CPUs for each real one, at most. */
 export const CPU_LOAD_MAX = 8
-/** What an image is worth that need not be fetched. */
+/** The bonus for a node that need not fetch the image. */
 const IMAGE_POINTS = 5
 
 export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
@@ -50,7 +52,7 @@ export const diskMiB = (vm: Vm): number =>
 export const freeDisk = (vm: Vm, { host: { offer }, reservedMiB }: NodeCapacity): number =>
   (offer?.storages[vm.storage]?.freeMiB ?? 0) - (reservedMiB.get(vm.storage) ?? 0)
 
-/** A replica without a limit is promised nothing, and most are idle. */
+/** A replica without a CPU limit counts as an eighth, because it is promised nothing, and most replicas are idle. */
 export const cpusOf = ({ cpus, replica }: Vm): number => replica?.hasCpuLimit === false ? cpus / 8 : cpus
 
 export const cpuLoadWith = (vm: Vm, { cpuLoad, host: { offer } }: NodeCapacity): number =>

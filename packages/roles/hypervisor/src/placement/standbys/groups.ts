@@ -1,4 +1,9 @@
-/** Finds the volumes that are promoted together, and their standbys on each node. Pure. */
+/**
+ * Finds the volumes that are promoted together, and their standbys on each node. Pure.
+ *
+ * A standby is a copy of a volume on another node, which fetches the changes at an interval. A container needs all its
+ * volumes on one node, so the standbys of a group are placed and promoted together.
+ */
 import { STANDBY_SECONDS_MAX } from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
 import { isGuest, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
@@ -11,7 +16,7 @@ import type { Host, PlacementView } from '../view.ts'
 export interface Site {
   readonly host: Host
   readonly standbys: readonly Standby[]
-  /** The moment of their data, as the node has last reported it; null until each volume has a complete copy. */
+  /** The time up to which they have the data, as last reported; null until each volume has a complete copy. */
   readonly receivedAt: number | null
 }
 
@@ -19,20 +24,20 @@ export interface Site {
 export interface StandbyGroup {
   /** Sorted by id. */
   readonly volumes: readonly [Volume, ...Volume[]]
-  /** Those of them that ask for a standby. */
+  /** The volumes that are configured to have a standby. */
   readonly followed: readonly Volume[]
   readonly guests: readonly Vm[]
   /** Id of the node of the volumes; empty if it has left the cluster. */
   readonly node: string
   readonly everySeconds: number
-  /** The one with the newest data comes first. There are several only while one replaces another. */
+  /** The site with the newest data comes first. There are several sites only while one replaces another. */
   readonly sites: readonly Site[]
 }
 
 const hasDisk = (vm: Vm): vm is Volume =>
   isVolume(vm) && vm.installed && vm.placed === vm.install && (vm.follows ?? vm.replaces ?? vm.copy) === undefined
 
-/** @returns undefined when it was removed, replaced or wiped */
+/** The volume that a standby copies; undefined if that volume was removed, replaced or wiped. */
 export function volumeOf ({ follows }: Standby, { vms }: PlacementView): Volume | undefined {
   const volume = vms.get(follows.id)
   return volume !== undefined && hasDisk(volume) && volume.install === follows.install ? volume : undefined
@@ -41,7 +46,7 @@ export function volumeOf ({ follows }: Standby, { vms }: PlacementView): Volume 
 export const standbyAt = (site: Pick<Site, 'standbys'> | undefined, { id }: Volume): Standby | undefined =>
   site?.standbys.find(({ follows }) => follows.id === id)
 
-/** @returns undefined unless its node has reported a complete copy */
+/** The time up to which a standby has the data; undefined unless its node has reported a complete copy. */
 export function receivedAtOf ({ id, parent, install }: Standby, { hosts }: PlacementView): number | undefined {
   const fact = hosts.get(parent)?.guests.get(factName(id))
   return fact?.install === install && fact.kept === undefined ? fact.received?.at : undefined
@@ -80,7 +85,10 @@ function findGroups (view: PlacementView): readonly StandbyGroup[] {
   })
 }
 
-/** Containers tell which volumes run together. While there is none, or the node is lost, the standbys remember it. */
+/**
+ * The volumes and containers that run together with a volume. Normally the mounts tell that. While there is no
+ * container, or the node is lost, the group that the standbys have recorded counts too.
+ */
 function partnersOf (volume: Volume, standbys: readonly Standby[], view: PlacementView): readonly Vm[] {
   const present = groupOf(volume, view)
   if (present.length > 0 && isReachable(volume.parent, view)) return present
@@ -98,7 +106,7 @@ function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: Pl
   }).sort((one, other) => (other.receivedAt ?? -1) - (one.receivedAt ?? -1) || (one.host.id < other.host.id ? -1 : 1))
 }
 
-/** Whether one node has all the volumes in order, so that a new standby could be made from them. */
+/** Whether one reachable node has all volumes intact and none is moving, so that new standbys could be made. */
 export const canBeCopied = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
   volumes.every(vm => vm.parent === node && vm.moveTo === '' && currentFact(vm, view)?.install === vm.install)
 

@@ -7,7 +7,7 @@ import { capacityOf } from '../scheduler/scorers.ts'
 import type { Host, PlacementView } from '../view.ts'
 import type { StandbyGroup } from './groups.ts'
 
-/** Under its own id, a guest would be bound to the node of its volumes. */
+/** Rank the nodes for an anonymous copy of a guest. Under its own id, it would be bound to the node of its volumes. */
 const rankAlone = (vm: Vm, view: PlacementView): readonly RankedNode[] =>
   capacityOf(view).rank({ ...vm, id: '', parent: '', hint: '', tags: {} })
 
@@ -24,7 +24,7 @@ export function serviceRefusals ({ guests }: StandbyGroup, view: PlacementView):
 export interface Candidates {
   /** The best one comes first. */
   readonly hosts: readonly Host[]
-  /** Why the others are none. */
+  /** Why the other nodes are not candidates. */
   readonly refusal: string
 }
 

@@ -1,8 +1,8 @@
 /**
- * Whether the standbys of a group can be promoted, and the order for that. Pure.
+ * Decides whether the standbys of a group can take the place of their volumes, and makes the order for that. Pure.
  *
- * The order is one write, which makes a standby the head of a set of replacements. `promotion-step.ts` does the rest,
- * so an order cannot be interrupted.
+ * The order is a single write, so it cannot be interrupted halfway. It makes one standby the head of a set of
+ * replacements, and `replacements/promotion-step.ts` does the rest.
  */
 import { hash } from 'node:crypto'
 import { nextSetTime, type PromotionMode, type Replaces } from '@hivemind/contracts'
@@ -21,14 +21,14 @@ export interface Promotion {
   readonly standbys: readonly Standby[]
   /** The node of the standbys. */
   readonly host: Host
-  /** The moment of their data, in milliseconds since 1970. */
+  /** The time up to which the standbys have the data, in milliseconds since 1970. */
   readonly receivedAt: number
   readonly everySeconds: number
 }
 
 /**
- * @param needsRoom - false to promote them also on a node that cannot run the containers now
- * @returns why there can be none
+ * @param needsRoom - false to accept a node that cannot run the containers now
+ * @returns the possible promotion with the newest data, or the reason why there is none
  */
 export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom = true): Promotion | string {
   const { volumes, everySeconds, node } = group
@@ -48,11 +48,14 @@ export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom
   return choices.find(choice => typeof choice !== 'string') ?? String(choices[0])
 }
 
-/** All that are possible now for the volumes of a node. */
+/** All promotions that are possible now for the volumes of a node. */
 export const promotionsFrom = (node: string, view: PlacementView): readonly Promotion[] => standbyGroups(view)
   .filter(group => group.node === node).map(group => promotionOf(group, view)).filter(one => typeof one !== 'string')
 
-/** Make a standby a member of a set. With the tags of its volume, it keeps the application from beginning a release. */
+/**
+ * Make a standby a member of a set of replacements. It gets the tags of its volume, so that the deployer sees the
+ * promotion and begins no release of the application meanwhile.
+ */
 export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 'set' | 'at' | 'head'>): RoleFact =>
   changeOf(
     { ...row, tags: volume.tags },

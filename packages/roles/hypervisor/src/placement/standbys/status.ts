@@ -12,13 +12,13 @@ import { promotionOf } from './promotion.ts'
 export interface StandbyStatus {
   /** Name of its node; empty while it has none. */
   readonly node: string
-  /** The moment of its data, in milliseconds since 1970; null until its first copy is complete. */
+  /** The time up to which it has the data, in milliseconds since 1970; null until its first copy is complete. */
   readonly receivedAt: number | null
   readonly everySeconds: number
   readonly isBehind: boolean
 }
 
-/** A standby on the node of its volume, where a move can leave it for a while, protects nothing. */
+/** The site to show. A move can leave a standby on the node of its volume, where it protects nothing and is skipped. */
 const siteOf = ({ sites, node }: StandbyGroup): Site | undefined => sites.find(({ host }) => host.id !== node)
 
 function statusOf (site: Site | undefined, everySeconds: number, now: number): StandbyStatus {
@@ -27,7 +27,7 @@ function statusOf (site: Site | undefined, everySeconds: number, now: number): S
   return { node: host?.name ?? '', receivedAt, everySeconds, isBehind }
 }
 
-/** @returns undefined for a volume that asks for none */
+/** @returns undefined for a volume that is not configured to have a standby */
 export function standbyStatus (volume: Volume, view: PlacementView, now: number): StandbyStatus | undefined {
   if (volume.standbySeconds === undefined) return undefined
   const group = standbyGroupOf(volume, view)
@@ -43,7 +43,7 @@ export function standbyText ({ node, receivedAt, isBehind }: StandbyStatus, now:
   return `${node}, ${age} old${isBehind ? ', behind' : ''}`
 }
 
-/** In seconds, by the name of the volume. */
+/** The age of each standby's data in seconds, by the name of its volume. */
 export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<string, number> => new Map(
   standbyGroups(view).flatMap(group => {
     const at = siteOf(group)?.receivedAt ?? null
@@ -109,7 +109,7 @@ function lag (name: string, group: StandbyGroup, view: PlacementView, now: numbe
   }]
 }
 
-/** What would keep a promotion from working, told while there is still time. */
+/** Warn of what would prevent a promotion, while the volume's own node still works. */
 function obstacles (name: string, group: StandbyGroup, view: PlacementView): readonly Finding[] {
   const site = siteOf(group)
   if (site?.host.reachable !== true || group.followed.length === 0) return []

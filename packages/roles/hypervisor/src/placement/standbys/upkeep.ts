@@ -1,9 +1,10 @@
 /**
- * Makes, replaces and ends standbys, and orders the switchovers of a drain. It does no I/O.
+ * Creates, replaces and removes standbys, and orders the switchovers of a drain. It does no I/O.
  *
- * A complete standby is wiped only for a complete one of a higher generation, and only while its volume is in order.
- * A standby becomes complete, or the highest, by a write of its own. That voids any order to wipe it which an earlier
- * holder has sent, so late writes cannot wipe two standbys in favour of each other.
+ * Safety: a complete standby gives way only to a complete standby of a higher generation, and only while its volume is
+ * intact. A standby becomes complete, or gets the highest generation, by a write to its own resource. That write
+ * changes its version, and so voids any order to wipe it that an earlier holder has sent. Hence delayed writes cannot
+ * wipe two standbys in favour of each other.
  */
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
@@ -62,7 +63,7 @@ class UpkeepStep {
   readonly #view: PlacementView
   readonly #now: number
   readonly #hasLasted: HasLasted
-  /** The next choice of a node has to count this one. */
+  /** A step places one group and promotes one group at most, because the next choice must count the room they take. */
   #hasPlaced = false
   #hasPromoted = false
 
@@ -78,7 +79,7 @@ class UpkeepStep {
     const { id, parent, installed, install, made, problem } = standby
     if (parent === '') this.writes.remove(standby, 'its node has left the cluster')
     else if (!installed) {
-      // A node that is away has to find the order when it returns.
+      // The resource stays while the node is unreachable, so that the node finds the order to wipe when it returns.
       if (currentFact(standby, this.#view) !== undefined) this.writes.wipe(standby, 'it is wiped')
     } else if (volumeOf(standby, this.#view) === undefined) this.#release(standby)
     else if (made !== install && receivedAtOf(standby, this.#view) !== undefined)
@@ -87,7 +88,10 @@ class UpkeepStep {
       this.writes.change(standby, { problem: '' }, 'its failed promotion is forgotten')
   }
 
-  /** Its volume is gone. Unless the node of that answers, the standby may be all that is left of the data. */
+  /**
+   * End a standby whose volume is gone. The standby may be all that is left of the data. So a complete standby is wiped
+   * only if the volume's node is reachable. Otherwise only its resource is removed, and its node keeps the disk.
+   */
   #release (standby: Standby): void {
     const { id } = standby.follows
     const isRedundant = isReachable(this.#view.vms.get(id)?.parent ?? '', this.#view) ||
@@ -120,7 +124,7 @@ class UpkeepStep {
     return standby.made === standby.install && isMissing && this.#hasLasted('damaged', standby.id)
   }
 
-  /** Where the standbys are to be. They stay on a node that is unfit for as long as there is no better one. */
+  /** The site that should have the standbys. They stay on an unfit node for as long as there is no better node. */
   #targetOf (group: StandbyGroup): Site | undefined {
     const { node, guests, sites, volumes: [{ id }] } = group
     if (sites.length === 0 && guests.length === 0 && !this.#hasLasted('unused', id)) return undefined
@@ -145,7 +149,11 @@ class UpkeepStep {
       parent === host.id && !installed && volumes.some(({ id }) => id === follows?.id))
   }
 
-  /** Make the standby of a volume at a site, or bring it up to date. @returns whether it needed nothing */
+  /**
+   * Create the standby of a volume at a site, or update its settings.
+   *
+   * @returns whether it was up to date already
+   */
   #provide (volume: Volume, target: Site, group: StandbyGroup): boolean {
     const { id, install, storage } = volume
     const present = standbyAt(target, volume)
@@ -160,7 +168,8 @@ class UpkeepStep {
       if (isDeepStrictEqual(present, { ...present, ...fields })) return true
       this.writes.change(present, fields, `it follows ${volume.name}`)
     } else if (!this.#isWiping(target.host, group)) {
-      // The name lets a node have one standby of a volume. The id is never used again, since a node may keep its disk.
+      // The name is deterministic, so the log refuses a second standby of this volume on the node. The id is new each
+      // time, because the node may still keep the disk of an earlier standby.
       const key = hash('sha256', `${id} ${install} ${target.host.id}`)
       this.writes.create({
         id: `R${hash('sha256', `${key} ${this.#now}`).slice(0, 16)}`, kind: VM_KIND, parent: target.host.id, tags: {},
@@ -181,7 +190,7 @@ class UpkeepStep {
       ({ ...promotionOrder(promotion, this.#view, this.#now, 'switchover'), ...cause !== undefined && { cause } }))
   }
 
-  /** Its free memory does not count the containers of another promotion until they run there. */
+  /** Whether another promotion is bringing containers to a node. Its free memory does not count them until they run. */
   #expectsContainers ({ id }: Host): boolean {
     const isStarting = ({ volumes, guests }: StandbyGroup): boolean => volumes[0].replaced !== undefined &&
       !guests.some(vm => vm.parent === id && vm.wanted === 'running') && !this.#hasLasted('unused', volumes[0].id)

@@ -1,4 +1,10 @@
-/** `vm export` finds the node of a guest; `vm import` defines the guest of an archive that a node has unpacked. */
+/**
+ * The part of `placement` in `hivemind vm export` and `vm import`.
+ *
+ * For an export, it only names the node of the guest. For an import, a node has unpacked the archive already, and this
+ * file creates the resources for its volumes and its guest. With `--replace`, these are ordered as replacements, so the
+ * existing disks stay in use until the new ones are complete.
+ */
 import { APPLICATION_TAG, checkRestore, type ReplacementDraft, volumeLike } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -32,7 +38,10 @@ type Imported = NonNullable<Vm['imported']>
 
 const refusal = (problem: string): Error => new Error(`${problem}. Nothing was imported`)
 
-/** The guest as it was; a clone gets addresses and volumes of its own, and none of the traffic of the original. */
+/**
+ * The guest that an archive describes. Under another name it is a clone, which gets its own addresses and volumes, and
+ * no aliases, services, ports or backups.
+ */
 function guestOf ({ guest, name = guest.name, storage, network }: Input, view: PlacementView): Vm {
   const old = restoreVm('', name, guest.definition)
   const isClone = name !== guest.name
@@ -49,7 +58,10 @@ function guestOf ({ guest, name = guest.name, storage, network }: Input, view: P
 const NOT_CLONED = [...Object.keys(exposureFields), 'backup']
 const volumeIn = (volume: string, guest: string, isClone: boolean): string => isClone ? `${guest}-${volume}` : volume
 
-/** A kernel is needed for each start. Any other image only for the next installation, and only a container keeps it. */
+/**
+ * Choose the image of the imported guest. A kernel is needed for each start, so it is added if the cluster lacks it.
+ * Other images matter only for a reinstallation: a container keeps its image if that exists, and a machine gets none.
+ */
 function imageOf (vm: Vm, { image }: Input, { images }: PlacementView): { name: string, isNew: boolean } {
   const named = images.find(({ name }) => name === vm.image)
   if (image?.format !== 'kernel')
@@ -97,7 +109,7 @@ function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: Placem
     const problem = resourceProblem(row, view)
     if (problem !== null) throw refusal(problem)
   }
-  // As guests that have no node yet, so that the space for all of them counts.
+  // Rank the new resources as if they had no node yet, so that the node must have space for all of them together.
   const planned = rows.map(row => ({ ...expectVm(row), parent: '', placed: 0 }))
   const capacity = new ClusterCapacity({
     ...view,
@@ -116,7 +128,7 @@ function withoutOriginals ({ guest }: Input, view: PlacementView): PlacementView
   return { ...view, vms, rows: new Map([...view.rows].filter(([id, { kind }]) => kind !== VM_KIND || vms.has(id))) }
 }
 
-/** A volume keeps its settings and its application, and a guest that runs is started again. */
+/** Turn a new row into a replacement. A volume keeps its settings and its application, and a running guest restarts. */
 function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): ReplacementDraft {
   const { name, parent, definition } = row
   const [vm, old, app] = [expectVm(row), rowNamed(name, view), guest.tags[APPLICATION_TAG]]

@@ -22,7 +22,7 @@ function describe (kept: KeptDisks, view: PlacementAskContext['view']) {
   return { name, id, node: host.name, state, why, expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString() }
 }
 
-/** So that the next command finds them in use. */
+/** Wait until the nodes have seen the adoption, so that the user's next command does not find the disks still kept. */
 async function awaitNodes (all: readonly KeptDisks[], context: PlacementAskContext): Promise<void> {
   const isKept = ({ id, host }: KeptDisks): boolean =>
     context.view.hosts.get(host.id)?.guests.get(factName(id))?.kept !== undefined
@@ -59,7 +59,7 @@ export const keptAsks: Asks = {
         .sort((one, other) => one.name.localeCompare(other.name)),
     { reads: true }
   ),
-  // It writes commands, environments and images, which only admins may.
+  // An adoption writes commands, environments and images, so it needs an admin.
   'vm-adopt': defineAsk(z.strictObject({
     names: guestNames, node, as: guestName.optional().describe('Another name for the guest.'),
     force: z.boolean().default(false).describe('Take shared disks although another node may still write to them.')

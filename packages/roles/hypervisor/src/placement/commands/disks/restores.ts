@@ -64,7 +64,7 @@ async function * cancel (names: readonly string[], { view, resources }: Placemen
   yield { message: 'the restore is cancelled' }
 }
 
-/** All that was replaced together goes back together. */
+/** Return to the disks that the last restore has replaced. Resources that were restored together return together. */
 function undo (names: readonly string[], context: PlacementAskContext): Messages {
   const { view, caller: { isAdmin } } = context
   const sets = names.map(name => findVm(name, view).replaced?.set)
@@ -101,7 +101,7 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
       ...volumeLike(old, source?.part.sizeMiB), ...source && restoredFields(source.backup, source.part),
       ...as !== undefined && { backup: undefined, standbySeconds: undefined }
     }
-    // Every operator can mount a volume of no application.
+    // The copy would belong to no application, so every operator could mount it.
     if (as !== undefined && source?.backup.isAdminOnly === true)
       throw refusal(`${name} is for admins only, and every operator could read a copy of it`)
     drafts.push({ name: resourceNameOf(as ?? name), tags: old?.tags ?? {}, definition })

@@ -1,4 +1,7 @@
-/** `hivemind vm snapshot` and its relatives: the role `hypervisor` on the node of the guest has its snapshots. */
+/**
+ * `hivemind vm snapshot` and related commands. `placement` only finds the node of the guest, and the command line then
+ * asks the role `hypervisor` there, which has the snapshots.
+ */
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { startAdvice } from '../../../shared/advice.ts'

@@ -73,7 +73,11 @@ function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
   }
 }
 
-/** @throws for a volume whose schedule the deployer would set back */
+/**
+ * What to tell the user about `--backup` and `--standby`.
+ *
+ * @throws for the volume of an application, because the deployer would undo the change
+ */
 function protectionNotes (
   volume: Volume, options: Readonly<Record<'backup' | 'standby', string | undefined>>, view: PlacementView
 ): readonly string[] {
