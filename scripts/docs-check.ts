@@ -6,7 +6,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { catalogueFiles, readShippedRoles } from './docs/catalogue.ts'
+import { catalogueFiles, clientFiles, readShippedRoles } from './docs/catalogue.ts'
 import { checkDocuments } from './docs/checks.ts'
 import { generatedPages, readDocuments } from './docs/documents.ts'
 
@@ -14,7 +14,7 @@ const root = join(import.meta.dirname, '..')
 const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false } } })
 
 const roles = await readShippedRoles(root)
-const catalogue = catalogueFiles(roles)
+const catalogue = new Map([...catalogueFiles(roles), ...clientFiles(root)])
 const textOf = (path: string): string => existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : ''
 const outdated = (): Array<[string, string]> => [...catalogue].filter(([path, text]) => textOf(path) !== text)
 

@@ -1,6 +1,7 @@
 /**
  * Makes the files of packages/sdk/catalogue/src/generated. Loads every role that a package `role-*` exports: the main
- * one as `.`, its companion as `./NAME`. Those named `./lab-*` belong to a demo, and are left out.
+ * one as `.`, its companion as `./NAME`. Those named `./lab-*` belong to a demo, and are left out. Also lists the
+ * clients of the roles for the command line.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,8 +13,14 @@ import { propertiesOf } from './schema-properties.ts'
 const CATALOGUE = 'packages/sdk/catalogue/src/generated'
 /** The part of the catalogue that the leader needs. Its package depends on no other but `base`. */
 const PROTECTIONS = 'packages/core/control/src/generated/shipped-protections.ts'
+const CLIENTS = 'packages/node/cli/src/generated'
 const MADE_BY = '// Made by `npm run docs -- --fix` from the code of the roles; edit there.\n'
 const HEADER = `${MADE_BY}import type { ShippedRole } from '../shipped-role.ts'\n`
+
+const camelCase = (name: string): string => name.replace(/-(.)/g, (_, first: string) => first.toUpperCase())
+
+const readManifest = (folder: string): { readonly name: string, readonly exports: object } =>
+  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
 export async function readShippedRoles (root: string): Promise<readonly ShippedRole[]> {
   const folders = readdirSync(join(root, 'packages/roles')).sort()
@@ -26,9 +33,8 @@ interface RoleModule extends Pick<ShippedRole, 'monitoring'> {
 }
 
 async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
-  const { name, exports } =
-    JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { name: string, exports: object }
-  const modules = Object.keys(exports).filter(path => !path.startsWith('./lab-')).map(path => name + path.slice(1))
+  const { name, exports } = readManifest(folder)
+  const modules = Object.keys(exports).filter(path => !/^\.\/lab-|client$/.test(path)).map(path => name + path.slice(1))
   const loaded = await Promise.all(modules.map(async module => ({ module, ...await import(module) as RoleModule })))
   const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring }) => role === undefined
     ? []
@@ -78,7 +84,7 @@ function entryOf (
 
 /** The text of each file by its path. Each command and setting has a line, so that a change is easy to see. */
 export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, string> {
-  const variable = ({ name }: ShippedRole): string => name.replace(/-(.)/g, (_, first: string) => first.toUpperCase())
+  const variable = ({ name }: ShippedRole): string => camelCase(name)
   const json = (value: unknown): string => Array.isArray(value) && typeof value[0] === 'object'
     ? `[\n${value.map(item => `    ${JSON.stringify(item)}`).join(',\n')}\n  ]`
     : JSON.stringify(value)
@@ -91,6 +97,33 @@ export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, stri
     [`${CATALOGUE}/roles.ts`, `${HEADER}${imports}\n${list}`],
     [PROTECTIONS, protectionsFile(roles)]
   ])
+}
+
+/** The lists through which `hivemind` and `hivemind-lite` find the clients of roles. No client is loaded for this. */
+export function clientFiles (root: string): Map<string, string> {
+  const clients = clientsAt(root, 'client')
+  const queries = clientsAt(root, 'lite-client')
+  return new Map([
+    [
+      `${CLIENTS}/role-clients.ts`,
+      `${MADE_BY}import { RoleClients } from '@hivemind/command/clients'\n${clients.imports}\n` +
+        `export const ROLE_CLIENTS = new RoleClients([${clients.names}])\n`
+    ],
+    [
+      `${CLIENTS}/lite-queries.ts`,
+      `${MADE_BY}import type { LiteQuery } from '@hivemind/command/clients'\n${queries.imports}\n` +
+        `export const LITE_QUERIES: readonly LiteQuery[] = [${queries.names}]\n`
+    ]
+  ])
+}
+
+/** The code that imports `client` from each package of roles that has this entry point, and the imported names. */
+function clientsAt (root: string, entry: string): { readonly imports: string, readonly names: string } {
+  const folders = readdirSync(join(root, 'packages/roles')).sort()
+    .filter(folder => `./${entry}` in readManifest(join(root, 'packages/roles', folder)).exports)
+  const importOf = (folder: string): string =>
+    `import { client as ${camelCase(folder)} } from '@hivemind/role-${folder}/${entry}'\n`
+  return { imports: folders.map(importOf).join(''), names: folders.map(camelCase).join(', ') }
 }
 
 /** Without `secrets`, which only hold for the role that declares them. */

@@ -23,7 +23,7 @@ const SHARED: readonly SharedCode[] = [
       'packages/node/agent/src/readiness.ts',
       'packages/sdk/command/src/local-agent/offline.ts',
       'packages/node/cli/src/agent/start.ts',
-      'packages/node/cli/src/commands/application/images/builder.ts',
+      'packages/roles/deployer/src/client/images/builder.ts',
       'packages/node/cli/src/commands/lab/fleet/ssh-clients.ts',
       'packages/node/cli/src/commands/lab/lab-console.ts',
       'packages/node/cli/src/commands/role/role-tool.ts',

@@ -5,14 +5,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  type ApplyRequest, type AppStatus, DEPLOYER, type Plan, RUNTIME_OPTIONS, serviceDraft
-} from '@hivemind/contracts'
-import t, { type Test } from 'tap'
-import { endingOf } from '../src/commands/application/follow.ts'
-import { enableLine, missingRoles } from '../src/commands/application/needed-roles.ts'
+import { type ApplyRequest, type AppStatus, DEPLOYER, type Plan, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import { type Answers, type Asked, problem, role, TIME } from './answering.ts'
 import { withAgent } from './with-agent.ts'
+
+import t, { type Test } from 'tap'
 
 const PLAN: Plan = {
   app: 'shop', version: 2, release: 2, changed: true, services: [], exposed: [], needsAdmin: [], refusals: [], notes: []
@@ -35,88 +32,9 @@ const IMAGE = {
   changedAt: TIME
 }
 const ACCESS = { actor: 'ann', permission: 'operator', token: null, node: 'a', votes: true, decision: null }
-const FAILED = {
-  release: 2, state: 'failed', origin: 'apply', author: '', at: '', changed: [], reason: 'it crashed', replica: '',
-  verdict: ''
-} as const
 const status = (over: Partial<AppStatus> = {}): AppStatus => ({
   app: 'shop', version: 2, state: 'settled', wanted: 2, serving: 2, services: [WEB], replicas: [], exposed: [],
   releases: [], ...over
-})
-
-t.test('a rollout has ended only when its own release serves, has failed or was replaced', async t => {
-  const cases: ReadonlyArray<readonly [Partial<AppStatus>, string | undefined]> = [
-    [{}, 'serving'],
-    [{ version: 1, wanted: 1, serving: 1 }, undefined],
-    [{ state: 'rolling' }, undefined],
-    [{ state: 'shadow', serving: 1 }, undefined],
-    [{ serving: 1, releases: [{ ...FAILED, state: 'shadowed' }] }, 'shadowed'],
-    [{ state: 'shadow', wanted: 3 }, 'serving'],
-    [{ state: 'incomplete' }, undefined],
-    [{ state: 'unknown' }, undefined],
-    [{ state: 'canary', serving: 1 }, 'canary'],
-    [{ state: 'canary', serving: 1, services: [{ ...WEB, wanted: 2 }] }, undefined],
-    [{ state: 'canary', serving: 1, services: [{ ...WEB, state: 'waiting', ready: 0 }] }, 'canary'],
-    [{ state: 'rolling-back', serving: 1, releases: [FAILED] }, undefined],
-    [{ serving: 1, releases: [FAILED] }, 'rolled-back'],
-    [{ state: 'failed', serving: 0, releases: [FAILED] }, 'failed'],
-    [{ version: 3, wanted: 3, serving: 3 }, 'replaced'],
-    [{ version: 3, state: 'removing' }, 'replaced']
-  ]
-  for (const [over, outcome] of cases) t.equal(endingOf(PLAN, status(over))?.outcome, outcome, JSON.stringify(over))
-})
-
-t.test('an update does not wait for a service that it has left alone, and names what that lacks', async t => {
-  const db = { ...WEB, service: 'db', ready: 0, note: 'b does not report' }
-  const changing = (service: string): Plan => ({
-    ...PLAN,
-    services: [{ service, action: 'change', replicas: 1, changes: [] }]
-  })
-  const incomplete = status({ state: 'incomplete', services: [WEB, db] })
-  t.match(endingOf(changing('web'), incomplete), {
-    outcome: 'serving',
-    reason: 'db has 0 of 1 replicas: b does not report'
-  })
-  t.equal(endingOf(changing('db'), incomplete), null)
-})
-
-t.test('a shadow keeps its verdict when a later order has followed it', async t => {
-  const releases = [{ ...FAILED, state: 'shadowed', verdict: 'same' }] as const
-  t.match(endingOf(PLAN, status({ version: 3, wanted: 3, serving: 1, releases })), { verdict: 'same' })
-})
-
-t.test('scaling down has ended when the other replicas have stopped', async t => {
-  const plan: Plan = { ...PLAN, services: [{ service: 'web', action: 'scale', replicas: 1, changes: [] }] }
-  for (const [last, outcome] of [
-    ['serving', undefined],
-    ['leaving', undefined],
-    ['stopped', 'serving']
-  ] as const) {
-    const replicas = ['serving', last].map(state => ({
-      name: '',
-      service: 'web',
-      revision: '',
-      node: '',
-      state,
-      restarts: 0,
-      memoryKills: 0,
-      memoryLimit: '',
-      note: ''
-    }))
-    t.equal(endingOf(plan, status({ replicas }))?.outcome, outcome, last)
-  }
-})
-
-t.test('balancers go where the hypervisors are, and only a public name needs certificates', async t => {
-  const linesFor = (host: string, members: string[], selector: string | null): readonly string[] => missingRoles(
-    [{ spec: serviceDraft.parse({ routes: [{ host, port: 80 }] }) }],
-    [{ name: 'hypervisor', members, selector }, { name: DEPLOYER, members: [], selector: null }]
-  ).map(enableLine)
-  for (const host of ['*', 'shop', 'shop.test', 'shop.example.com', '10.0.0.1'])
-    t.same(linesFor(host, ['b', 'c'], null), ['hivemind role enable nginx --on b,c'], host)
-  t.same(linesFor('shop.contest', [], 'guests=yes'), [
-    'hivemind role enable nginx -l \'guests=yes\'', 'hivemind role enable certificates --set agreed=true'
-  ])
 })
 
 interface Sent { readonly input: ApplyRequest, readonly dryRun?: true }

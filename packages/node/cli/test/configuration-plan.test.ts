@@ -1,8 +1,8 @@
 /** What a plan tries and writes when the cluster cannot check a change, or does not let the caller. */
 import { EXIT, HivemindError } from '@hivemind/base'
+import { type Change, oneByOne, type Section, type Session } from '@hivemind/command/configuration'
 import t from 'tap'
-import { Plan } from '../src/commands/configuration/plan.ts'
-import { type Change, oneByOne, type Section, type Session } from '../src/commands/configuration/section.ts'
+import { Plan } from '../src/configuration/plan.ts'
 
 const SESSION = {
   context: { progress: { step () {}, clear () {} }, io: { stop: new AbortController().signal } },

@@ -4,21 +4,21 @@
  * Roles: all.
  */
 import type { CronJob, Resource, Role } from '@hivemind/api'
+import { type Cluster, isConfiguration, type Outcome, type Session } from '@hivemind/command/configuration'
 import { formatRemark, RefusedFile, writeYaml } from '@hivemind/compose'
 import { POOL, ROUTE, USER } from '@hivemind/contracts'
 import t from 'tap'
-import { compare, documentOf, fieldsOf } from '../src/commands/configuration/changes.ts'
-import { isConfiguration } from '../src/commands/configuration/detect.ts'
-import { readConfiguration } from '../src/commands/configuration/file.ts'
-import { HIDDEN, hide, restore } from '../src/commands/configuration/hidden.ts'
-import { titleOf } from '../src/commands/configuration/plan.ts'
-import { actionOf } from '../src/commands/configuration/plan-text.ts'
-import type { Cluster, Outcome, Session } from '../src/commands/configuration/section.ts'
-import { sectionsWith } from '../src/commands/configuration/sections/index.ts'
+import { compare, documentOf, fieldsOf } from '../src/configuration/changes.ts'
+import { readConfiguration } from '../src/configuration/file.ts'
+import { HIDDEN, hide, restore } from '../src/configuration/hidden.ts'
+import { titleOf } from '../src/configuration/plan.ts'
+import { actionOf } from '../src/configuration/plan-text.ts'
+import { loadSections } from '../src/configuration/sections/index.ts'
 
 const HEAD = 'hivemind: 1\nsource: main\n'
 const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJFGIvFuYWVwPWIAz4jYMCoowl2LHN40CFMqW5lLZwrF ada@laptop'
 const OURS = { 'hivemind-source': 'main' }
+const sectionsWith = await loadSections()
 const SECTIONS = sectionsWith(['site'])
 
 const row = (kind: string, name: string, definition: object, tags = {}): Resource =>
@@ -41,7 +41,7 @@ const clusterOf = (rows: readonly Resource[], more: Partial<Cluster> = {}): Clus
 
 const exported = (cluster: Cluster): string => writeYaml(documentOf('main', SECTIONS, cluster))
 const changesOf = (text: string, cluster: Cluster, prunes = false) =>
-  compare(readConfiguration([{ name: 'f', text }]), SECTIONS, cluster, prunes).changes
+  compare(readConfiguration([{ name: 'f', text }], sectionsWith), SECTIONS, cluster, prunes).changes
 const planOf = (text: string, cluster: Cluster, prunes = false): readonly string[] =>
   changesOf(text, cluster, prunes).map(change => `${actionOf(change)} ${titleOf(change)}`)
 
@@ -159,14 +159,15 @@ t.test('a mistake is refused with its file, line and reason', t => {
     ['secrets: { db: hunter2 }', /^f:3: secrets: expected a list of names/]
   ]
   for (const [text, reason] of cases) {
-    const reasons = reasonsOf(() => readConfiguration([{ name: 'f', text: HEAD + text }]))
+    const reasons = reasonsOf(() => readConfiguration([{ name: 'f', text: HEAD + text }], sectionsWith))
     t.match({ reasons, count: reasons.length }, { reasons: [reason], count: 1 }, text)
   }
   t.end()
 })
 
 t.test('several files are parts of one source', t => {
-  const read = (text: string) => readConfiguration([{ name: 'f', text: `${HEAD}users: { ada: }` }, { name: 'g', text }])
+  const read = (text: string) =>
+    readConfiguration([{ name: 'f', text: `${HEAD}users: { ada: }` }, { name: 'g', text }], sectionsWith)
   t.equal(read('hivemind: 1\nusers: { bob: }').entries.get('users')?.length, 2)
   t.match(reasonsOf(() => read('hivemind: 1\nusers: { ada: }')), [/^g:2: .*f:3 has the same user/])
   t.match(reasonsOf(() => read('hivemind: 1\nsource: other')), [/^g:2: .*another file has the source main/])

@@ -1,6 +1,5 @@
 /** `hivemind why` against a mock agent. */
 import t from 'tap'
-import { lastErrors } from '../src/commands/application/logs/logged-errors.ts'
 import { problem } from './answering.ts'
 import { withAgent } from './with-agent.ts'
 
@@ -36,14 +35,6 @@ t.test('an object that fails comes first, with its causes and the remedy of the 
     'Start it.', /^$/, 'user/shop'
   ])
   t.notOk(out.includes('\u001b'))
-})
-
-t.test('of the logs, the last error of each service is chosen', async t => {
-  const lines = [
-    ['web', 'KeyError: cart'], ['db', 'FATAL:  sorry, too many clients already'],
-    ['web', 'django.db.utils.OperationalError: connection failed'], ['web', 'GET /error.html 500'], ['cache', 'Ready']
-  ].map(([service = '', text = ''], at) => ({ service, replica: service, time: `${at}`, text }))
-  t.same(lastErrors(lines), [lines[2], lines[1]])
 })
 
 t.test('an agent of an older release is named as the reason', async t => {

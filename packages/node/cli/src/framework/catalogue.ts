@@ -6,6 +6,7 @@ import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import type { AnyCommand } from '@hivemind/command'
 import { commands } from '../commands/index.ts'
 import { byUse, NOUNS, SUPERSEDED } from '../commands/menu.ts'
+import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import { commandName, commandOf } from './roles/commands.ts'
 
 type Entry = readonly [name: string, load: () => Promise<AnyCommand>]
@@ -13,7 +14,10 @@ type Entry = readonly [name: string, load: () => Promise<AnyCommand>]
 export const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
 
 const ofRoles = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
-  commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)]))
+  commands.map((command): Entry => {
+    const name = commandName(role, command)
+    return [name, async () => commandOf(role, command, ROLE_CLIENTS.overrideOf(name))]
+  }))
 const ENTRIES: readonly Entry[] = [...Object.entries(commands), ...ofRoles]
 
 const sorted = (entries: readonly Entry[]): Entry[] => entries.toSorted(([one], [other]) => byUse(one, other))

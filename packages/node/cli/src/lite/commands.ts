@@ -1,16 +1,20 @@
 /** The commands and options of `hivemind-lite`. */
 import type { OptionTable } from '@hivemind/command'
+import type { LiteQuery } from '@hivemind/command/clients'
+import { LITE_QUERIES } from '../generated/lite-queries.ts'
 
 export const LITE_COMMANDS = {
   'status': 'Show a summary of the cluster. This is the default.',
   'nodes': 'List the nodes and their state.',
   'log': 'Show the latest log entries. Use -f to follow.',
-  'dns': 'Query the name server of this node: dns NAME [TYPE].',
+  ...Object.fromEntries(LITE_QUERIES.map(({ name, about }) => [name, about])),
   'health': 'Print one line for monitoring. Exit code 0 ok, 1 warning, 2 critical, 3 unknown.',
   'who-leads': 'Print the name of the leader. Exit code 7 if there is none.',
   'version': 'Show the versions of hivemind-lite and the agent.'
 } as const
-export type LiteCommand = keyof typeof LITE_COMMANDS
+
+/** The name of a command of the core, or the query of a role. */
+export type LiteCommand = keyof typeof LITE_COMMANDS | LiteQuery
 
 export const liteOptions = {
   'data-dir': { kind: 'text', value: 'DIR', about: 'Data directory of the agent [HIVEMIND_DATA_DIR].' },

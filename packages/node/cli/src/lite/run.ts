@@ -4,6 +4,7 @@ import { didYouMean, EXIT, HivemindError } from '@hivemind/base'
 import { type CommandIo, errorOf, findAgent, outputFormat, readOptions, usageError } from '@hivemind/command'
 import { errorJson, errorText, type Form, type Output, outputTo, styleOf } from '@hivemind/command/output'
 import { explainUnreachable } from '../agent/unreachable.ts'
+import { LITE_QUERIES } from '../generated/lite-queries.ts'
 import { VERSION } from '../version.ts'
 import { LITE_COMMANDS, type LiteCommand, liteOptions } from './commands.ts'
 import { exitOf, unknownHealth } from './health.ts'
@@ -111,9 +112,12 @@ async function watch (
 
 function commandOf (operands: readonly string[]): { readonly command: LiteCommand, readonly words: readonly string[] } {
   const [word = 'status', ...words] = operands
-  const [minimum, maximum] = word === 'dns' ? [1, 2] : [0, 0]
-  if (words.length < minimum) throw usageError('NAME is missing', 'Usage: hivemind-lite dns NAME [TYPE]')
-  const extra = words[maximum]
+  const query = LITE_QUERIES.find(({ name }) => name === word)
+  const expected = query?.operands ?? []
+  const missing = expected[words.length]
+  if (missing !== undefined && !missing.startsWith('['))
+    throw usageError(`${missing} is missing`, `Usage: hivemind-lite ${word} ${expected.join(' ')}`)
+  const extra = words[expected.length]
   if (extra !== undefined) throw usageError(`unexpected argument "${extra}"`,
     'Usage: hivemind-lite [command] [options]')
   const singular = word === 'node' ? 'nodes' : word
@@ -122,7 +126,7 @@ function commandOf (operands: readonly string[]): { readonly command: LiteComman
       `there is no command "${word}"${didYouMean(word, Object.keys(LITE_COMMANDS))}`,
       `Commands: ${Object.keys(LITE_COMMANDS).join(', ')}. To change something, use hivemind.`
     )
-  return { command: singular as LiteCommand, words }
+  return { command: query ?? singular as LiteCommand, words }
 }
 
 function formOf (options: Options, io: CommandIo): Form {

@@ -2,12 +2,11 @@
 import type { LogRow, Meta } from '@hivemind/api'
 import { type LiteSummary, verdictOf } from '@hivemind/api/health'
 import { EXIT } from '@hivemind/base'
+import type { LiteQuery } from '@hivemind/command/clients'
 import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/command/health'
 import {
-  conditionWord, formatDuration, type Output, paint, printable, renderTable, type Result, type Style
+  conditionWord, formatDuration, type Output, paint, printable, type Result, renderTable, type Style
 } from '@hivemind/command/output'
-import type { DnsAnswer } from '@hivemind/command/roles'
-import { dnsAnswerText } from '../output/dns-text.ts'
 import { rowText } from '../output/log-text.ts'
 import { VERSION } from '../version.ts'
 import type { LiteCommand } from './commands.ts'
@@ -27,10 +26,10 @@ export async function show (
   command: LiteCommand, words: readonly string[], reader: Reader, number: number
 ): Promise<LiteResult> {
   if (reader.summary !== null) return await showSummary(command, reader.summary)
+  if (typeof command !== 'string') return await showQuery(reader, command, words)
   switch (command) {
     case 'status': return await showStatus(reader)
     case 'nodes': return await showNodes(reader)
-    case 'dns': return await showName(reader, words)
     case 'log': return await showLog(reader, number)
     case 'health': return await showHealth(reader)
     case 'who-leads': return await showLeader(reader)
@@ -45,8 +44,9 @@ async function showSummary (command: LiteCommand, read: () => Promise<LiteSummar
     return { shown: { kind: 'Version', item, text: () => `hivemind-lite ${VERSION}` }, exit: EXIT.ok }
   }
   if (command !== 'status' && command !== 'nodes' && command !== 'health') {
-    throw await liteError('HIVE_API_FORBIDDEN', `this account may use status, nodes and health, but not ${command}`,
-      `Run it as root: sudo hivemind-lite ${command}.`)
+    const name = typeof command === 'string' ? command : command.name
+    throw await liteError('HIVE_API_FORBIDDEN', `this account may use status, nodes and health, but not ${name}`,
+      `Run it as root: sudo hivemind-lite ${name}.`)
   }
   const { status, nodes: items, meta } = await read()
   if (command === 'health') return healthResult(status, meta)
@@ -130,13 +130,13 @@ async function showLog (reader: Reader, number: number): Promise<LiteResult> {
   }
 }
 
-async function showName (reader: Reader, [name = '', type = 'A']: readonly string[]): Promise<LiteResult> {
+async function showQuery (reader: Reader, query: LiteQuery, operands: readonly string[]): Promise<LiteResult> {
+  const { role, ask, input } = query.request(operands)
   const { kind, item: { answer }, meta } = await reader.read('role-look', {
-    params: { name: 'dns', ask: 'query' }, query: { input: JSON.stringify({ name, type }) }
+    params: { name: role, ask }, query: { input: JSON.stringify(input) }
   })
-  const item = answer as unknown as DnsAnswer
-  const text = withAge(meta, style => dnsAnswerText(item, style))
-  return { shown: { kind, item, meta, text }, exit: item.rcode === 'NXDOMAIN' ? EXIT.notFound : EXIT.ok }
+  const text = withAge(meta, style => query.text(answer, style))
+  return { shown: { kind, item: answer, meta, text }, exit: query.exitCode(answer) }
 }
 
 async function showHealth (reader: Reader): Promise<LiteResult> {

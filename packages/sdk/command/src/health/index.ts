@@ -2,4 +2,5 @@
 export * from './checks.ts'
 export * from './explanations.ts'
 export * from './problems.ts'
+export * from './shadow-report.ts'
 export * from './status.ts'

@@ -1,7 +1,7 @@
 /** How a command asks a role, shows its answer, and waits until a role is ready or updated. */
 export * from './answer-text.ts'
 export * from './answers.ts'
-export * from './image-receivers.ts'
+export * from './cross-check.ts'
 export * from './pipe.ts'
 export * from './readiness.ts'
 export * from './requests.ts'

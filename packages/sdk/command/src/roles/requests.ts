@@ -5,7 +5,7 @@ import { type Context, pause, throwIfInterrupted } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
 import { errorFromProblem } from '../output/reply.ts'
-import { isElsewhere, receiveImage } from './image-receivers.ts'
+import { crossChecked, isElsewhere } from './cross-check.ts'
 import type { OfferedFiles } from './uploads.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
@@ -17,7 +17,6 @@ const FILE_MS = 60_000
 /** Time for a role to start again on its node. */
 const START_MS = 8_000
 const RETRY_MS = 200
-const IMAGE_ASKS = ['image-pull', 'image-upload']
 const AGAIN = 'Run the same command again to finish it.'
 
 export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
@@ -27,13 +26,15 @@ export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
   readonly signal?: AbortSignal
   /** What the first role may read of this machine. */
   readonly files?: OfferedFiles
+  /** Whether the first answer must come from a trusted node, or from two that agree. A given `on` overrides this. */
+  readonly crossCheck?: boolean
   /** More fields for the input of the last request. */
   readonly more?: object
 }
 
 export async function sendCommand (
   context: Context, role: string, { name, ask, reads, fields, next }: Sent, input: unknown,
-  { on, files, more, signal = context.io.stop, ...terms }: SendOptions
+  { on, files, more, crossCheck = false, signal = context.io.stop, ...terms }: SendOptions
 ): Promise<RoleReply> {
   const client = await context.client()
   const isLong = fields.some(({ kind }) => kind === 'file')
@@ -47,8 +48,8 @@ export async function sendCommand (
     : await (await import('./uploads.ts')).askWithFiles(context, { ...asked, on }, files)
   if (next === undefined) return await send(on)
   const answerOf = async (on: string | undefined): Promise<unknown> => await lastValue(await send(on), role, context)
-  const bringsImage = role === 'hypervisor' && on === undefined && IMAGE_ASKS.includes(ask)
-  const second = requestIn(bringsImage ? await receiveImage(client, answerOf) : await answerOf(on))
+  const first = crossCheck && on === undefined ? await crossChecked(client, role, answerOf) : await answerOf(on)
+  const second = requestIn(first)
   const request = { ...next, ...second, input: withMore(second.input), ...options }
   const endMs = performance.now() + START_MS
   for (;;) {

@@ -1,92 +1,14 @@
-/** Queries and requests to a role on the agent's node, with the replies of the `host` and `dns` roles. */
-import type { Client, Reply } from '@hivemind/api'
-
-export type CheckDefinition =
-  | { readonly type: 'http', readonly url: string, readonly headers?: readonly string[] | undefined }
-  | { readonly type: 'tcp', readonly host?: string, readonly port: number }
-  | { readonly type: 'script', readonly argv: readonly string[] }
-export interface Service {
-  readonly name: string
-  readonly port: number
-  readonly address?: string
-  readonly protocol: string
-  readonly tags: readonly string[]
-  readonly check: CheckDefinition | null
-}
-export interface Health {
-  readonly state: 'unknown' | 'passing' | 'failing'
-  readonly reason: string
-  readonly since: number
-}
-/** Reply of `host list`. */
-export interface ServiceList {
-  readonly services: ReadonlyArray<{ readonly service: Service, readonly health: Health }>
-}
-
-/** Replies of `dns`. */
-export interface DnsZone {
-  readonly name: string
-  readonly serial: number
-  readonly names: number
-  readonly records: number
-  readonly changesKept: number
-}
-export interface DnsZones {
-  readonly zones: readonly DnsZone[]
-  readonly port: number
-  /** Threads that receive datagrams in batches; 0 when batches are not available. */
-  readonly workers: number
-  readonly degraded: boolean
-}
-export interface RecordRow {
-  readonly name: string
-  readonly ttl: number
-  readonly type: string
-  readonly value: string
-}
-export interface DnsRecords { readonly records: readonly RecordRow[], readonly total: number }
-export interface DnsAnswer {
-  readonly name: string
-  readonly type: string
-  readonly rcode: string
-  readonly authoritative: boolean
-  readonly answers: readonly RecordRow[]
-  readonly authority: readonly RecordRow[]
-  readonly additional: readonly RecordRow[]
-  readonly degraded: boolean
-}
-export interface DnsHost {
-  readonly host: string
-  readonly reachable: boolean
-  readonly boot: number
-  readonly seq: number
-  readonly lag: number
-  readonly at: number | null
-  readonly services: number
-  readonly passing: number
-}
-export interface DnsCheck {
-  readonly hosts: readonly DnsHost[]
-  readonly servers: ReadonlyArray<{ readonly name: string, readonly answers: boolean }>
-  readonly problems: readonly string[]
-  readonly zones: readonly DnsZone[]
-  readonly degraded: boolean
-  /** The zone of another server that is kept in sync, or null. */
-  readonly driver: DnsDriver | null
-}
-export interface DnsDriver {
-  readonly server: string
-  readonly zone: string
-  readonly state: 'elsewhere' | 'behind' | 'equal'
-  readonly serial: number | null
-  readonly problem: string | null
-}
-export interface DnsExport {
-  readonly zones: ReadonlyArray<{ readonly name: string, readonly serial: number, readonly text: string }>
-}
+/**
+ * Requests that the client of a role sends to a role's process, and their repetition while the cluster changes its
+ * leader, a role moves to another node, or the agent restarts.
+ */
+import type { Client, Reply, RoleRequest } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Context, pause, throwIfInterrupted } from '../context.ts'
+import { errorOf } from '../errors.ts'
 
 /** A role's reply in the agent's envelope. */
-export interface RoleReply<Answer> {
+export interface Envelope<Answer> {
   readonly kind: string
   readonly item: Answer
   readonly meta: Reply<'role-look'>['meta']
@@ -97,7 +19,7 @@ type Input = Readonly<Record<string, unknown>>
 /** Send a read-only query to a role. */
 export async function queryRole<Answer> (
   client: Client, name: string, ask: string, input: Input = {}
-): Promise<RoleReply<Answer>> {
+): Promise<Envelope<Answer>> {
   const query = { input: JSON.stringify(input) }
   const { kind, item, meta } = await client.call('role-look', { params: { name, ask }, query })
   return { kind, item: item.answer as Answer, meta }
@@ -106,8 +28,73 @@ export async function queryRole<Answer> (
 /** Send a request that may change something to a role. */
 export async function askRole<Answer> (
   client: Client, name: string, ask: string, input: Input
-): Promise<RoleReply<Answer>> {
+): Promise<Envelope<Answer>> {
   const body = { input: JSON.parse(JSON.stringify(input)) as Record<string, never> }
   const { kind, item, meta } = await client.call('role-ask', { params: { name, ask }, body })
   return { kind, item: item.answer as Answer, meta }
+}
+
+/** An order writes a revision and a secret for each of up to 256 services. */
+const WRITE_DEADLINE_MS = 60_000
+
+export type AskOptions = Pick<RoleRequest, 'reason' | 'dryRun' | 'reads'>
+
+/** Send a request to a role that has one holder, and return its answer. */
+export async function askHolder<Answer> (
+  context: Context, role: string, ask: string, input: unknown, options: AskOptions = {}
+): Promise<Answer> {
+  const { globals: { timeout }, io: { stop: signal } } = context
+  const deadlineMs = options.reads === true ? timeout : Math.max(timeout, WRITE_DEADLINE_MS)
+  const reply = await (await context.client()).askRole({ role, ask, input, signal, deadlineMs, ...options })
+  if (reply.type === 'reply') return reply.reply.item.answer as Answer
+  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `the role ${role} has answered ${ask} with a stream`))
+}
+
+/** Something that a role advises against, although it may be no problem yet. */
+export interface Warning { readonly object: string, readonly cause: string, readonly remedy: string }
+
+const WARNINGS_DEADLINE_MS = 3_000
+
+/** None if `placement` is off, does not answer, or is of release 0.1.2: other checks report that. */
+export async function askWarnings (client: Client, role: string): Promise<readonly Warning[]> {
+  try {
+    const reply = await client.askRole({ role, ask: 'warnings', reads: true, deadlineMs: WARNINGS_DEADLINE_MS })
+    return reply.type === 'reply' ? reply.reply.item.answer as unknown as readonly Warning[] : []
+  } catch (error) {
+    if (error instanceof HivemindError) return []
+    throw error
+  }
+}
+
+/** Many times what an election and a new holder take. */
+const RETRY_LIMIT_MS = 60_000
+const RETRY_MS = 300
+
+export const hasMoved = (error: unknown): boolean =>
+  error instanceof HivemindError && error.code === 'HIVE_ROLE_REVOKED'
+
+const isTransient = (error: unknown): boolean => error instanceof HivemindError &&
+  (error.details.retry !== 'no' || error.details.changed === 'unknown' || hasMoved(error))
+
+/**
+ * @param abortHint - what is abortHint when Ctrl-C or the last error ends the command
+ * @param request - is told whether an earlier attempt has failed
+ */
+export async function withRetries<Result> (
+  { io: { stop }, progress }: Context, abortHint: string, request: (isRepeated: boolean) => Promise<Result>,
+  isWorthRetry = isTransient
+): Promise<Result> {
+  for (let endMs: number | null = null; ;) {
+    try {
+      return await request(endMs !== null)
+    } catch (error) {
+      throwIfInterrupted(stop, abortHint)
+      if (!isWorthRetry(error)) throw error
+      const { details } = error as HivemindError
+      endMs ??= performance.now() + RETRY_LIMIT_MS
+      if (performance.now() > endMs) throw new HivemindError({ ...details, hint: `${abortHint} ${details.hint}` })
+      progress.step(`trying again: ${details.message}`)
+    }
+    await pause(RETRY_MS, stop)
+  }
 }

@@ -3,8 +3,9 @@ import { newAccessToken } from '@hivemind/api'
 import { EXIT, ipFamily } from '@hivemind/base'
 import { chosen, defineCommand, usageError } from '@hivemind/command'
 import { formatDuration, reasonOf, reasonOption, showReply } from '@hivemind/command/output'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { tokenPermissionOption } from './permission.ts'
-import { requireUpgrade, scopeIn, scopeOptions, scopeText } from './scope.ts'
+import { scopeIn, scopeOptions, scopeText } from './scope.ts'
 
 /** Addresses and networks, separated by commas. @throws {HivemindError} HIVE_CLI_USAGE */
 function networksIn (text: string): string[] {
@@ -58,7 +59,8 @@ export const accessTokenCreate = defineCommand({
     const scope = scopeIn(permission, options)
     if (scope !== undefined && owner !== '') throw usageError('a deployer is a program: remove --person')
     const client = await context.client()
-    if (scope !== undefined) await requireUpgrade(client)
+    if (scope !== undefined)
+      for (const check of await ROLE_CLIENTS.extensionsOf('access-token create --apps')) await check(client)
     const limits = scope && {
       scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] }
     }

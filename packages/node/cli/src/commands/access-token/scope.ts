@@ -1,10 +1,8 @@
 /** The scope of a token with the permission `deployer`: its options, and its description. */
-import type { Client } from '@hivemind/api'
 import {
-  formatExactSize, HivemindError, isAppPattern, isHostPattern, parseSize, SCOPE_GRANTS, SCOPE_PATTERNS_MAX,
-  type TokenScope
+  formatExactSize, isAppPattern, isHostPattern, parseSize, SCOPE_GRANTS, SCOPE_PATTERNS_MAX, type TokenScope
 } from '@hivemind/base'
-import { chosen, errorOf, type OptionTable, usageError, type Values } from '@hivemind/command'
+import { chosen, type OptionTable, usageError, type Values } from '@hivemind/command'
 
 const MIB = 1_048_576
 const QUOTA = { memory: '8GiB', disk: '64GiB' } as const
@@ -54,16 +52,6 @@ export function scopeIn (permission: string, options: Values<typeof scopeOptions
     grants: itemsIn(options.grant).map(grant => chosen('--grant', grant, SCOPE_GRANTS)),
     memoryMiB: mibIn('--memory', options.memory ?? QUOTA.memory), diskMiB: mibIn('--disk', options.disk ?? QUOTA.disk)
   }
-}
-
-/** Agents of 0.1.2 reject such a token, so it would work only on some nodes. @throws {HivemindError} */
-export async function requireUpgrade (client: Client): Promise<void> {
-  const { RUNTIME_OPTIONS } = await import('@hivemind/contracts')
-  const hypervisor = (await client.call('role-list')).items.find(({ name }) => name === 'hypervisor')
-  if (hypervisor?.performs.includes(RUNTIME_OPTIONS) !== false) return
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not know the permission deployer', {
-    hint: 'Upgrade all nodes, and run: hivemind upgrade finish.'
-  }))
 }
 
 export const scopeText = ({ apps, hosts, grants, memoryMiB, diskMiB }: TokenScope): string => [

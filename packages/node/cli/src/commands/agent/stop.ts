@@ -2,7 +2,7 @@
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, isLocal, usageError } from '@hivemind/command'
 import { runningPid, runOffline, stopAgents } from '@hivemind/command/local-agent'
-import { shutDownGuests } from '../../agent/guests.ts'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
 export const agentStop = defineCommand({
   name: 'agent stop',
@@ -41,7 +41,7 @@ async function stopMore (
 ): Promise<ExitCode> {
   const { dataDir } = context.location
   if (wanted.guests) context.progress.step('shutting down the guests')
-  const guests = wanted.guests ? await shutDownGuests(dataDir) : undefined
+  const guests = wanted.guests ? await (await ROLE_CLIENTS.soleExtensionOf('agent stop --guests'))(dataDir) : undefined
   if (wanted.processes) context.progress.step('stopping the processes')
   const processes = wanted.processes
     ? await runOffline<StoppedProcesses>(context, { type: 'processes-stop', directory: dataDir })

@@ -1,14 +1,12 @@
 /** `hivemind doctor`. */
-import type { Client, ClusterProblem, Setting, Status } from '@hivemind/api'
+import type { Client, ClusterProblem, Role, Setting, Status } from '@hivemind/api'
 import { hasNoQuorum, INCOMPLETE, underCauses, type Verdict, verdictOf } from '@hivemind/api/health'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, isLocal } from '@hivemind/command'
-import { causeText, type Check, check, checksText, isOnlyListed, placeText, type Row } from '@hivemind/command/health'
+import { type Check, causeText, check, checksText, isOnlyListed, placeText, type Row } from '@hivemind/command/health'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { clusterChecks, localChecks } from './checks.ts'
-import { hypervisorWarnings } from './hypervisor-warnings.ts'
-import { nameServerRows } from './name-server-check.ts'
 import { openDirectoryRows } from './open-directory-check.ts'
-import { productionRows } from './production-checks.ts'
 
 export const doctor = defineCommand({
   name: 'doctor',
@@ -63,19 +61,33 @@ const verdictRow = ({ state, reasons: [worst] }: Verdict): Row => worst === unde
   ? ['health', 'ok', state.toUpperCase()]
   : ['health', 'warning', `${state.toUpperCase()}: ${worst.text}`, worst.remedy]
 
+/** The checks that the clients of roles add. A warning about an object that has a problem would only repeat it. */
+async function roleRows (
+  client: Client, roles: readonly Role[], isProduction: boolean, problems: readonly Row[]
+): Promise<readonly Row[]> {
+  const extensions = await ROLE_CLIENTS.extensionsOf('doctor')
+  const warnings = await Promise.all(extensions.map(async one => await one.warnings?.(roles, client) ?? []))
+  const production = isProduction
+    ? await Promise.all(extensions.map(async one => await one.productionChecks?.(roles, client) ?? []))
+    : []
+  return [
+    ...extensions.flatMap(one => one.checks?.(roles) ?? []),
+    ...production.flat(),
+    ...warnings.flat().filter(({ object }) => !problems.some(([name]) => name === object))
+      .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
+  ]
+}
+
 async function checkCluster (context: Context, isProduction: boolean): Promise<{ checks: Check[], degraded: boolean }> {
   try {
     const client = await context.client()
     const [reply, settings, roles] =
       await Promise.all([client.call('status'), client.call('config-list'), client.call('role-list')])
     const problems = await problemRows(client, reply.item)
-    const warnings = roles.items.some(({ name }) => name === 'placement') ? await hypervisorWarnings(client) : []
-    const unlisted = warnings.filter(({ object }) => !problems.some(([name]) => name === object))
-      .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
-    const production = isProduction ? await productionRows(client, roles.items.map(({ name }) => name)) : []
+    const ofRoles = await roleRows(client, roles.items, isProduction, problems)
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...[...nameServerRows(roles.items), ...production, ...unlisted, ...problems].map(row => check('cluster', row)),
+      ...[...ofRoles, ...problems].map(row => check('cluster', row)),
       check('cluster', verdictRow(verdictOf(reply.item, reply.meta)))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }

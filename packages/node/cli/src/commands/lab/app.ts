@@ -2,7 +2,7 @@
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { type Context, defineCommand, dial, pause, socketAddr, throwIfInterrupted, usageError } from '@hivemind/command'
 import { formatDuration, paint } from '@hivemind/command/output'
-import { type Rollout, rolloutText } from '../application/follow.ts'
+import { type Rollout, rolloutText } from '@hivemind/role-deployer/lab-client'
 import { BUSYBOX, composeFileOf, HOST, IMAGE, writeImage, writeVersion } from './app/shop.ts'
 import { explainCreated, lastExplained } from './demo/explanations.ts'
 import { awaitHosts, startHosts } from './demo/hosts.ts'

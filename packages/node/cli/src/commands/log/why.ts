@@ -1,14 +1,11 @@
 /** `hivemind why OBJECT`. */
-import { hash } from 'node:crypto'
 import type { Client, Explanation, Reply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
+import type { WhyExtension } from '@hivemind/command/clients'
 import { type Answer, explanationsText, localZone } from '@hivemind/command/health'
 import { resultOf, showOrWatch } from '@hivemind/command/output'
-import { parseMatch, routeKey, routeName } from '@hivemind/contracts'
-import { loggedErrors } from '../application/logs/logged-errors.ts'
-
-const PATH_PARTS_MAX = 4
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
 export const why = defineCommand({
   name: 'why',
@@ -26,20 +23,25 @@ export const why = defineCommand({
   watches: true,
   async run ({ operands: [object = ''] }, context) {
     const client = await context.client()
+    const extensions = await ROLE_CLIENTS.extensionsOf('why')
+    const names = [object, ...extensions.flatMap(({ objectNames }) => objectNames?.(object) ?? [])]
     return await showOrWatch(context, async () => {
-      const reply = await askWhy(client, [object, ...routeNames(object)]).catch(explainOldAgent)
-      const items = await Promise.all(reply.items.map(async one => await withLoggedErrors(context, one)))
+      const reply = await askWhy(client, names).catch(explainOldAgent)
+      const items = await Promise.all(reply.items.map(async one => await withLoggedErrors(context, one, extensions)))
       return resultOf({ ...reply, items }, style => explanationsText(items, style))
     })
   }
 })
 
-/** The logs are read only if the cluster knows nothing worse than that requests fail. */
-async function withLoggedErrors (context: Context, explanation: Explanation): Promise<Answer> {
-  const [first, ...others] = explanation.causes ?? []
-  const isExplained = others.some(({ type, severity }) => severity === 'critical' && type !== first?.type)
-  if (first?.type !== 'server-errors' || isExplained) return explanation
-  return { ...explanation, logged: await loggedErrors(context, first.object) }
+/** Add the lines of logs with which the client of a role can explain a failure. */
+async function withLoggedErrors (
+  context: Context, explanation: Explanation, extensions: readonly WhyExtension[]
+): Promise<Answer> {
+  for (const { loggedErrors } of extensions) {
+    const logged = await loggedErrors?.(context, explanation)
+    if (logged !== undefined) return { ...explanation, logged }
+  }
+  return explanation
 }
 
 /** @throws the error for the first name, if none is known */
@@ -54,22 +56,6 @@ async function askWhy (client: Client, names: readonly string[]): Promise<Reply<
     }
   }
   throw unknown
-}
-
-/**
- * The agent knows no hosts and paths. It finds a route by its unique key, and one that is gone by its usual name. The
- * address of a page leads to the route with the longest beginning of its path.
- */
-function routeNames (object: string): readonly string[] {
-  const digestOf = (text: string): string => hash('sha256', text)
-  try {
-    const { host, path } = parseMatch(object.replace(/^route\/|[?#].*/g, ''))
-    if (!/[.*:]/.test(host)) return []
-    const parts = path.split('/')
-    const above = parts.slice(0, PATH_PARTS_MAX).map((_, at) => parts.slice(0, at + 1).join('/') || '/').reverse()
-    return [...new Set([path, ...above])].map(path => ({ host, path }))
-      .flatMap(match => [`route/${routeKey(match, digestOf)}`, `route/${routeName(match, digestOf)}`])
-  } catch { return [] }
 }
 
 function explainOldAgent (error: unknown): never {

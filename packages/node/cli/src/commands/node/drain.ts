@@ -1,13 +1,13 @@
 /** `hivemind node drain NAME`. */
 import type { Client } from '@hivemind/api'
-import { EXIT, HivemindError } from '@hivemind/base'
-import { type Context, defineCommand, errorOf, pause } from '@hivemind/command'
+import { EXIT } from '@hivemind/base'
+import { type Context, defineCommand, pause } from '@hivemind/command'
 import { reasonOf, reasonOption, resultOf } from '@hivemind/command/output'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { dryRunOption, processPositionText } from '../process/process-options.ts'
-import { dataMoved, drainForecast } from './node-data.ts'
+import { dataMoved } from './node-data.ts'
 
 const POLL_MS = 100
-const BALANCER_MS = { poll: 500, answer: 10_000, wait: 60_000 }
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
@@ -35,14 +35,18 @@ export const nodeDrain = defineCommand({
   async run ({ operands: [name = ''], options }, context) {
     const { undo, wait, reason } = options
     const client = await context.client()
-    if (undo && !options.detach && !options['dry-run']) await balancerReady(context, client, name)
+    if (undo && !options.detach && !options['dry-run'])
+      for (const waitUntilReady of await ROLE_CLIENTS.extensionsOf('node drain --undo'))
+        await waitUntilReady(context, name)
     const reply = await client.call('member-drain', {
       params: { name }, body: { draining: !undo, dryRun: options['dry-run'], ...reasonOf(reason) }
     })
     const { member, roles, place: position } = reply.item
     const holds = roles.length === 0 ? '' : `; moving ${roles.join(', ')}`
     const sentence = undo ? `cancelled the drain of ${member.name}` : `${member.name} is draining${holds}`
-    const forecast = options['dry-run'] && !undo ? await drainForecast(context, client, member.id) : undefined
+    const forecast = options['dry-run'] && !undo
+      ? await (await ROLE_CLIENTS.soleExtensionOf('node drain --dry-run'))(context, member.id)
+      : undefined
     const lines = [
       sentence,
       ...forecast?.stranded.map(one => `${one.name} fits on no other node: ${one.reason}`) ?? [],
@@ -59,33 +63,6 @@ export const nodeDrain = defineCommand({
     return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial
   }
 })
-
-/** The end of a drain brings clients back to a balancer, which takes some seconds after a boot to serve them. */
-async function balancerReady ({ progress, io: { stop } }: Context, client: Client, node: string): Promise<void> {
-  const { items } = await client.call('role-list')
-  const holder = items.find(({ name }) => name === 'nginx')?.holding.find(({ id, name }) => [id, name].includes(node))
-  if (holder === undefined) return
-  const end = performance.now() + BALANCER_MS.wait
-  for (let shown = ''; ; await pause(BALANCER_MS.poll, stop)) {
-    if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', `${node} is still drained`))
-    const obstacle = await askReadiness(client, holder.id)
-    if (obstacle === '') return
-    if (performance.now() >= end) return progress.hint(`warning: the balancer of ${node} is not ready: ${obstacle}`)
-    if (obstacle !== shown) progress.step(`waiting for the balancer of ${node}: ${obstacle}`)
-    shown = obstacle
-  }
-}
-
-async function askReadiness (client: Client, on: string): Promise<string> {
-  try {
-    const deadlineMs = BALANCER_MS.answer
-    const reply = await client.askRole({ role: 'nginx', ask: 'readiness', on, reads: true, deadlineMs })
-    return reply.type === 'reply' ? (reply.reply.item.answer as { readonly obstacle: string }).obstacle : ''
-  } catch (error) {
-    if (!(error instanceof HivemindError)) throw error
-    return error.code === 'HIVE_ROLE_ASK' ? '' : error.message // A balancer of 0.1.2 has no such ask.
-  }
-}
 
 /** Wait until other nodes hold the roles. @returns the roles that stay */
 async function handedOver (

@@ -30,29 +30,6 @@ export function checkNoData ({ name, data = [] }: MemberShown, command: string):
   })
 }
 
-interface DrainForecast {
-  /** The guests that fit nowhere else. */
-  readonly stranded: ReadonlyArray<{ readonly name: string, readonly reason: string }>
-  /** The containers that stop while their volumes move. */
-  readonly interrupted: readonly string[]
-}
-
-/** @returns undefined if `placement` cannot tell */
-export async function drainForecast (
-  { progress }: Context, client: Client, node: string
-): Promise<DrainForecast | undefined> {
-  if (!(await client.call('role-list')).items.some(({ name }) => name === 'placement'))
-    return { stranded: [], interrupted: [] }
-  try {
-    const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input: { node }, reads: true })
-    return reply.type === 'reply' ? reply.reply.item.answer as unknown as DrainForecast : undefined
-  } catch (error) {
-    if (!(error instanceof HivemindError)) throw error
-    progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)
-    return undefined
-  }
-}
-
 /** Wait until a node has no data, or all that is left has a problem. @returns a sentence for each that is left */
 export async function dataMoved (
   { progress, io: { stop } }: Context, client: Client, id: string, waitMs: number

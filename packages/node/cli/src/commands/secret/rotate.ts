@@ -3,7 +3,7 @@ import { type Client, newRecoveryKey } from '@hivemind/api'
 import { EXIT, HivemindError, isOlder } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import { reasonOf, reasonOption, showReply } from '@hivemind/command/output'
-import { followBackup, hasBackupRole } from '../backup/backup-role.ts'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { showRecoveryKey } from './secret-text.ts'
 
 export const secretRotate = defineCommand({
@@ -28,19 +28,10 @@ export const secretRotate = defineCommand({
     const next = own === null ? 'Run the command again' : 'The leader goes on'
     if (left.length > 0) context.progress.hint(`${next}; these still need the old key: ${left.join(', ')}`)
     if (left.length > 0) return EXIT.failure
-    await backUpCluster(context)
+    for (const afterRotation of await ROLE_CLIENTS.extensionsOf('secret rotate')) await afterRotation(context)
     return EXIT.ok
   }
 })
-
-/** The admin may discard the old key as soon as the command has ended. */
-async function backUpCluster (context: Context): Promise<void> {
-  try {
-    if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })
-  } catch (error) {
-    context.progress.print(`warning: keep the old key, since the new one opens no backup yet: ${(error as Error).message}`)
-  }
-}
 
 /** Whether this agent and all voters use the key of the caller. Older ones make their own. */
 const takesKey = async (client: Client): Promise<boolean> => (await client.members())

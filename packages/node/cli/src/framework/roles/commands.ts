@@ -3,10 +3,11 @@ import type { RoleCommands, RoleReply } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
 import { type AnyCommand, type Context, type Operand, type OptionTable, usageError } from '@hivemind/command'
+import type { CommandOverride } from '@hivemind/command/clients'
 import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
 import {
-  answerResult, answerTextOf, fromLogNote, onOption, refusedIn, runPipe, runTerminal, sendCommand, type SendOptions,
+  answerResult, answerTextOf, fromLogNote, onOption, refusedIn, runPipe, runTerminal, type SendOptions, sendCommand,
   showAnswer
 } from '@hivemind/command/roles'
 import { withExplanation } from './explanation.ts'
@@ -18,16 +19,19 @@ export type RoleCommand = RoleCommands['commands'][number]
 export const commandName = (role: string, { name }: RoleCommand): string =>
   name.includes(' ') ? name : `${role} ${name}`
 
-export function commandOf (role: string, declared: RoleCommand): AnyCommand {
+/** A declared command with the changes that the client of a shipped role makes to it. */
+type OverriddenCommand = RoleCommand & CommandOverride
+
+export function commandOf (role: string, declared: RoleCommand, override: CommandOverride = {}): AnyCommand {
   const name = commandName(role, declared)
-  const command = { ...declared, name }
+  const command = { ...declared, ...override, name }
   const { about, details, examples, fields } = command
   const positional = command.arguments.flatMap(argument => fields.filter(field => field.name === argument))
   const named = nameOptions(fields.filter(field => !positional.includes(field)))
   const [listed, unlisted] = [listedOptions(named), unlistedOptions(named)]
   const isFree = (option: string): boolean => !(option in listed || option in unlisted)
   const standard = Object.fromEntries(
-    Object.entries(standardOptions(role, command)).filter(([option]) => isFree(option))
+    Object.entries(standardOptions(command)).filter(([option]) => isFree(option))
   )
   return {
     name, about, role, permission: commandPermission(role, command), ...details !== undefined && { details },
@@ -41,7 +45,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
       const dryRun = isFree('dry-run') && given['dry-run'] === true
       if (dryRun && command.dryRun !== true)
         throw usageError(`"${name}" cannot be tried with --dry-run`, 'Remove --dry-run to run it.')
-      const risk = RISKY_FLAGS.get(`${role} ${command.ask}`)
+      const risk = command.riskyFlag
       const destroys = risk !== undefined && input[risk.flag] === true ? risk.action : destructionOf(command, operands)
       if (destroys !== null && given['dry-run'] !== true)
         await confirmOnTerminal(context, given['yes'] === true, operands[0] ?? 'yes', destroys)
@@ -62,19 +66,10 @@ function destructionOf (command: RoleCommand, operands: readonly string[]): stri
   return writes(command) && (verb === 'remove' || verb === 'delete') ? [verb, noun, ...operands].join(' ') : null
 }
 
-/** Commands of shipped roles that are harmless without one flag, by role and ask. */
-const RISKY_FLAGS: ReadonlyMap<string, { readonly flag: string, readonly action: string }> = new Map([
-  ['nginx shadow-start', {
-    flag: 'isolated',
-    action: 'send every write of the route to a target that hivemind has not isolated. If the target reaches a real ' +
-      'database, payment service or mail server, each order, payment or mail happens twice'
-  }]
-])
-
-const standardOptions = (role: string, command: RoleCommand): OptionTable => ({
+const standardOptions = (command: OverriddenCommand): OptionTable => ({
   ...command.dryRun === true && { 'dry-run': checkOption },
   ...writes(command) && !isSession(command) && { reason: reasonOption },
-  ...(destructionOf(command, []) !== null || RISKY_FLAGS.has(`${role} ${command.ask}`)) && { yes: yesOption },
+  ...(destructionOf(command, []) !== null || command.riskyFlag !== undefined) && { yes: yesOption },
   on: onOption
 })
 
@@ -84,13 +79,13 @@ const operandOf = ({ name, about, required, kind }: Field, isLast: boolean): Ope
 })
 
 async function runCommand (
-  context: Context, role: string, command: RoleCommand, input: Readonly<Record<string, unknown>>, how: SendOptions
+  context: Context, role: string, command: OverriddenCommand, input: Readonly<Record<string, unknown>>, how: SendOptions
 ): Promise<ExitCode> {
-  const { terminal, pipe, explain } = command
+  const { terminal, pipe, explain, send = sendCommand } = command
   const isAll = how.on === 'all'
   if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
   if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how.on)
-  const request = async (): Promise<RoleReply> => await sendCommand(context, role, command, input, how)
+  const request = async (): Promise<RoleReply> => await send(context, role, command, input, how)
   const text = answerTextOf(command)
   if (context.globals.watch) {
     return await showOrWatch(context, async () => {
@@ -101,9 +96,7 @@ async function runCommand (
       return answerResult(reply.reply, { ...text, whole: (answer, style) => text.whole(answer, style) + note })
     })
   }
-  const isImport = role === 'hypervisor' && command.ask === 'image-import'
-  const upload = isImport ? await (await import('./image-upload.ts')).importByUpload(context, input, how) : null
-  const reply = upload ?? await request()
+  const reply = await request()
   const code = await showAnswer(context, explain ? withExplanation(context, explain, reply) : reply, how, text)
   return reply.type === 'reply' && refusedIn(command, reply.reply.item.answer).length > 0 ? EXIT.partial : code
 }

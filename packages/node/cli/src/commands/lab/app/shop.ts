@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { run } from '@hivemind/system'
-import { listFiles, writeLayout } from '../../application/images/packed-files.ts'
+import { listFiles, writeLayout } from '@hivemind/role-deployer/lab-client'
 
 export const APP = 'shop'
 export const HOST = 'shop.example.com'

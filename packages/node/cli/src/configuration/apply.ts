@@ -1,0 +1,64 @@
+/**
+ * `hivemind plan` and `hivemind apply` for the configuration of a cluster: read the files (file.ts), compare them with
+ * the cluster (changes.ts), then check and write the changes (plan.ts). See docs/how-to/configuration.md.
+ */
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { type Context, errorOf, usageError } from '@hivemind/command'
+import type { ConfigurationOptions } from '@hivemind/command/clients'
+import { confirm } from '@hivemind/command/input'
+import { readText } from '@hivemind/compose'
+import { compare } from './changes.ts'
+import { FILE_LIMITS, readConfiguration } from './file.ts'
+import { Plan } from './plan.ts'
+import { actionOf, outcomeLines, planLines, resultOf, type Summary } from './plan-text.ts'
+import { loadSections, readCluster } from './sections/index.ts'
+import { isTeamKind } from './sections/team-kinds.ts'
+
+export async function planConfiguration (context: Context, options: ConfigurationOptions): Promise<ExitCode> {
+  const { summarise } = await makePlan(context, options, true)
+  context.output.show(resultOf(summarise(), planLines))
+  return EXIT.ok
+}
+
+export async function applyConfiguration (context: Context, options: ConfigurationOptions): Promise<ExitCode> {
+  const { output } = context
+  const { plan, summarise } = await makePlan(context, options, false)
+  const { source = '', steps } = summarise()
+  if (output.form === 'table') output.show(resultOf(summarise(), planLines))
+  const removals = steps.filter(({ change }) => actionOf(change) === 'remove').length
+  if (removals > 0)
+    await confirm(context, options.yes === true, source, `remove ${removals} of the things that ${source} has created`)
+  try {
+    await plan.write()
+  } catch (error) {
+    if (!(error instanceof HivemindError) || !plan.steps.some(({ state }) => state === 'done')) throw error
+    output.show(resultOf(summarise(), outcomeLines))
+    const partly = errorOf('HIVE_CLI_PARTLY_APPLIED', error.message)
+    context.progress.error(partly)
+    return context.io.stop.aborted ? EXIT.interrupted : partly.exit
+  }
+  output.show(resultOf(summarise(), outcomeLines))
+  return plan.steps.every(({ state }) => state === 'done') ? EXIT.ok : EXIT.partial
+}
+
+async function makePlan (context: Context, { files, prune, reason }: ConfigurationOptions, onlyShows: boolean) {
+  const texts = files.map(name => ({ name, text: readText(name, FILE_LIMITS.charactersMax) }))
+  const sectionsWith = await loadSections()
+  const configuration = readConfiguration(texts, sectionsWith)
+  const { source, secrets, entries } = configuration
+  if (prune && source === undefined)
+    throw usageError('--prune needs to know whose things to remove', 'Add a line such as "source: main" to the file.')
+  const client = await context.client()
+  // The last resource of a kind may have left the file.
+  const defined = (await client.call('kind-list', {})).items.map(({ name }) => name).filter(isTeamKind)
+  const sections = sectionsWith([...configuration.kinds, ...source === undefined ? [] : defined])
+  const cluster = await readCluster(context, client, sections)
+  const { changes, left } = compare(configuration, sections, cluster, prune)
+  const cause = reason ?? `hivemind apply${source === undefined ? '' : ` of the source ${source}`}`
+  const plan = new Plan(changes, { context, client, cluster, source, reason: cause })
+  await plan.check(onlyShows)
+  const missingSecrets = secrets.filter(name => !cluster.secrets.includes(name))
+  const all = [...entries.values()].reduce((sum, { length }) => sum + length, 0)
+  const unchanged = all - plan.steps.filter(({ change }) => change.wanted !== undefined).length
+  return { plan, summarise: (): Summary => ({ source, steps: plan.steps, unchanged, left, missingSecrets }) }
+}

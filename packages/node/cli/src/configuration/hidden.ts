@@ -1,0 +1,86 @@
+/**
+ * Keeps what looks like a password out of files and plans. The cluster has no such value in the open unless somebody
+ * has put it into a setting or a header instead of a secret, so this goes by names and forms. Pure.
+ */
+import { isSame, type Spec } from '@hivemind/command/configuration'
+
+export const HIDDEN = '(hidden)'
+
+type Value = Spec[string]
+
+const PASSWORD = 'password|passwd|passphrase|pwd'
+const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash`
+/** Of a name in small letters, with dashes between its words. */
+const FIELD = new RegExp(`(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)` +
+  '-?key(-base)?)s?$')
+/** Other numbers, such as maxTokens, are counts. */
+const NUMBER_FIELD = new RegExp(`(${PASSWORD}|(^|-)(pass|pin))$`)
+const HEADER = `[\\w-]{0,40}(?:${WORDS}|key)[\\w-]{0,40}|(?:set-)?cookie(?=.*=)`
+const OPTIONS = `-P|--[\\w-]{0,40}(?:${WORDS}|-key)s?`
+/** The first group is what stands before the password. */
+const FORMS = [
+  // Not keycloak:443, nor Access-Control-Allow-Credentials: true.
+  new RegExp(`^((?:${HEADER}):\\s*)(?!(?:\\d{1,5}|\\*|true|false)$)\\S.*`, 'gis'),
+  new RegExp(`(_header\\s+"?(?:${HEADER})"?\\s+)[^$\\s].*`, 'gis'),
+  new RegExp(`((?:${WORDS}|key|(?:\\b|_)pass)s?=)(?:"[^"]*"|'[^']*'|[^\\s&;]+)`, 'gi'),
+  // In a command for a shell, and in JSON.
+  new RegExp(`(\\s(?:${OPTIONS})\\s+|\\b[Bb]earer\\s+(?!\\$))(?:"[^"]*"|'[^']*'|[^\\s"']+)`, 'g'),
+  new RegExp(`((?:${WORDS}|key)"\\s*:\\s*")(?:[^"\\\\]|\\\\.)+`, 'gi'),
+  /(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@)/g,
+  /()-----BEGIN [A-Z ]*PRIVATE KEY-----.*/gs
+]
+/** In a command line, the next word is one. */
+const OPTION = new RegExp(`^(${OPTIONS})$`)
+
+const isObject = (value: unknown): value is Spec => typeof value === 'object' && value !== null && !Array.isArray(value)
+
+function hideValue (value: Value, isSecret: boolean): Value {
+  if (isObject(value)) return hide(value, isSecret)
+  if (Array.isArray(value)) {
+    // As a whole: nobody could tell which of several hidden items a file has dropped.
+    if (isSecret && value.length > 0) return HIDDEN
+    return value.map((one, at) => hideValue(one, OPTION.test(String(value[at - 1]))))
+  }
+  if (typeof value !== 'string' || value === '') return value
+  return isSecret ? HIDDEN : FORMS.reduce((text, form) => text.replace(form, `$1${HIDDEN}`), value)
+}
+
+/** @param isSecret - whether all text in it is */
+export const hide = (spec: Spec, isSecret = false): Spec =>
+  Object.fromEntries(Object.entries(spec).map(([name, value]) => {
+    const words = name.replace(/(?<=[a-z\d])(?=[A-Z])|[_.]/g, '-').toLowerCase()
+    const isPin = typeof value === 'number' && NUMBER_FIELD.test(words)
+    return [name, isPin ? HIDDEN : hideValue(value, isSecret || FIELD.test(words))]
+  }))
+
+/**
+ * Put back what `hide` took. An item of a list may have moved.
+ *
+ * @param present - what the cluster has
+ * @throws {SyntaxError} when it has no such value
+ */
+export const restore = (wanted: Spec, present: Spec): Spec => restoreValue(wanted, present, hide(present), []) as Spec
+
+function restoreValue (wanted: Value, present: unknown, shown: unknown, path: readonly string[]): Value {
+  if (!JSON.stringify(wanted).includes(HIDDEN)) return wanted
+  if (isSame(wanted, shown)) return present as Value
+  if (Array.isArray(wanted)) {
+    const [values, all, left] = [listOf(present), listOf(shown), [...listOf(shown)]]
+    return wanted.map((one, place) => {
+      // A password in a command line belongs to the option before it.
+      const found = left.findIndex((other, at) =>
+        other !== undefined && isSame(one, other) && (one !== HIDDEN || all[at - 1] === wanted[place - 1]))
+      if (found < 0) return restoreValue(one, values[place], one === HIDDEN ? null : left[place], path)
+      left[found] = undefined
+      return values[found] as Value
+    })
+  }
+  if (!isObject(wanted))
+    throw new SyntaxError(`${path.join('.')}: export has left out this value, and the cluster does not have it; ` +
+      `write it in place of ${HIDDEN}`)
+  return Object.fromEntries(Object.entries(wanted).map(([name, value]) =>
+    [name, restoreValue(value, fieldOf(present, name), fieldOf(shown, name), [...path, name])]))
+}
+
+const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : []
+const fieldOf = (value: unknown, name: string): unknown => isObject(value) ? value[name] : undefined

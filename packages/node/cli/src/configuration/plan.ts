@@ -1,0 +1,181 @@
+/**
+ * The changes of a configuration, as they are checked and written.
+ *
+ * Each change is tried before the first write. Only a role can try what belongs to it; so what needs a role, or its
+ * settings, that the same plan brings is tried when the roles are written, and before anything else is.
+ *
+ * If no reachable node has that role, its entries are skipped, and their section is not pruned.
+ */
+import { EXIT, HivemindError } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { errorOf } from '@hivemind/command'
+import {
+  ANY_ROLE, type Change, isPassing, isSame, type Outcome, pickFields, type Report, type Session, type Spec
+} from '@hivemind/command/configuration'
+import type { Remark } from '@hivemind/compose'
+import { errorAbout } from './file.ts'
+import { CODE_FIELDS, companionOf, roles } from './sections/roles.ts'
+
+export interface Step {
+  change: Change
+  /** `unchecked`: it is tried after the roles. `waiting`: no node has the role that must try it. */
+  state: 'planned' | 'unchecked' | 'waiting' | 'done' | 'failed'
+  notes: readonly string[]
+}
+
+export class Plan {
+  readonly #session: Omit<Session, 'isTrial'>
+  readonly #steps: Map<Change, Step>
+  readonly #roleChanges: readonly Change[]
+
+  constructor (changes: readonly Change[], session: Omit<Session, 'isTrial'>) {
+    this.#session = session
+    this.#steps = new Map(changes.map(change => [change, { change, state: 'planned', notes: [] }]))
+    this.#roleChanges = changes.filter(({ section }) => section === roles)
+  }
+
+  get steps (): readonly Step[] { return [...this.#steps.values()] }
+
+  /**
+   * Try all changes.
+   *
+   * @param onlyShows - whether what the caller may not try is only noted
+   * @throws {RefusedFile} with all refusals, or {HivemindError}
+   */
+  async check (onlyShows: boolean): Promise<void> {
+    const problems: Remark[] = []
+    const tried = [...this.#steps.keys()].filter(change => {
+      const role = this.#roleOf(change)
+      if (role === undefined || this.#isEnabled(role)) return true
+      if (this.#awaits(change)) this.#set(change, 'unchecked', ['it is checked when its role is enabled'])
+      else if (role === ANY_ROLE) return true // Its section says that nothing defines the kind.
+      else if (change.wanted === undefined) return true
+      else problems.push(remarkOn(change, `it needs the role ${role}; add that under roles`))
+      return change.section.isTriedWithoutRole === true && this.#awaits(change)
+    })
+    await this.#try(tried, problems, (change, error) => {
+      if (error.details.exit === EXIT.permission || error.code === 'HIVE_WRITE_DENIED') {
+        if (!onlyShows) throw new HivemindError({ ...error.details, message: `${titleOf(change)}: ${error.message}` })
+        this.#set(change, 'planned', [`it was not checked: ${error.message}`])
+      } else if (!this.#awaits(change) || !DEPENDS_ON_ROLE.has(error.code)) return false
+      else if (this.#isEnabled(this.#roleOf(change) ?? ''))
+        this.#set(change, 'unchecked', [`it is checked again when its role is changed; now: ${error.message}`])
+      return true
+    })
+  }
+
+  /** Write all changes, until one fails. @throws {HivemindError} the steps tell what was done */
+  async write (): Promise<void> {
+    const session = { ...this.#session, isTrial: false }
+    const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))
+    await this.#write(changedRoles)
+    const unready = await roles.settle?.(changedRoles, session) ?? null
+    if (unready !== null) throw new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', unready))
+    await this.#try(this.#changesIn('unchecked', 'waiting'), [], () => false)
+    await this.#write(this.#changesIn('planned'))
+  }
+
+  #changesIn (...states: ReadonlyArray<Step['state']>): readonly Change[] {
+    return [...this.#steps].filter(([, { state }]) => states.includes(state)).map(([change]) => change)
+  }
+
+  #set (change: Change, state: Step['state'], notes: readonly string[] = []): void {
+    const step = this.#steps.get(change)
+    if (step !== undefined) Object.assign(step, { state, notes })
+  }
+
+  /** @param excuses - whether an error is no refusal */
+  async #try (
+    changes: readonly Change[], problems: Remark[], excuses: (change: Change, error: HivemindError) => boolean
+  ): Promise<void> {
+    for (const [change, { error, notes, spec }] of await this.#perform(changes, true)) {
+      if (error === undefined) this.#accept(change, notes, spec)
+      else if (isPassing(error)) throw error
+      else if (excuses(change, error)) continue
+      else if (error.code === 'HIVE_ROLE_ELSEWHERE' && change.wanted !== undefined)
+        this.#set(change, 'waiting', [`it waits for a node with the role ${this.#roleOf(change)}, which must check it`])
+      else problems.push(remarkOn(change, error.message))
+    }
+    if (problems.length > 0) throw errorAbout(problems)
+    this.#holdRemovals()
+  }
+
+  /** An entry that waits may be the replacement of one that has left the file. */
+  #holdRemovals (): void {
+    const held = new Set(this.#changesIn('waiting').map(({ section }) => section))
+    for (const change of this.#changesIn('planned'))
+      if (change.wanted === undefined && held.has(change.section))
+        this.#set(change, 'waiting', ['it stays until the other changes of its section are made'])
+  }
+
+  #accept (change: Change, notes: readonly string[] | undefined, spec: Spec | undefined): void {
+    const { wanted, present } = change
+    this.#set(change, 'planned', notes)
+    const step = this.#steps.get(change)
+    if (spec === undefined || wanted === undefined || step === undefined) return
+    if (isSame(spec, present?.spec)) this.#steps.delete(change)
+    else step.change = { ...change, wanted: { ...wanted, spec } }
+  }
+
+  async #write (changes: readonly Change[]): Promise<void> {
+    const [change, { error } = {}] =
+      [...await this.#perform(changes, false)].find(([, { error }]) => error !== undefined) ?? []
+    if (change !== undefined && error !== undefined)
+      throw new HivemindError({ ...error.details, message: `${titleOf(change)}: ${error.message}` }, { cause: error })
+  }
+
+  /** Section by section. */
+  async #perform (changes: readonly Change[], isTrial: boolean): Promise<ReadonlyMap<Change, Outcome>> {
+    const { progress, io: { stop } } = this.#session.context
+    const outcomes = new Map<Change, Outcome>()
+    let hasFailed = false
+    const report: Report = (change, outcome) => {
+      const { error } = outcome
+      outcomes.set(change, outcome)
+      hasFailed ||= error !== undefined && (!isTrial || isPassing(error))
+      if (!isTrial) this.#set(change, error === undefined ? 'done' : 'failed', error && [error.message])
+      if (outcomes.size % PROGRESS_EVERY === 0)
+        progress.step(`${isTrial ? 'checked' : 'wrote'} ${outcomes.size} of ${changes.length} changes`)
+    }
+    for (const [section, some] of Map.groupBy(changes, ({ section }) => section))
+      if (!hasFailed) await section.perform(some, { ...this.#session, isTrial }, report)
+    progress.clear()
+    if (stop.aborted)
+      throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'stopped', { hint: 'Run the command again.' }))
+    return outcomes
+  }
+
+  #roleOf ({ section, wanted, present }: Change): string | undefined {
+    return section.roleOf?.(wanted?.spec ?? present?.spec ?? {}, this.#session.cluster)
+  }
+
+  #isEnabled (role: string): boolean { return this.#session.cluster.roles.some(({ name }) => name === role) }
+
+  /** Whether the plan brings the role of a change, or what the check of that role depends on. */
+  #awaits (change: Change): boolean {
+    const role = this.#roleOf(change)
+    const { dependsOn } = change.section
+    return this.#roleChanges.some(one => {
+      const { key, wanted: { spec = {} } = {}, present } = this.#steps.get(one)?.change ?? {}
+      if (key === undefined) return false
+      const isNewCode = present === undefined || !isSame(codeOf(spec), codeOf(present.spec))
+      if (role === ANY_ROLE) return isNewCode && !SHIPPED_ROLES.some(({ name }) => name === key)
+      if (key !== role) return role !== undefined && companionOf(key, spec) === role && !this.#isEnabled(role)
+      const counting = ({ settings = {} }: Spec): unknown =>
+        dependsOn === undefined ? settings : pickFields(settings as Spec, dependsOn)
+      return isNewCode || !isSame(counting(spec), counting(present.spec))
+    })
+  }
+}
+
+const PROGRESS_EVERY = 100
+/** Refusals that another version of a role, or other settings, may not give. */
+const DEPENDS_ON_ROLE: ReadonlySet<string> =
+  new Set(['HIVE_ROLE_DECLINED', 'HIVE_ROLE_UNKNOWN', 'HIVE_TASK_ACTION', 'HIVE_RESOURCE_DEFINITION'])
+
+const codeOf = (spec: Spec): Spec => pickFields(spec, CODE_FIELDS)
+
+export const titleOf = ({ section, key }: Change): string => `${section.noun} ${key}`
+
+const remarkOn = (change: Change, message: string): Remark =>
+  ({ ...change.wanted?.place ?? { file: '--prune', line: 0, key: titleOf(change) }, message })

@@ -1,0 +1,45 @@
+/** Requests to the role that makes backups. */
+import type { RoleReply, RoleRequest } from '@hivemind/api'
+import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
+import { valueIn } from '@hivemind/command/roles'
+import { BACKUP_ROLE, type BackupEntry, type BackupProgress } from '@hivemind/contracts'
+
+/** How long a command waits for the role to start. */
+export const READY_MS = 120_000
+
+type Request = Pick<RoleRequest, 'ask' | 'input' | 'reads' | 'reason'>
+
+export const hasBackupRole = async (context: Context): Promise<boolean> =>
+  (await (await context.client()).call('role-list', {})).items.some(({ name }) => name === BACKUP_ROLE)
+
+export async function askBackupRole (context: Context, request: Request): Promise<RoleReply> {
+  const { globals: { timeout: deadlineMs }, io: { stop: signal } } = context
+  const client = await context.client()
+  return await client.askRole({ role: BACKUP_ROLE, signal, deadlineMs, ...request }).catch(async (error: unknown) => {
+    if (await hasBackupRole(context)) throw error
+    throw usageError('backups are not enabled', 'An admin enables them with: hivemind backup enable REPOSITORY')
+  })
+}
+
+/** Show the progress of an ask. @returns the backup that it has made, if it makes one */
+export async function followBackup (context: Context, request: Request): Promise<BackupEntry | undefined> {
+  const answer = await askBackupRole(context, request)
+  if (answer.type === 'reply') return undefined
+  let backup: BackupEntry | undefined
+  for await (const row of answer.rows) {
+    const progress = valueIn(row) as BackupProgress
+    if ('text' in progress) context.progress.step(progress.text)
+    else backup = progress.backup
+  }
+  throwIfInterrupted(context.io.stop, 'A backup that has begun goes on: hivemind backup list')
+  return backup
+}
+
+/** The admin may discard the old key as soon as the command has ended. */
+export async function backUpCluster (context: Context): Promise<void> {
+  try {
+    if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })
+  } catch (error) {
+    context.progress.print(`warning: keep the old key, since the new one opens no backup yet: ${(error as Error).message}`)
+  }
+}

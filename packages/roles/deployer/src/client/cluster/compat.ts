@@ -1,0 +1,90 @@
+/** What the commands about applications do for a cluster whose upgrade from release 0.1.2 is not finished. */
+import type { Client } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Context, errorOf, usageError } from '@hivemind/command'
+import type { Project, ProjectService } from '@hivemind/compose'
+import {
+  formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, RUNTIME_OPTIONS
+} from '@hivemind/contracts'
+import { logTime } from '@hivemind/system'
+import type { Query, Rows, Source } from './log-sources.ts'
+import { askDeployer, rowsOf } from './requests.ts'
+
+/** `hivemind upgrade finish` gives the hypervisor this capability. A cluster without that role has nothing old. */
+async function isUpgraded (client: Client): Promise<boolean> {
+  const { items } = await client.call('role-list')
+  return items.find(({ name }) => name === 'hypervisor')?.performs.includes(RUNTIME_OPTIONS) ?? true
+}
+
+/**
+ * Every service runs as under Docker, once the cluster can do that. Until then, what 0.1.2 ignored is left out.
+ *
+ * @throws {HivemindError} HIVE_CLI_REFUSED
+ */
+export async function fitToCluster (context: Context, project: Project): Promise<Project> {
+  if (await isUpgraded(await context.client()))
+    return { ...project, services: project.services.map(one => ({ ...one, spec: { runtime: {}, ...one.spec } })) }
+  context.progress.hint('note: until "hivemind upgrade finish", services get the behaviour and limits of release 0.1.2')
+  return { ...project, services: project.services.map(withoutRuntime) }
+}
+
+function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectService): ProjectService {
+  const refused = [...Object.keys(formerlyRefused(runtime)), ...newResourceOptions(spec)]
+  if (spec.schedule !== undefined) refused.push('schedule')
+  if (spec.timeoutSeconds !== undefined) refused.push('timeout')
+  if (refused.length === 0) return { ...service, spec }
+  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${service.name} has options that release 0.1.2 does ` +
+    `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))
+}
+
+/** Agents of 0.1.2 reject such a token, so it would work only on some nodes. @throws {HivemindError} */
+export async function requireScopedTokens (client: Client): Promise<void> {
+  if (await isUpgraded(client)) return
+  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not know the permission deployer', {
+    hint: 'Upgrade all nodes, and run: hivemind upgrade finish.'
+  }))
+}
+
+/** A node serves 32 streams at a time, also those of other people. */
+const FOLLOWED_PER_NODE_MAX = 16
+
+/** A hypervisor of release 0.1.2 has only the lines of present replicas, and does not select them by time. */
+export async function replicaSources (context: Context, query: Query): Promise<readonly Source[]> {
+  const { app: name, services, replica, release, follow } = query
+  const all = await askDeployer<readonly PlacedReplica[]>(context, 'app-replicas', { name, services }, { reads: true })
+  if (release !== undefined) {
+    const message = 'nodes of release 0.1.2 do not know --release; upgrade all nodes, and run: hivemind upgrade finish'
+    throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+  }
+  const replicas = all.filter(one => replica === undefined || one.name === replica)
+  const byNode = [...Map.groupBy(replicas, ({ on }) => on).values()]
+  if (follow && byNode.some(({ length }) => length > FOLLOWED_PER_NODE_MAX)) {
+    const message = `a node has more than ${FOLLOWED_PER_NODE_MAX} of these replicas`
+    throw usageError(message, 'Name fewer services, or remove -f.')
+  }
+  return replicas.map(one =>
+    ({ id: one.vm, name: one.name, read: (query, signal) => readReplica(context, one, query, signal) }))
+}
+
+async function * readReplica (context: Context, placed: PlacedReplica, query: Query, signal: AbortSignal): Rows {
+  const [{ name: replica, service, on, vm, state }, { since = '', until, tail, follow }] = [placed, query]
+  const input = { vm, follow, tail: until === undefined ? tail : undefined }
+  // They are collected, because a node has too few streams to keep one open for each replica during the merge.
+  const lines: LogLine[] = []
+  let time = ''
+  if (follow) yield { caughtUpAt: '' }
+  try {
+    for await (const row of rowsOf<{ time?: string, text: string }>(context, on, 'logs', input, signal)) {
+      time = logTime(row.time ?? '') || time
+      if (time < since || (until !== undefined && time >= until)) continue
+      const line = { service, replica, time, text: row.text }
+      if (follow) yield line
+      else lines.push(line)
+    }
+  } catch (error) {
+    // A node refuses for a replica that it does not have yet, or any more.
+    const isAbsent = error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' && state !== 'lost'
+    if (!follow || !isAbsent) throw error
+  }
+  yield * lines.slice(Math.max(0, lines.length - (tail ?? Infinity)))
+}

@@ -1,0 +1,34 @@
+/** Finds the streams that have the logs of an application: one for each node that has or had its replicas. */
+import { HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import type { CaughtUp, LogLine, LogPlaces, LogRequest } from '@hivemind/contracts'
+import { replicaSources } from './compat.ts'
+import { askDeployer, rowsOf } from './requests.ts'
+
+export interface Query extends Omit<LogRequest, 'release'> { readonly release?: number | undefined }
+export type Rows = AsyncGenerator<LogLine | CaughtUp, void, void>
+
+export interface Source {
+  readonly id: string
+  /** For messages. */
+  readonly name: string
+  readonly read: (query: Query, signal: AbortSignal) => Rows
+}
+
+export async function findSources (context: Context, query: Query): Promise<readonly Source[]> {
+  const { app: name, services, release, former, follow } = query
+  const places = await askDeployer<LogPlaces | null>(context, 'app-logs', { name, services, release }, { reads: true })
+    .catch((error: unknown) => {
+      if (error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK') return null
+      throw error
+    })
+  if (places === null) return await replicaSources(context, query)
+  const { nodes, selection } = places
+  // Between its runs, a job has nothing else to show.
+  const past = former || (!follow && !nodes.some(({ hasReplicas }) => hasReplicas)) ? { former: true } : undefined
+  return nodes.filter(({ hasReplicas, reachable }) => hasReplicas || past !== undefined || (follow && reachable))
+    .map(({ on, name }) => ({
+      id: on, name: `node ${name}`,
+      read: (query, signal): Rows => rowsOf(context, on, 'app-logs', { ...query, ...selection, ...past }, signal)
+    }))
+}

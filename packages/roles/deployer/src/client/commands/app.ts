@@ -1,0 +1,116 @@
+/** `hivemind app scale`, `restart`, `rollback`, `promote` and `remove`: each gives an order, and follows it. */
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
+import {
+  type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError, type Values
+} from '@hivemind/command'
+import { confirmOnTerminal } from '@hivemind/command/input'
+import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
+import { withRetries } from '@hivemind/command/roles'
+import { DEPLOYER, type Plan } from '@hivemind/contracts'
+import { askDeployer, statusOf } from '../cluster/requests.ts'
+import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
+
+const POLL_MS = 250
+const NAME = { name: 'NAME', about: 'Name of the application.' } as const
+const options = { ...followOptions, 'dry-run': checkOption, reason: reasonOption } as const
+
+const orderCommand = (verb: string) =>
+  ({ name: `app ${verb}`, role: DEPLOYER, permission: shippedPermission(DEPLOYER, `app-${verb}`), options })
+
+async function order (
+  context: Context, ask: string, input: object, given: Values<typeof options>, follow = followRollout
+): Promise<ExitCode> {
+  const dryRun = given['dry-run']
+  const plan = await askDeployer<Plan>(context, ask, input, { dryRun, ...reasonOf(given.reason) })
+  if (!dryRun) return await follow(context, plan, { ...given, mayBeCanary: ask === 'app-scale' })
+  showPlan(context, plan)
+  return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict
+}
+
+function countOf (text: string): readonly [string, number] {
+  const [, service, count] = /^([^=]+)=(\d{1,9})$/.exec(text) ?? []
+  if (service !== undefined) return [service, Number(count)]
+  throw usageError(`"${text}": expected SERVICE=COUNT`, 'For example: hivemind app scale shop web=5')
+}
+
+export const appScale = defineCommand({
+  ...orderCommand('scale'),
+  about: 'Change the number of replicas of services, and wait until they serve.',
+  details: 'The number lasts until apply brings a file that has another number than the file before.',
+  examples: ['hivemind app scale shop web=5 worker=2'],
+  operands: [NAME, { name: 'SERVICE=COUNT', about: 'A service and its replicas; 0 stops it.', many: true }],
+  run: async ({ operands: [name, ...counts], options }, context) =>
+    await order(context, 'app-scale', { name, replicas: Object.fromEntries(counts.map(countOf)) }, options)
+})
+
+export const appRestart = defineCommand({
+  ...orderCommand('restart'),
+  about: 'Replace the replicas of services by new ones, as an update does.',
+  details: 'This is a new release with the same content. Jobs do not run again.',
+  examples: ['hivemind app restart shop web'],
+  operands: [NAME, { name: 'SERVICE', about: 'Services to restart; by default all.', optional: true, many: true }],
+  run: async ({ operands: [name, ...services], options }, context) =>
+    await order(context, 'app-restart', { name, services }, options)
+})
+
+export const appRollback = defineCommand({
+  ...orderCommand('rollback'),
+  about: 'Go back to an earlier release, or end a rollout or canary.',
+  details: 'This is a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
+    'and volumes keep their present data.',
+  examples: ['hivemind app rollback shop', 'hivemind app rollback shop 12'],
+  operands: [NAME, {
+    name: 'RELEASE', optional: true,
+    about: 'Its number; by default the one that serves during a rollout, and otherwise the one before that.'
+  }],
+  async run ({ operands: [name, release], options }, context) {
+    if (release !== undefined && !/^[1-9]\d{0,8}$/.test(release))
+      throw usageError(`"${release}": expected the number of a release`, `List them: hivemind app history ${name}`)
+    return await order(context, 'app-rollback', { name, ...release && { release: Number(release) } }, options)
+  }
+})
+
+export const appPromote = defineCommand({
+  ...orderCommand('promote'),
+  about: 'Give all requests to a release that waits as a canary.',
+  examples: ['hivemind app promote shop'],
+  operands: [NAME],
+  run: async ({ operands: [name], options }, context) => await order(context, 'app-promote', { name }, options)
+})
+
+export const appRemove = defineCommand({
+  ...orderCommand('remove'),
+  about: 'Remove an application with its replicas, routes, networks and releases. Its volumes stay.',
+  details: 'Only a preview, which was created with --expires, is deleted with the volumes that it has created.',
+  examples: ['hivemind app remove shop'],
+  operands: [NAME],
+  options: { ...options, yes: yesOption },
+  async run ({ operands: [name = ''], options }, context) {
+    if (!options['dry-run'])
+      await confirmOnTerminal(context, options.yes, name, `stop and remove the application ${name}`)
+    return await order(context, 'app-remove', { name }, options, followRemoval)
+  }
+})
+
+const followRemoval: typeof followRollout = async (context, plan, { detach = false, wait = Infinity } = {}) => {
+  const { app, version, notes } = plan
+  const left = 'The cluster goes on with it: hivemind app list.'
+  for (const beganMs = performance.now(); !detach; await pause(POLL_MS, context.io.stop)) {
+    throwIfInterrupted(context.io.stop, left)
+    const status = await withRetries(context, left, async () => await statusOf(context, app))
+    // One with a lower version was applied since, unless a node answers from an older copy of the log.
+    if (status === null || (status.state !== 'removing' && status.version !== version - 1)) break
+    context.progress.step(`removing ${app}: ${status.replicas.length} replicas are left`)
+    if (performance.now() - beganMs > wait)
+      throw new HivemindError(
+        errorOf('HIVE_CLI_WAIT_OVER', `${app} is not gone after ${formatDuration(wait)}`, { hint: left })
+      )
+  }
+  context.progress.clear()
+  context.output.show({
+    kind: 'ApplicationRemoval', item: { app, state: detach ? 'removing' : 'removed', notes },
+    text: () => [`${app} is ${detach ? 'being ' : ''}removed`, ...notes.map(printable)].join('\n')
+  })
+  return EXIT.ok
+}

@@ -1,0 +1,177 @@
+/**
+ * `hivemind plan` and `hivemind apply`.
+ *
+ * For a Compose file, `apply` compiles the project on this machine, enables the roles that it needs, tries the release
+ * as a dry run, uploads the images, orders the release, and follows the rollout. `plan` only shows the dry run. If the
+ * files are the configuration of a cluster instead, both commands hand them to the core.
+ */
+import { EXIT } from '@hivemind/base'
+import { type Context, defineCommand } from '@hivemind/command'
+import type { CoreServices } from '@hivemind/command/clients'
+import { canAsk, confirm } from '@hivemind/command/input'
+import { printable, reasonOption } from '@hivemind/command/output'
+import { askWarnings, withRetries } from '@hivemind/command/roles'
+import type { Project } from '@hivemind/compose'
+import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin, type Plan } from '@hivemind/contracts'
+import {
+  enableLine, enableRoles, findMissingRoles, httpsNote, isForHttps, type NeededRole
+} from '../cluster/needed-roles.ts'
+import { askDeployer, NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
+import { BUILDERS, chooseBuilder } from '../images/builder.ts'
+import { findImages, pullOption } from '../images/project-images.ts'
+import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
+import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
+import { canaryOption, expiresOption, lifetimeOf, percentOf, shadowOf, shadowOptions } from './release-options.ts'
+
+export const applyCommand = (core: CoreServices) => defineCommand({
+  name: 'apply',
+  about: 'Deploy the application of a Compose file, or apply the configuration of a cluster.',
+  details: 'It reads compose.yaml, or the files of -f, builds and pulls the images, and orders a release. The cluster ' +
+    'rolls it out, also after Ctrl-C. Exit code 0 means that the release serves, or that its canary does; 1 that it ' +
+    'has failed. With --shadow and without --promote, 0 means the verdict "same". ' +
+    'On a new cluster it offers an admin to enable the roles that the application needs. It also ' +
+    'takes a configuration, as hivemind export writes it; without a Compose file it looks for hivemind.yaml.',
+  examples: [
+    'hivemind apply',
+    'hivemind apply --yes --agree-terms',
+    'hivemind apply -f compose.yaml -f production.yaml --canary 10%',
+    'hivemind apply --shadow --promote',
+    'hivemind apply -p shop-pr-42 --expires 3d',
+    'hivemind apply -f hivemind.yaml --prune --yes'
+  ],
+  operands: [],
+  options: {
+    ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
+    builder: {
+      kind: 'text', value: 'PROGRAM', choices: BUILDERS,
+      about: 'Program that builds images. The default is the first of podman, buildah and docker that is installed.'
+    },
+    yes: { kind: 'flag', short: 'y', about: 'Ask nothing: enable roles, delete data outside volumes, and prune.' },
+    'agree-terms': { kind: 'flag', about: 'Enable certificates for HTTPS, and accept the terms of Let\'s Encrypt.' },
+    ...followOptions, prune: pruneOption, reason: reasonOption
+  },
+  async run ({ options }, context) {
+    const shadow = shadowOf(options)
+    const files = findConfiguration(options)
+    if (files !== null)
+      return await (await core.configuration()).applyConfiguration(context, { ...options, files })
+    const strategy = { canaryPercent: percentOf(options.canary), shadow, expiresSeconds: lifetimeOf(options.expires) }
+    const project = await readComposeProject(context, options)
+    if (project.services.some(({ image }) => image.kind === 'build'))
+      chooseBuilder(options.builder, context.io.env['PATH'])
+    const code = await enableRoles(context, project.services, options)
+    if (code !== EXIT.ok) return code
+    const images = await findImages(context, project, options.pull)
+    // Before the builds: a refusal costs no time, and an order that somebody gives meanwhile is not overwritten.
+    const tried = await tryOrder(context, { application: images.application, ...strategy })
+    throwIfRefused(tried)
+    await images.bring(context, options.builder)
+    const request = { application: images.application, hashes: images.hashes, ...strategy, version: tried.version }
+    await confirmLosses(context, request, options.yes)
+    const plan = await sendOrder(context, request, options.reason)
+    const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
+    const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
+    return await followRollout(
+      context,
+      { ...plan, notes },
+      { ...options, wait, mayBeCanary: options.canary !== undefined }
+    )
+  }
+})
+
+const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>
+  (await import('@hivemind/compose')).formatNotes(notes)
+
+const tryOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
+  await withRetries(
+    context,
+    NOT_ORDERED,
+    async () => await askDeployer(context, 'app-apply', request, { dryRun: true })
+  )
+
+/** On a terminal, ask before an order deletes data. A script gets the warning of the plan. */
+async function confirmLosses (context: Context, request: ApplyRequest, yes: boolean): Promise<void> {
+  if (yes || !canAsk(context)) return
+  const { app, losses = [] } = await tryOrder(context, request)
+  if (losses.length > 0) await confirm(context, false, app, `delete ${printable(losses.join('; and '))}`)
+}
+
+/** With its `version`, a request that is sent twice takes effect once. */
+async function sendOrder (
+  context: Context, request: ApplyRequest & { readonly version: number }, reason: string | undefined
+): Promise<Plan> {
+  const { version, ...wanted } = request
+  const left = `The cluster may have the order: hivemind app history ${request.application.name}.`
+  return await withRetries(context, left, async isRepeated => {
+    const now = isRepeated ? await askDeployer<Plan>(context, 'app-apply', wanted, { dryRun: true }) : null
+    // Only the answer was lost.
+    if (now !== null && now.version !== version && !now.changed) return { ...now, changed: true }
+    return await askDeployer<Plan>(context, 'app-apply', request, { reason })
+  })
+}
+
+export const planCommand = (core: CoreServices) => defineCommand({
+  name: 'plan',
+  about: 'Show what "hivemind apply" would change, and what it would expose.',
+  details: 'It reads compose.yaml, or the files of -f. Nothing is built, pulled or changed, so it cannot tell whether ' +
+    'a build gives a new image. Exit code 6 means that the cluster would refuse it. It also takes ' +
+    'the configuration of a cluster, as hivemind export writes it; without a Compose file it looks for hivemind.yaml.',
+  examples: [
+    'hivemind plan',
+    'hivemind plan -f compose.yaml -f production.yaml -o json',
+    'hivemind plan -f hivemind.yaml --prune'
+  ],
+  operands: [],
+  options: {
+    ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
+    prune: pruneOption
+  },
+  async run ({ options }, context) {
+    const shadow = shadowOf(options)
+    const files = findConfiguration(options)
+    if (files !== null)
+      return await (await core.configuration()).planConfiguration(context, { ...options, files })
+    const strategy = { canaryPercent: percentOf(options.canary), shadow, expiresSeconds: lifetimeOf(options.expires) }
+    const project = await readComposeProject(context, options)
+    const missing = await findMissingRoles(context, project.services)
+    const found = missing.some(({ name }) => name === DEPLOYER)
+      ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
+      : await requestPlan(context, project, options.pull, strategy)
+    const warnings = (await askWarnings(await context.client(), 'placement'))
+      .map(({ cause, remedy }) => `${cause}. ${remedy}`)
+    const notes = [...(await projectNotes(project)), ...found.notes, ...warnings, ...missing.map(roleNote)]
+    showPlan(context, { ...found, notes })
+    return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
+  }
+})
+
+const roleNote = (role: NeededRole): string =>
+  isForHttps(role) ? httpsNote(role) : `apply offers an admin to enable a role: ${enableLine(role)}`
+
+async function requestPlan (
+  context: Context, project: Project, pull: boolean, strategy: Omit<ApplyRequest, 'application'>
+): Promise<Plan> {
+  const images = await findImages(context, project, pull)
+  const found = await tryOrder(context, { application: images.application, ...strategy })
+  return { ...found, notes: [...images.notes, ...found.notes] }
+}
+
+/** On a cluster that has no applications yet. */
+const firstPlan = ({ name, services }: Project): Plan => ({
+  app: name,
+  version: 0,
+  release: 1,
+  changed: true,
+  services: services.map(({ name: service, spec }) => ({
+    service,
+    action: 'add',
+    replicas: spec.replicas,
+    changes: []
+  })),
+  exposed: exposuresOf(services),
+  needsAdmin: services.flatMap(({ name, spec }) =>
+    needsAdmin(spec) ? [`${name} has rights on its node, or external volumes`] : []
+  ),
+  refusals: [],
+  notes: []
+})

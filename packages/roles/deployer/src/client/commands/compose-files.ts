@@ -1,0 +1,119 @@
+/**
+ * Finds and reads the Compose files that a command line names, and has `hivemind app check`, which does nothing else.
+ * The reader and its YAML library are loaded only when they are used.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { EXIT } from '@hivemind/base'
+import { type Context, defineCommand, type OptionTable, usageError, type Values } from '@hivemind/command'
+import { isConfiguration } from '@hivemind/command/configuration'
+import { readText } from '@hivemind/command/input'
+import { renderTable, type Style } from '@hivemind/command/output'
+import type { Project, ProjectService } from '@hivemind/compose'
+import { exposuresOf, needsAdmin } from '@hivemind/contracts'
+
+export const composeOptions = {
+  'file': {
+    kind: 'text', short: 'f', value: 'FILE', repeats: true,
+    about: 'Compose file, or - for stdin; later ones override earlier ones. By default compose.yaml and its override file.'
+  },
+  'name': {
+    kind: 'text', short: 'p', value: 'NAME', about: 'Name of the application; by default that in the file, or of its folder.'
+  },
+  'env-file': { kind: 'text', value: 'FILE', repeats: true, about: 'File with variables, instead of .env.' },
+  'profile': { kind: 'text', value: 'NAME', repeats: true, about: 'Also run the services of this profile.' },
+  'allow-outside': {
+    kind: 'flag', about: 'Let plan and apply use files outside the Git repository or folder of the Compose file.'
+  }
+} as const satisfies OptionTable
+
+/** @throws {HivemindError} HIVE_FILE_REFUSED */
+export async function readComposeProject (
+  { io }: Pick<Context, 'io'>, options: Values<typeof composeOptions>
+): Promise<Project> {
+  const { readProject } = await import('@hivemind/compose')
+  return readProject({
+    directory: process.cwd(), files: options.file, name: options.name, envFiles: options['env-file'],
+    profiles: options.profile, isConfined: !options['allow-outside'], environment: io.env
+  })
+}
+
+const DEFAULT_FILES = ['hivemind.yaml', 'hivemind.yml']
+const COMPOSE_FILE = /^(docker-)?compose\.ya?ml$/
+const COMPOSE_OPTIONS = [
+  'name', 'env-file', 'profile', 'allow-outside', 'canary', 'shadow', 'expires', 'pull', 'builder', 'agree-terms',
+  'detach'
+]
+
+export const pruneOption = {
+  kind: 'flag', about: 'For a configuration of the cluster: remove what its source has created and no longer has.'
+} as const
+
+/** Looking into a pipe would take its text from the reader of Compose files. */
+function hasConfiguration (path: string): boolean {
+  try {
+    return path !== '-' && statSync(path).isFile() && isConfiguration(readText(path))
+  } catch { return false } // The reader says why.
+}
+
+/** @returns the files of a configuration; null if they are Compose files. @throws {HivemindError} HIVE_CLI_USAGE */
+export function findConfiguration (
+  options: Readonly<Record<string, unknown>> & { readonly file: readonly string[] | undefined, readonly prune: boolean }
+): readonly string[] | null {
+  const { file: given, prune } = options
+  const files = given ?? DEFAULT_FILES.filter(name => existsSync(name)).slice(0, 1)
+  if (prune && files.length === 0)
+    throw usageError(`--prune needs a configuration: there is no ${DEFAULT_FILES[0]} here`)
+  if (!prune) {
+    if (!files.some(hasConfiguration)) return null
+    if (given === undefined && readdirSync('.').some(name => COMPOSE_FILE.test(name))) return null
+  }
+  const stray = COMPOSE_OPTIONS.find(name => options[name] !== undefined && options[name] !== false)
+  if (stray !== undefined) throw usageError(`--${stray} is for Compose files, and ${files[0]} is a configuration`)
+  return files
+}
+
+export const appCheck = defineCommand({
+  name: 'app check',
+  about: 'Read Compose files as "hivemind apply" does, without a cluster.',
+  details: 'It builds and pulls nothing. It shows the services, and a note for each key that does not work as with ' +
+    'Docker. What cannot be done is listed with its file and line, and the exit code is 2. Values of the environment ' +
+    'and of secrets are not shown.',
+  examples: ['hivemind app check', 'hivemind app check -f compose.yaml -f production.yaml -o json'],
+  operands: [],
+  options: composeOptions,
+  needsNoAgent: true,
+  async run ({ options }, context) {
+    // It sends nothing anywhere, so a note is enough.
+    const project = await readComposeProject(context, { ...options, 'allow-outside': true })
+    const { formatNotes } = await import('@hivemind/compose')
+    const { name, files, notes, services } = project
+    context.output.show({
+      kind: 'ApplicationCheck',
+      item: { name, files, services: services.map(publicPart), exposed: exposuresOf(services), notes },
+      text: style => [
+        servicesText(project, style), '', ...formatNotes(notes).map(note => `note: ${note}`),
+        `${name} is valid${services.some(({ spec }) => needsAdmin(spec)) ? ', and needs an admin' : ''}`
+      ].join('\n')
+    })
+    return EXIT.ok
+  }
+})
+
+/** The output may end in the log of a pipeline, so it has only the names of variables. */
+const publicPart = ({ name, image, pack, spec, private: { environment } }: ProjectService): object => ({
+  name, image: image.kind === 'build' ? { ...image, args: Object.keys(image.args) } : image, pack, spec,
+  environment: Object.keys(environment)
+})
+
+const servicesText = ({ services }: Project, style: Style): string => renderTable({
+  columns: ['SERVICE', 'IMAGE', 'REPLICAS', 'VOLUMES', 'EXPOSED'].map(title => ({ title })),
+  rows: services.map(service => {
+    const { name, image, spec: { job, replicas, volumes } } = service
+    return [
+      name, image.kind === 'pull' ? image.reference : 'build', job ? 'job' : replicas,
+      volumes.map(volume => volume.name).join(', ') || '-',
+      exposuresOf([service]).map(({ at, to }) => `${at} (${to})`).join(', ') || '-'
+    ]
+  }),
+  empty: ''
+}, style)

@@ -1,0 +1,183 @@
+/**
+ * `hivemind app restore` and `backup verify --app`. Both order a restore and follow it until its services work. The
+ * cluster drives the restore, so it goes on if the command is interrupted.
+ */
+import { randomBytes } from 'node:crypto'
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import {
+  checkOption, formatDuration, paint, printable, reasonOf, reasonOption, type Style, sign, yesOption
+} from '@hivemind/command/output'
+import { withRetries } from '@hivemind/command/roles'
+import {
+  APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, stallWatch
+} from '@hivemind/contracts'
+import { formatSize } from '@hivemind/system'
+import { askDeployer, lastLinesOf, statusOf, throwIfRefused } from '../cluster/requests.ts'
+import { planText } from '../rollout/result.ts'
+
+const ASK = 'app-restore'
+
+function sentenceOf ({ outcome, reason }: RestoreEnding, { app, restore }: RestorePlan, isCopy: boolean): string {
+  const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
+  const back = isCopy ? '' : `; to go back: hivemind app restore ${app} --undo`
+  return {
+    ordered: `the restore is ordered; follow it with: hivemind app show ${app}`,
+    restored: isCopy ? `${app} runs` : `${app} is restored${down}${back}`,
+    cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
+    stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
+    failed: `${app} does not work with that data: ${reason}${back}`
+  }[outcome]
+}
+
+export const appRestore = defineCommand({
+  name: 'app restore',
+  role: DEPLOYER,
+  permission: shippedPermission(DEPLOYER, ASK),
+  about: 'Bring the volumes of an application back from a backup, also if their node is lost.',
+  details: 'Its services run until the data is complete, and those with these volumes are restarted then. The data ' +
+    'that this replaces is kept until you discard it. The release stays the same, and jobs do not run again.',
+  examples: [
+    'hivemind app restore shop --at "2 hours ago"', 'hivemind app restore shop --as shop-copy',
+    'hivemind app restore shop --undo'
+  ],
+  operands: [{ name: 'NAME', about: 'Name of the application.' }],
+  options: {
+    at: {
+      kind: 'text', value: 'TIME',
+      about: 'Use the newest backup up to this time, such as "2 hours ago" or 2027-03-01T14:00 (UTC).'
+    },
+    volume: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Only these volumes; by default all of the backup.' },
+    empty: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Volumes that begin again without data.' },
+    as: { kind: 'text', value: 'NAME', about: 'Make an isolated copy of this name, and leave the application alone.' },
+    undo: { kind: 'flag', about: 'Go back to the data that the last restore has replaced.' },
+    cancel: { kind: 'flag', about: 'Give up a restore that has not taken effect yet.' },
+    detach: { kind: 'flag', about: 'Return when the cluster has the order, without waiting for the restore.' },
+    wait: { kind: 'duration', value: 'TIME', default: '6h', about: 'Maximum time to wait for the restore.' },
+    yes: yesOption, 'dry-run': checkOption, reason: reasonOption
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    const { at, as, undo, cancel, detach, wait, yes } = options
+    const request = { name, as, undo, cancel, volumes: options.volume?.split(','), empty: options.empty?.split(',') }
+    const { output } = context
+    const planned = await withRetries(context, 'No restore was ordered.', async () =>
+      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }))
+    if (options['dry-run']) {
+      output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
+      return planned.refusals.length === 0 ? EXIT.ok : EXIT.conflict
+    }
+    throwIfRefused(planned)
+    context.progress.clear()
+    if (output.form === 'table' && !cancel) output.write(`${restorePlanText(planned, output.style)}\n`)
+    if (as === undefined && !cancel) await confirm(context, yes, name, `replace the data of ${name}`)
+    // By its name, since a newer backup may have been recorded while the user was reading.
+    const order = { ...request, record: planned.restore.record }
+    const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
+    const end = cancel ? ending('cancelled') : detach ? ending('ordered') : await awaitRestore(context, plan, wait)
+    return showEnding(context, plan, end, sentenceOf(end, plan, as !== undefined))
+  }
+})
+
+const VERIFY_WAIT_MS = 86_400_000
+
+/** If this command is interrupted, the deployer deletes the copy by itself. */
+export async function verifyApplication (context: Context, name: string): Promise<ExitCode> {
+  const { output } = context
+  const suffix = `-verify-${randomBytes(3).toString('hex')}`
+  const as = name.slice(0, APPLICATION_LIMITS.nameLengthMax - suffix.length) + suffix
+  const request: RestoreRequest = { name, as, temporary: true }
+  const plan = await askDeployer<RestorePlan>(context, ASK, request)
+  if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
+  const end = await awaitRestore(context, plan, VERIFY_WAIT_MS)
+  await withRetries(context, `Remove the copy: hivemind app remove ${as}.`, async () =>
+    await askDeployer(context, 'app-remove', { name: as }))
+  const verdict = end.outcome === 'restored' ? 'works: a copy has passed its checks' : `has not passed: ${end.reason}`
+  return showEnding(context, plan, end, `the backup of ${name} from ${plan.restore.at} ${verdict}`)
+}
+
+const POLL_MS = 250
+/** Time for a node that answers from its copy of the log to learn of the order. */
+const ARRIVAL_MS = 10_000
+/** For a service to get its image and to recover its data. */
+const START_MS = 900_000
+
+interface RestoreEnding {
+  /** `ordered`: nobody has waited for it. `stalled`: it is tried further. `failed`: a service does not work. */
+  readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed'
+  readonly reason: string
+  /** The output of a replica that has failed. */
+  readonly lastLines: readonly string[]
+}
+
+const ending = (outcome: RestoreEnding['outcome'], reason = ''): RestoreEnding =>
+  ({ outcome, reason, lastLines: [] })
+
+function restorePlanText (plan: RestorePlan, style: Style): string {
+  const lines = plan.restore.volumes.map(({ name, from, files, bytes = 0 }) => `volume ${name}: ${{
+    'backup': `${files} files with ${formatSize(bytes)}, from the backup of ${plan.restore.at}`,
+    'kept disk': 'the data that the last restore has replaced',
+    'nothing': 'it begins empty'
+  }[from]}`)
+  return [planText(plan, style), ...lines.map(printable)].join('\n')
+}
+
+/** What a restore that the cluster knows still waits for; null for nothing. Pure. */
+function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services, state }: AppStatus): string | null {
+  if (restore !== undefined && restore.phase !== 'done') return restoreText(restore)
+  const late = services.find(
+    one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)
+  )
+  if (late !== undefined) return `${late.service}: ${late.note || 'it starts'}`
+  const isAdmitted = services.every(one => one.state !== 'starting' || stranded.includes(one.service))
+  return isAdmitted && (state === 'settled' || state === 'incomplete') ? null : 'waiting for its services'
+}
+
+async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreEnding> {
+  const left = `The cluster goes on with the restore: hivemind app show ${plan.app}.`
+  const beganMs = performance.now()
+  const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
+  const isLate = stallWatch()
+  let isAdvised = false
+  for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
+    throwIfInterrupted(context.io.stop, left)
+    const status = await withRetries(context, left, async () => await statusOf(context, plan.app))
+    const nowMs = performance.now()
+    if (status?.restore?.id !== plan.restore.id) {
+      if (nowMs - seenMs > ARRIVAL_MS) return ending('cancelled', 'somebody has cancelled it, or ordered another one')
+      continue
+    }
+    seenMs = nowMs
+    const failed = status.releases.find(({ release, state }) => release === plan.release && state === 'failed')
+    if (failed !== undefined)
+      return { ...ending('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
+    const wait = waitingFor(plan, status)
+    if (wait === null) return ending('restored')
+    if (isStalled(status.restore.obstacle, nowMs)) return ending('stalled', wait)
+    if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return ending('failed', wait)
+    if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
+      context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)
+      isAdvised = true
+    }
+    if (nowMs - beganMs > waitMs) {
+      const message = `${plan.app} is not back after ${formatDuration(waitMs)}: ${wait}`
+      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: left }))
+    }
+    context.progress.step(printable(wait))
+  }
+}
+
+/** @param sentence - for people */
+function showEnding (context: Context, plan: RestorePlan, end: RestoreEnding, sentence: string): ExitCode {
+  const isGood = end.reason === ''
+  context.progress.clear()
+  context.output.show({
+    kind: 'ApplicationRestore', item: { ...plan, ...end },
+    text: style => [
+      `${paint(style, isGood ? 'green' : 'red', sign(style, isGood ? 'done' : 'failed'))} ${printable(sentence)}`,
+      ...end.lastLines.map(line => `  ${line}`)
+    ].join('\n')
+  })
+  return isGood ? EXIT.ok : EXIT.failure
+}

@@ -1,0 +1,100 @@
+/** `hivemind app run`: the deployer makes a new container, and its hypervisor connects this process with it. */
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
+import { reasonOf, reasonOption } from '@hivemind/command/output'
+import { runPipe, withRetries } from '@hivemind/command/roles'
+import { DEPLOYER, isOpenRun, type OrderedRun, type RunStatus } from '@hivemind/contracts'
+import { askDeployer } from '../cluster/requests.ts'
+
+const POLL_MS = 200
+/** A higher exit code means a signal, whose reason the program cannot tell. */
+const SIGNALLED = 128
+const NOT_RUN = 'The command has not run.'
+const ATTACH = { name: 'app run', ask: 'attach', reads: false, fields: [], pipe: { input: 'attach-input' } }
+
+export const appRun = defineCommand({
+  name: 'app run',
+  role: DEPLOYER,
+  permission: shippedPermission(DEPLOYER, 'app-run'),
+  about: 'Run a command in a new container of a service, and exit with its code.',
+  details: 'The container has the image, environment, networks and volumes of the release that serves, and gets no ' +
+    'requests. The command gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave, ' +
+    'unless you give --detach. Every viewer can read its arguments in "app runs", so put no password there.',
+  examples: ['hivemind app run shop web -- ./manage.py shell', 'hivemind app run shop web --detach -- ./reindex.sh'],
+  operands: [
+    { name: 'NAME', about: 'Name of the application.' },
+    { name: 'SERVICE', about: 'Name of the service.' },
+    { name: 'COMMAND', about: 'Program and arguments, after "--"; by default its own.', optional: true, many: true }
+  ],
+  options: {
+    detach: { kind: 'flag', short: 'd', about: 'Return at once. The command goes on, and "app logs" has its output.' },
+    'write-volumes': { kind: 'flag', about: 'Let it write to volumes that a replica writes too.' },
+    entrypoint: { kind: 'text', value: 'PROGRAM', about: 'Use this instead of the entry point of the image.' },
+    reason: reasonOption
+  },
+  async run ({ operands: [name = '', service, ...command], options }, context) {
+    const { detach, entrypoint, reason, 'write-volumes': writeVolumes } = options
+    const request = { name, service, command, entrypoint, detach, writeVolumes }
+    const run = await askDeployer<OrderedRun>(context, 'app-run', request, reasonOf(reason))
+    if (run.readOnly.length > 0)
+      context.progress.hint(`note: read-only without --write-volumes: ${run.readOnly.join(', ')}`)
+    if (!detach) return await attach(context, name, run)
+    context.output.show({
+      kind: 'ApplicationRun', item: run,
+      text: () => `run ${run.run} of ${service} is ordered\nits state:  hivemind app runs ${name} ${service}\n` +
+        `its output: hivemind app logs ${name} --replica ${run.replica}`
+    })
+    return EXIT.ok
+  }
+})
+
+async function attach (context: Context, name: string, ordered: OrderedRun): Promise<ExitCode> {
+  const { service, run, key } = ordered
+  try {
+    const { state, guest, exitCode, note } = await awaitContainer(context, name, ordered)
+    if (state !== 'running' || guest === undefined) {
+      const error = errorOf('HIVE_CLI_ROLE', `run ${run} of ${service} could not start: ${note}`, { hint: NOT_RUN })
+      throw new HivemindError({ ...error, exit: (exitCode || error.exit) as ExitCode })
+    }
+    const code = await runPipe(context, 'hypervisor', ATTACH, { vm: guest.vm, key }, guest.on)
+    const result = await awaitResult(context, name, ordered)
+    if (code > SIGNALLED && result !== undefined) context.progress.hint(`run ${run} of ${service}: ${result.note}`)
+    return code
+  } catch (error) {
+    // If this fails too, its node ends a container that has no client.
+    await (await context.client()).askRole({ role: DEPLOYER, ask: 'app-cancel', input: { name, service, run } })
+      .catch(() => {})
+    throw error
+  }
+}
+
+async function lookUp (context: Context, name: string, { service, run }: RunStatus): Promise<RunStatus | undefined> {
+  await pause(POLL_MS, context.io.stop)
+  const runs = await askDeployer<readonly RunStatus[]>(context, 'app-runs', { name, service }, { reads: true })
+  return runs.find(one => one.run === run)
+}
+
+/** @returns the run when its container is up, or will never be */
+async function awaitContainer (context: Context, name: string, ordered: RunStatus): Promise<RunStatus> {
+  let status = ordered
+  while (isOpenRun(status) && status.guest === undefined) {
+    if (context.io.stderr.isTTY === true) context.progress.step(`${status.replica}: ${status.note || 'it starts'}`)
+    status = await withRetries(context, NOT_RUN, async () => await lookUp(context, name, ordered)) ?? status
+    throwIfInterrupted(context.io.stop, NOT_RUN)
+  }
+  context.progress.clear()
+  return status
+}
+
+/**
+ * Until its result is recorded, a run blocks its job and counts against a quota, so the next line of a script could be
+ * refused. The program has ended in any case, so no error here replaces its exit code.
+ */
+async function awaitResult (context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
+  for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs;) {
+    const status = await lookUp(context, name, ordered).catch(() => undefined)
+    if (status === undefined || !isOpenRun(status)) return status
+  }
+  return undefined
+}

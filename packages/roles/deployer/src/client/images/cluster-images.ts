@@ -1,0 +1,57 @@
+/**
+ * Lists the images of the cluster, and adds those of an application by a pull or an upload. The name of such an image
+ * is derived from its content, so a name never comes to mean another image.
+ */
+import type { Context } from '@hivemind/command'
+import { crossChecked, lastValue, sendCommand, withRetries } from '@hivemind/command/roles'
+import type { OfferedFiles } from '@hivemind/command/uploads'
+import { imageNameOf } from '@hivemind/contracts'
+import { NOT_ORDERED } from '../cluster/requests.ts'
+
+/** What a hypervisor says about an image that it has received. */
+interface Received { readonly sha256: string }
+
+export interface NamedImage extends Received { readonly name: string }
+
+/** The SHA-256 of the images for containers, by name. */
+export async function listImages (context: Context): Promise<ReadonlyMap<string, string>> {
+  const client = await context.client()
+  if ((await client.call('access-show')).item.scope !== undefined) return await listOwnImages(context)
+  const { items } = await client.call('resource-list', { query: { kind: 'image' } })
+  return new Map(items.filter(({ definition }) => definition['format'] === 'rootfs')
+    .map(({ name, definition }) => [name, String(definition['sha256'])]))
+}
+
+/** A deployer reads no resources, so `placement` tells it those that it may use. */
+async function listOwnImages (context: Context): Promise<ReadonlyMap<string, string>> {
+  const reply = await (await context.client()).askRole({ role: 'placement', ask: 'image-list', reads: true })
+  const images = await lastValue(reply, 'placement', context) as ReadonlyArray<NamedImage & { readonly format: string }>
+  return new Map(images.filter(({ format }) => format === 'rootfs').map(({ name, sha256 }) => [name, sha256]))
+}
+
+export const pullImage = async (context: Context, app: string, reference: string): Promise<NamedImage> =>
+  await receive(context, 'image-pull', { reference }, undefined, sha256 => imageNameOf(app, sha256))
+
+/** Only layers that the cluster lacks are sent. */
+export const uploadArchive = async (context: Context, app: string, file: string): Promise<NamedImage> =>
+  await receive(context, 'image-upload', { content: 'archive' }, { file }, sha256 => imageNameOf(app, sha256))
+
+export const uploadLayout = async (context: Context, name: string, directory: string): Promise<NamedImage> =>
+  await receive(context, 'image-upload', { content: 'layout' }, { file: directory }, () => name)
+
+/** The two steps of `image import` and `image pull`, with the name chosen between them. */
+async function receive (
+  context: Context, ask: string, input: object, files: OfferedFiles | undefined, nameOf: (sha256: string) => string
+): Promise<NamedImage> {
+  const request = (ask: string) => ({ name: ask, ask, reads: false, fields: [] })
+  return await withRetries(context, NOT_ORDERED, async () => {
+    const received = await crossChecked(await context.client(), 'hypervisor', async on => {
+      const options = { on, ...files !== undefined && { files } }
+      const reply = await sendCommand(context, 'hypervisor', request(ask), { ...input, name: 'new' }, options)
+      return await lastValue(reply, 'hypervisor', context)
+    }) as Received
+    const name = nameOf(received.sha256)
+    await sendCommand(context, 'placement', request('image-add'), { ...received, name }, { on: undefined })
+    return { name, sha256: received.sha256 }
+  })
+}

@@ -1,0 +1,27 @@
+/**
+ * What the role adds to the command line: `plan`, `apply`, and the `app` commands that read files, follow a rollout or
+ * talk to several nodes. Start reading at commands/apply.ts.
+ */
+import type { RoleClient } from '@hivemind/command/clients'
+
+export const client: RoleClient = {
+  commands: {
+    'plan': async core => (await import('./commands/apply.ts')).planCommand(core),
+    'apply': async core => (await import('./commands/apply.ts')).applyCommand(core),
+    'app check': async () => (await import('./commands/compose-files.ts')).appCheck,
+    'app logs': async () => (await import('./commands/logs.ts')).appLogs,
+    'app run': async () => (await import('./commands/run.ts')).appRun,
+    'app restore': async () => (await import('./commands/restore.ts')).appRestore,
+    'app scale': async () => (await import('./commands/app.ts')).appScale,
+    'app restart': async () => (await import('./commands/app.ts')).appRestart,
+    'app rollback': async () => (await import('./commands/app.ts')).appRollback,
+    'app promote': async () => (await import('./commands/app.ts')).appPromote,
+    'app remove': async () => (await import('./commands/app.ts')).appRemove
+  },
+  extends: {
+    'why': async () => (await import('./commands/why.ts')).why,
+    'backup verify --app': async () => (await import('./commands/restore.ts')).verifyApplication,
+    'access-token create --apps': async () => (await import('./cluster/compat.ts')).requireScopedTokens
+  },
+  generatedSecrets: /^hivemind-deployer\./
+}

@@ -1,0 +1,138 @@
+/**
+ * Decides from the status of an application whether a rollout has ended, and how. Also writes a plan and that result as
+ * text. Pure.
+ */
+import { shadowReportText } from '@hivemind/command/health'
+import { type Paint, paint, printable, renderTable, type Style, sign } from '@hivemind/command/output'
+import type { AppStatus, Plan, ReleaseStatus, RouteShadow, ServiceChange, ServiceStatus } from '@hivemind/contracts'
+
+export interface Ending {
+  /**
+   * `ordered`: nobody has waited for it. `replaced`: a later order has come first. `shadowed`: it has ended with its
+   * shadow.
+   */
+  readonly outcome: 'ordered' | 'serving' | 'canary' | 'shadowed' | 'rolled-back' | 'failed' | 'replaced'
+  /** The release that serves; 0 for none, or if it is not known. */
+  readonly serving: number
+  readonly reason: string
+  /** The guest that shows a failure; empty for none. */
+  readonly replica: string
+  /** Only if it had a shadow: its verdict, and the report of each route. */
+  readonly verdict?: ReleaseStatus['verdict']
+  readonly shadows?: readonly RouteShadow[]
+}
+
+/** The result of a command that orders a release. */
+export interface Rollout extends Plan, Ending {
+  readonly seconds: number
+  readonly lastLines: readonly string[]
+  /** What the health check of that replica has printed, if it has failed. */
+  readonly checkLines?: readonly string[]
+}
+
+export const ending = (outcome: Ending['outcome'], serving = 0): Ending =>
+  ({ outcome, serving, reason: '', replica: '' })
+
+/** Pure. @returns null while the rollout goes on */
+export function endingOf (plan: Plan, status: AppStatus): Ending | null {
+  const end = outcomeOf(plan, status)
+  const { verdict = '' } = status.releases.find(one => one.release === plan.release) ?? {}
+  if (end === null) return null
+  if (status.shadow?.release === plan.release) return { ...end, verdict, shadows: status.shadow.reports }
+  return end.outcome === 'shadowed' ? { ...end, verdict } : end // A later order has followed it.
+}
+
+function outcomeOf ({ release, version, services }: Plan, status: AppStatus): Ending | null {
+  const { state, serving } = status
+  if (status.version < version) return null
+  const own = status.releases.find(one => one.release === release)
+  if (own?.state === 'failed') {
+    if (state === 'rolling-back' && status.wanted === release) return null
+    return { outcome: serving === 0 ? 'failed' : 'rolled-back', serving, reason: own.reason, replica: own.replica }
+  }
+  if (own?.state === 'shadowed') return { outcome: 'shadowed', serving, reason: own.reason, replica: own.replica }
+  // After a failure, and during a shadow, the release before it serves, and can be scaled.
+  const isCurrent = status.wanted === release || (serving === release && status.version === version)
+  if (state === 'removing' || !isCurrent) return ending('replaced', serving)
+  if (state === 'canary') return status.services.some(lacksReplicas) ? null : ending('canary', serving)
+  const isShrinking = services.some(({ service, action }) => action === 'scale' && hasSurplus(service, status))
+  const isSettled = state === 'settled' || (state === 'shadow' && !status.services.some(lacksReplicas))
+  if (serving !== release || isShrinking) return null
+  return isSettled ? ending('serving', serving) : state === 'incomplete' ? endingBesideLack(services, status) : null
+}
+
+/** The order is done if only services that it has left alone lack replicas, as when their node is off. */
+function endingBesideLack (changes: Plan['services'], { services, serving }: AppStatus): Ending | null {
+  const changed = changes.filter(({ action }) => action !== 'keep').map(({ service }) => service)
+  const lacking = services.filter(lacksReplicas)
+  if (changed.length === 0 || lacking.some(({ service }) => changed.includes(service))) return null
+  const reason = lacking.map(({ service, ready, wanted, note }) =>
+    `${service} has ${ready} of ${wanted} replicas${note && `: ${note}`}`).join('; ')
+  return { ...ending('serving', serving), reason }
+}
+
+/** One that waits for the promotion has none yet. */
+const lacksReplicas = ({ state, ready, wanted }: ServiceStatus): boolean => state !== 'waiting' && ready < wanted
+
+function hasSurplus (name: string, { services, replicas }: AppStatus): boolean {
+  const running = replicas.filter(({ service, state }) => service === name && ['serving', 'leaving'].includes(state))
+  return running.length > (services.find(({ service }) => service === name)?.wanted ?? 0)
+}
+
+/** A deployer of 0.1.2 answers without these paths. */
+const isSlower = ({ shadows = [] }: Ending): boolean => shadows.some(({ slowerPaths = [] }) => slowerPaths.length > 0)
+
+export const isGood = (end: Ending): boolean => ['ordered', 'serving', 'canary'].includes(end.outcome) ||
+  (end.outcome === 'shadowed' && end.verdict === 'same' && !isSlower(end))
+
+const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
+  { add: 'green', change: 'yellow', scale: 'yellow', run: 'yellow', keep: 'dim', remove: 'red' }
+
+export function planText (plan: Plan, style: Style): string {
+  const { app, release, changed, services, exposed, needsAdmin, refusals, notes, losses = [] } = plan
+  const columns = ['SERVICE', 'ACTION', 'REPLICAS', 'CHANGES'].map(title => ({ title }))
+  const rows = services.map(({ service, action, replicas, changes }) =>
+    [service, { text: action, paint: PAINTS[action] }, replicas, changes.join(', ')])
+  const lines = (word: string, colour: Paint, texts: readonly string[]): readonly string[] =>
+    texts.map(text => `${paint(style, colour, `${word}:`)} ${printable(text)}`)
+  return [
+    paint(style, 'bold', `${app}, release ${release}${changed ? '' : ': nothing changes'}`),
+    renderTable({ columns, rows, empty: 'no services' }, style),
+    ...lines('exposed', 'bold', exposed.map(({ at, service, port, to }) =>
+      `${at} ${sign(style, 'arrow')} ${service}:${port}, to ${to}`)),
+    ...lines('note', 'dim', notes),
+    ...lines('warning', 'yellow', losses.map(loss => `this deletes ${loss}`)),
+    ...lines('needs an admin', 'yellow', needsAdmin),
+    ...lines('refused', 'red', refusals)
+  ].join('\n')
+}
+
+const shadowText = (shadow: RouteShadow, style: Style): string =>
+  `${paint(style, 'bold', printable(`shadow ${shadow.name}, of ${shadow.route}`))}\n${shadowReportText(shadow, style)}`
+
+const quoted = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [title, ...lines.map(line => `  ${line}`)]
+
+export function rolloutText (rollout: Rollout, style: Style): string {
+  const { app, release, outcome, serving, reason, replica, seconds, changed, verdict } = rollout
+  const { lastLines, checkLines = [], shadows = [] } = rollout
+  const sentences: Readonly<Record<Ending['outcome'], string>> = {
+    'ordered': `is ordered; follow it with: hivemind app show ${app}`,
+    'serving': `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
+    'canary': `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
+    'shadowed': verdict === 'same'
+      ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
+        'roll it out with "hivemind apply"'
+      : `was stopped by its shadow (${verdict}), and release ${serving} serves: ${reason}`,
+    'rolled-back': `was rolled back, and release ${serving} serves: ${reason}`,
+    'failed': `has failed: ${reason}`,
+    'replaced': `was replaced by a later order: hivemind app history ${app}`
+  }
+  const mark = isGood(rollout) ? paint(style, 'green', sign(style, 'done')) : paint(style, 'red', sign(style, 'failed'))
+  return [
+    ...shadows.filter(() => verdict !== 'failed').map(shadow => `${shadowText(shadow, style)}\n`),
+    `${mark} release ${release} of ${app} ${printable(sentences[outcome])}`,
+    ...quoted('Its health check has printed:', checkLines),
+    ...quoted(`The last lines of ${printable(replica)}:`, lastLines)
+  ].join('\n')
+}

@@ -1,0 +1,226 @@
+/** `hivemind service list`, `register` and `deregister`. */
+import type { Client } from '@hivemind/api'
+import { EXIT, HivemindError, parseJson, parseSelector, selects } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
+import { defineCommand, parsedBy, usageError } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { ageText, emptyText, type Paint, renderTable, showOrWatch, showReply } from '@hivemind/command/output'
+import { askRole } from '@hivemind/command/roles'
+import { parseProbe, parseProbeHeaders } from '@hivemind/system'
+
+type CheckDefinition =
+  | { readonly type: 'http', readonly url: string, readonly headers?: readonly string[] | undefined }
+  | { readonly type: 'tcp', readonly host?: string, readonly port: number }
+  | { readonly type: 'script', readonly argv: readonly string[] }
+interface Service {
+  readonly name: string
+  readonly port: number
+  readonly address?: string
+  readonly protocol: string
+  readonly tags: readonly string[]
+  readonly check: CheckDefinition | null
+}
+interface Health {
+  readonly state: 'unknown' | 'passing' | 'failing'
+  readonly reason: string
+  readonly since: number
+}
+/** Reply of `host list`. */
+interface ServiceList {
+  readonly services: ReadonlyArray<{ readonly service: Service, readonly health: Health }>
+}
+
+const PAINTS: Readonly<Record<string, Paint>> = { passing: 'green', failing: 'red', unknown: 'yellow' }
+
+export const serviceList = defineCommand({
+  name: 'service list',
+  about: 'List the services of this node and of all applications and guests, with their health.',
+  examples: [
+    'hivemind service list',
+    'hivemind service list --on all -w',
+    'hivemind service list -l primary,health!=passing'
+  ],
+  operands: [],
+  options: {
+    selector: { ...selectorOption, about: 'Filter by tags, name, protocol or health, such as primary,health!=passing.' },
+    on: { kind: 'text', value: 'NODE', about: 'List only those of this node, or those of all.' }
+  },
+  watches: true,
+  async run ({ options: { selector, on } }, context) {
+    const client = await context.client()
+    let silent: readonly string[] = []
+    return await showOrWatch(context, async () => {
+      const { reply, services, problems, isComplete } = await readServices(client, selector, on)
+      if (!isComplete && !context.globals.watch) context.progress.hint('(only a voter knows those of all guests)')
+      for (const problem of problems.filter(one => !silent.includes(one))) context.progress.failed(problem)
+      silent = problems
+      const hasNodes = on === 'all' || services.some(row => 'instance' in row)
+      const named = <Cell>(cell: Cell): Cell[] => hasNodes ? [cell] : []
+      return {
+        ...reply, item: { services }, items: services, text: style => renderTable({
+          columns: [
+            ...named({ title: 'NODE' }), { title: 'SERVICE' }, { title: 'PORT', right: true }, { title: 'ADDRESS' },
+            { title: 'TAGS' }, { title: 'CHECK', cut: true }, { title: 'HEALTH' }, { title: 'SINCE' },
+            { title: 'REASON', cut: true }
+          ],
+          rows: services.map(({ node, service, health }) => [
+            ...named(node), service.name, `${service.port}/${service.protocol}`, service.address ?? '-',
+            service.tags.join(',') || '-', 'check' in service ? checkText(service.check) : '-',
+            { text: health.state, paint: PAINTS[health.state] ?? null },
+            'since' in health ? ageText(style, new Date(health.since).toISOString()) : '-', health.reason
+          ]),
+          empty: emptyText('no services', { selector }, 'register one with: hivemind service register NAME --port PORT')
+        }, style)
+      }
+    }, () => silent.length > 0 ? EXIT.partial : EXIT.ok)
+  }
+})
+
+/** The registered services, and then those of guests, which need no role `host`. */
+async function readServices (client: Client, selector: string | undefined, on: string | undefined) {
+  const offered = await client.call('service-list').catch((error: unknown) => {
+    if (error instanceof HivemindError && error.details.status === 404) return null // An agent of release 0.1.2.
+    throw error
+  })
+  const ofGuests = offered?.items
+    .filter(({ instance, node }) => instance !== undefined && [undefined, 'all', node].includes(on)) ?? []
+  const registered = await readRegistered(client, selector, on).catch((error: unknown) => {
+    const lacksRole = error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE'
+    if (!lacksRole || offered === null || ofGuests.length === 0) throw error
+    return { reply: { kind: 'RoleAnswer', meta: offered.meta }, services: [], problems: [] }
+  })
+  const terms = parseSelector(selector)
+  const chosen = ofGuests
+    .filter(({ service: name, protocol, health, tags }) =>
+      selects(terms, { ...Object.fromEntries(tags.map(tag => [tag, ''])), name, protocol, health }))
+    .sort((one, other) => one.service.localeCompare(other.service) || one.node.localeCompare(other.node))
+    .map(({ node, instance, service: name, port, protocol, address, tags, health: state, reason }) =>
+      ({ node, instance, service: { name, port, protocol, address, tags }, health: { state, reason } }))
+  return { ...registered, services: [...registered.services, ...chosen], isComplete: offered?.complete !== false }
+}
+
+/** The services of each node that answers, and why the others do not. */
+async function readRegistered (client: Client, selector: string | undefined, on: string | undefined) {
+  const query = { input: JSON.stringify({ selector }), on }
+  const { kind, meta, item } = await client.call('role-look', { params: { name: 'host', ask: 'list' }, query })
+  const answers = (item.answers ?? [{ node: item.node ?? '', value: item.answer }])
+    .toSorted((one, other) => one.node < other.node ? -1 : 1)
+  return {
+    reply: { kind, meta },
+    services: answers.flatMap(({ node, value }) =>
+      (value as unknown as ServiceList | undefined)?.services.map(row => ({ node, ...row })) ?? []),
+    problems: answers.flatMap(({ node, problem }) => problem === undefined ? [] : [`${node}: ${problem.detail}`])
+  }
+}
+
+function checkText (check: ServiceList['services'][number]['service']['check']): string {
+  switch (check?.type) {
+    case undefined: return '-'
+    case 'http': return [check.url, ...check.headers ?? []].join(', ')
+    case 'tcp': return `tcp:${check.host ?? '127.0.0.1'}:${check.port}`
+    case 'script': return check.argv.join(' ')
+  }
+}
+
+/** Release 0.1.2 does not say what it has dropped. */
+interface Registered { readonly replaced: boolean, readonly dropped?: readonly string[] }
+
+export const serviceRegister = defineCommand({
+  name: 'service register',
+  about: 'Register a service of this node, or replace its registration.',
+  details: 'Registration needs no quorum and lasts until hivemind service deregister. A service with a health check ' +
+    'is in DNS only while the check passes. The host role of this node runs the check. A script check is a JSON ' +
+    'array of a program and its arguments, run without a shell.',
+  examples: [
+    'hivemind service register web --port 8080 --check http://127.0.0.1:8080/healthz',
+    'hivemind service register shop --port 8000 --check http://127.0.0.1:8000/ --check-header "Host: shop.example.com"',
+    'hivemind service register db --port 5432 --check tcp:5432 --interval 2s --tags primary',
+    'hivemind service register queue --port 5672 --address 10.0.0.7 --check \'["/usr/bin/queue-ready","--quiet"]\''
+  ],
+  permission: shippedPermission('host', 'register'),
+  operands: [{ name: 'NAME', about: 'Name of the service, a DNS label.' }],
+  options: {
+    port: { kind: 'count', minimum: 1, value: 'PORT', about: 'Port of the service. Required.' },
+    address: {
+      kind: 'text',
+      value: 'ADDRESS',
+      about: 'Address of the service. The default is the address of the node.'
+    },
+    protocol: {
+      kind: 'text', value: 'NAME', choices: ['tcp', 'udp'], default: 'tcp',
+      about: 'Transport protocol: tcp or udp.'
+    },
+    tags: { kind: 'text', value: 'WORDS', repeats: ',', about: 'Tags, separated by commas.' },
+    check: {
+      kind: 'text', value: 'CHECK',
+      about: 'Health check: an HTTP URL, tcp:PORT, tcp:HOST:PORT, or a script as a JSON array.'
+    },
+    'check-header': {
+      kind: 'text', value: 'HEADER', repeats: true,
+      about: 'Header of an HTTP check, as "NAME: VALUE". With HTTPS, Host is also the name in the certificate.'
+    },
+    interval: { kind: 'duration', value: 'TIME', default: '5s', minimum: 100, about: 'Time between checks.' },
+    within: { kind: 'duration', value: 'TIME', default: '2s', minimum: 10, about: 'Timeout of a check.' },
+    rise: {
+      kind: 'count', minimum: 1, value: 'N', default: '2',
+      about: 'Consecutive successes until the service is healthy.'
+    },
+    fall: {
+      kind: 'count', minimum: 1, value: 'N', default: '2',
+      about: 'Consecutive failures until the service is unhealthy.'
+    }
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
+    if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
+    const reply = await askRole<Registered>(await context.client(), 'host', 'register', {
+      name, port, protocol, intervalMs, timeoutMs, rise, fall,
+      check: withHeaders(check === undefined ? null : checkFrom(check), options['check-header']),
+      tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
+      ...address === undefined ? {} : { address }
+    })
+    showReply(context, reply, () => `${reply.item.replaced ? 'updated' : 'registered'} ${name}, port ${port}`)
+    const { dropped = [] } = reply.item
+    if (dropped.length > 0) context.progress.hint(`(it dropped ${dropped.join(', ')})`)
+    return EXIT.ok
+  }
+})
+
+function checkFrom (text: string): CheckDefinition {
+  if (/^https?:\/\//.test(text)) return { type: 'http', url: text }
+  if (text.startsWith('tcp:')) return parsedBy('--check tcp:', () => parseProbe(text))
+  return { type: 'script', argv: wordsFrom(text) }
+}
+
+function withHeaders (check: CheckDefinition | null, headers: readonly string[] | undefined): CheckDefinition | null {
+  if (headers === undefined) return check
+  if (check?.type !== 'http')
+    throw usageError('--check-header needs a check by HTTP', 'Example: --check http://127.0.0.1:8080/healthz.')
+  parsedBy('--check-header', () => parseProbeHeaders(headers))
+  return { ...check, headers }
+}
+
+function wordsFrom (text: string): readonly string[] {
+  try {
+    const words = parseJson(text)
+    if (Array.isArray(words) && words.length > 0 && words.every(word => typeof word === 'string')) return words
+  } catch { /* Reported below. */ }
+  throw usageError(
+    `"${text}" is not a health check; expected an HTTP URL, tcp:PORT, tcp:HOST:PORT or a JSON array`,
+    'Quote it for the shell: \'["/usr/bin/ready","-q"]\'.'
+  )
+}
+
+export const serviceDeregister = defineCommand({
+  name: 'service deregister',
+  about: 'Deregister a service of this node.',
+  examples: ['hivemind service deregister web'],
+  permission: shippedPermission('host', 'deregister'),
+  operands: [{ name: 'NAME', about: 'Name of the service.' }],
+  options: {},
+  async run ({ operands: [name = ''] }, context) {
+    const reply = await askRole<{ readonly name: string }>(await context.client(), 'host', 'deregister', { name })
+    showReply(context, reply, () => `deregistered ${name}`)
+    return EXIT.ok
+  }
+})

@@ -1,0 +1,159 @@
+/**
+ * The client's part of `hivemind image pull` and `image import`. An import offers a file of this machine to a
+ * hypervisor, which reads only the layers that the cluster lacks.
+ */
+import { createHash } from 'node:crypto'
+import { createReadStream, createWriteStream, existsSync, rmSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { pipeline as connect } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { createGunzip, createZstdDecompress } from 'node:zlib'
+import type { RoleReply } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Context, temporaryDirectory, usageError } from '@hivemind/command'
+import { type SendOptions, sendCommand } from '@hivemind/command/roles'
+
+interface LocalImage {
+  readonly name: string
+  /** Path of a file, or of a directory with an OCI layout. */
+  readonly file: string
+  /** Chooses one of several images in it. */
+  readonly tag?: string
+  readonly initrd?: string
+  readonly parameters?: string
+  /** What the file must have. */
+  readonly sha256?: string
+}
+
+type Content = 'archive' | 'layout' | 'any'
+
+const UPLOAD = {
+  name: 'image import', ask: 'image-upload', reads: false, fields: [],
+  next: { role: 'placement', ask: 'image-add', reads: false }
+} as const
+const SHOW = { name: 'image show', ask: 'image-show', reads: true, fields: [] } as const
+const TAR_HEADER_BYTES = 512
+
+/** This machine cannot hold an archive without its compression, or the archive is damaged. */
+class DecompressionError extends HivemindError {}
+
+const isOnNode = ({ location }: Context): boolean => location.addr.startsWith('unix:')
+
+export const sendPull: typeof sendCommand = async (context, role, command, input, options) =>
+  await sendCommand(context, role, command, input, { ...options, crossCheck: true })
+
+export const sendImport: typeof sendCommand = async (context, role, command, input, options) =>
+  await importByUpload(context, input, options) ?? await sendCommand(context, role, command, input, options)
+
+/** Upload an image, and give it its name in the cluster. @returns the answer of `placement`, as `image show` has it */
+async function uploadImage (context: Context, image: LocalImage, options: SendOptions): Promise<RoleReply> {
+  const { file, initrd = '', sha256 = '', ...rest } = image
+  const content = await contentOf(image)
+  // The node may read all that is in it.
+  if (content === 'layout' && !existsSync(join(file, 'oci-layout')))
+    throw usageError('this directory is no OCI layout', 'For the files of a system, import a tar archive of them.')
+  if (initrd !== '' && statSync(initrd, { throwIfNoEntry: false })?.isFile() !== true)
+    throw usageError(`there is no file ${initrd}`)
+  if (sha256 !== '') await checkHash(file, sha256)
+  const plain = content === 'archive' ? await decompressed(context, file) : file
+  const files = { file: plain, ...(initrd !== '' && { initrd }) }
+  // Laptops often build for another processor by mistake. On a node, release 0.1.1 took every archive.
+  const input = { ...rest, content, hasInitrd: initrd !== '', anyPlatform: isOnNode(context) }
+  return await sendCommand(context, 'hypervisor', UPLOAD, input, { ...options, files, crossCheck: true })
+}
+
+/**
+ * `hivemind image import`. The agent on this machine reads disks and kernels by itself.
+ *
+ * @returns null if it is no upload
+ */
+export async function importByUpload (
+  context: Context, input: unknown, options: SendOptions
+): Promise<RoleReply | null> {
+  const { demo, ...image } = input as LocalImage & { readonly demo?: boolean }
+  const { file = '' } = image
+  const isOwnNode = isOnNode(context) && options.on === undefined
+  if (demo === true || file === '' || /^https?:\/\//i.test(file)) return null
+  const found = await contentOf(image).catch((error: Error) => error)
+  // It may be on the node, where only root reads it.
+  if (found instanceof Error && isOnNode(context)) return null
+  if (found instanceof Error) throw usageError(`cannot read ${file}: ${found.message}`)
+  if (isOwnNode && found === 'any') return null
+  const canBeWhole = isOnNode(context) && found !== 'layout' && image.tag === undefined
+  try { return await uploadImage(context, image, options) } catch (error) {
+    if (!(error instanceof HivemindError) || !canBeWhole) throw error
+    // Until an upgrade from 0.1.1 is finished, a node keeps an archive as one file.
+    if (['HIVE_UPGRADE_PENDING', 'HIVE_ROLE_ASK'].includes(error.code)) return null
+    if (error instanceof DecompressionError) return null
+    if (error.code === 'HIVE_ROLE_DECLINED' && await isUsedWhole(context, image.name)) return null
+    throw error
+  }
+}
+
+/**
+ * Whether guests use an image of that name that is one file, as release 0.1.1 made them. With layers the same archive
+ * has another hash, and could not replace it.
+ */
+async function isUsedWhole (context: Context, name: string): Promise<boolean> {
+  const reply = await sendCommand(context, 'placement', SHOW, { name }, { on: undefined }).catch(() => null)
+  if (reply?.type !== 'reply') return false
+  const { layers = [], guests = [] } = reply.reply.item.answer as Partial<Record<string, readonly string[]>>
+  return layers.length === 0 && guests.length > 0
+}
+
+async function contentOf ({ file, initrd = '', parameters = '' }: LocalImage): Promise<Content> {
+  const found = statSync(file)
+  if (found.isDirectory()) return 'layout'
+  if (!found.isFile()) throw new Error('it is neither a file nor a directory')
+  const head = await headOf(await compressionOf(file) === null ? createReadStream(file) : decompress(file))
+  return head.toString('latin1', 257, 262) === 'ustar' && initrd + parameters === '' ? 'archive' : 'any'
+}
+
+async function headOf (chunks: AsyncIterable<Buffer>): Promise<Buffer> {
+  let head = Buffer.alloc(0)
+  for await (const chunk of chunks) {
+    head = Buffer.concat([head, chunk])
+    if (head.length >= TAR_HEADER_BYTES) break
+  }
+  return head
+}
+
+async function compressionOf (file: string): Promise<'gzip' | 'zstd' | null> {
+  const magic = (await headOf(createReadStream(file))).toString('hex', 0, 4)
+  return magic.startsWith('1f8b') ? 'gzip' : magic === '28b52ffd' ? 'zstd' : null
+}
+
+async function * decompress (file: string): AsyncGenerator<Buffer, void, void> {
+  // Reading the result throws its errors.
+  if (await compressionOf(file) === 'gzip') return yield * connect(createReadStream(file), createGunzip(), () => {})
+  // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
+  for (let [start, { size }] = [0, statSync(file)]; start < size;) {
+    const unzip = createZstdDecompress()
+    yield * connect(createReadStream(file, { start }), unzip, () => {})
+    start += unzip.bytesWritten || size
+  }
+}
+
+/** A node can only pick layers out of an archive that is not compressed. */
+async function decompressed ({ closing, progress, io }: Context, file: string): Promise<string> {
+  if (await compressionOf(file) === null) return file
+  const directory = temporaryDirectory('image', dirname(file))
+  closing.push(() => rmSync(directory, { recursive: true, force: true }))
+  progress.step('decompressing it')
+  const plain = join(directory, 'image.tar')
+  await pipeline(decompress(file), createWriteStream(plain), { signal: io.stop }).catch((error: Error) => {
+    rmSync(plain, { force: true }) // It may have filled the disk.
+    const problem = usageError(`cannot decompress ${file} into ${directory}: ${error.message}`)
+    throw io.stop.aborted ? problem : new DecompressionError(problem.details)
+  })
+  return plain
+}
+
+async function checkHash (file: string, expected: string): Promise<void> {
+  if (statSync(file).isDirectory()) throw usageError('--sha256 is for a file, and this is a directory')
+  const hash = createHash('sha256')
+  await pipeline(createReadStream(file), hash)
+  const found = hash.digest('hex')
+  if (found !== expected.toLowerCase())
+    throw usageError(`the file has the SHA-256 ${found}, expected ${expected}. Nothing was imported`)
+}

@@ -1,0 +1,26 @@
+/** What `placement` tells `hivemind doctor` and `hivemind node drain --dry-run` about the nodes that run guests. */
+import type { Role } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import type { DoctorExtension, DrainForecast } from '@hivemind/command/clients'
+import { askWarnings } from '@hivemind/command/roles'
+
+const hasPlacement = (roles: readonly Role[]): boolean => roles.some(({ name }) => name === 'placement')
+
+export const doctor: DoctorExtension = {
+  warnings: async (roles, client) => hasPlacement(roles) ? await askWarnings(client, 'placement') : []
+}
+
+/** @returns undefined if `placement` cannot tell */
+export async function forecastDrain (context: Context, node: string): Promise<DrainForecast | undefined> {
+  const client = await context.client()
+  if (!hasPlacement((await client.call('role-list')).items)) return { stranded: [], interrupted: [] }
+  try {
+    const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input: { node }, reads: true })
+    return reply.type === 'reply' ? reply.reply.item.answer as unknown as DrainForecast : undefined
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    context.progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)
+    return undefined
+  }
+}

@@ -1,0 +1,89 @@
+/** The section `networks` of a configuration file: networks of guests, with the defaults of `network add`. */
+import { NAMES } from '@hivemind/base'
+import {
+  ask, type Change, type Cluster, type Entry, nameOf, type Outcome, oneByOne, pickFields, presentOf, type RoleSection,
+  removeResource, repeated, type Section, type Session, type Spec, shippedRows, stateOf, writeResource
+} from '@hivemind/command/configuration'
+import { defaultGateway, freeVxlan, GUEST_KINDS } from '@hivemind/contracts'
+import * as z from 'zod'
+
+const ROLE = 'placement'
+const KIND = GUEST_KINDS.network
+
+const schema = z.strictObject({
+  subnet: z.cidrv4('expected an IPv4 network, such as 10.20.0.0/16'),
+  gateway: z.union([z.ipv4(), z.literal('none')], 'expected an IPv4 address, or none'),
+  nameServers: z.array(z.ipv4()).max(4),
+  range: z.string().max(31),
+  bridge: z.string().max(15),
+  vxlan: z.int().min(1).max(16_777_215),
+  encrypted: z.boolean()
+}).partial().required({ subnet: true })
+const FIELDS = Object.keys(schema.shape)
+
+function boundsOf ({ subnet }: Spec): readonly [first: number, last: number] {
+  const [address = '', prefix] = String(subnet).split('/')
+  const first = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
+  return [first, first + 2 ** (32 - Number(prefix)) - 1]
+}
+
+const isBridged = ({ bridge = '' }: Spec): boolean => bridge !== ''
+
+const gatewayOf = (fields: Spec): string => defaultGateway(String(fields['subnet']), isBridged(fields))
+
+const specOf = (fields: Spec): Spec => pickFields(
+  fields, FIELDS.filter(name => name !== 'vxlan' || !isBridged(fields)),
+  { gateway: gatewayOf(fields), nameServers: [], range: '', bridge: '', encrypted: false })
+
+const list: Section['list'] = cluster => shippedRows(cluster, KIND).map(row =>
+  presentOf(row, row.name, specOf({ vxlan: 1, ...row.definition, gateway: row.definition['gateway'] || 'none' })))
+
+export const section: RoleSection = {
+  order: 10,
+  path: ['networks'], noun: 'network', kind: KIND, schema, keyOf: nameOf(NAMES.resource), specOf, list, complete,
+  clashes: entries => [
+    ...repeated(entries, ({ spec: { vxlan } }) => vxlan === undefined ? [] : [String(vxlan)],
+      ({ key }) => `vxlan: the network ${key} has the same number`),
+    ...overlaps(entries)
+  ],
+  roleOf: () => ROLE,
+  dependsOn: [],
+  perform: oneByOne(send)
+}
+
+/** A network without a number keeps its own, or gets the smallest free one. */
+function complete (entries: readonly Entry[], cluster: Cluster): readonly Entry[] {
+  const numbers = new Map(list(cluster).map(({ key, spec }) => [key, spec['vxlan']]))
+  const used = new Set([...numbers.values(), ...entries.map(({ spec }) => spec['vxlan'])])
+  return entries.map(entry => {
+    if (isBridged(entry.spec) || 'vxlan' in entry.spec) return entry
+    const vxlan = numbers.get(entry.key) ?? freeVxlan(used)
+    used.add(vxlan)
+    return { ...entry, spec: { ...entry.spec, vxlan } }
+  })
+}
+
+function overlaps (entries: readonly Entry[]): ReturnType<typeof repeated> {
+  const sorted = entries.toSorted((one, other) => boundsOf(one.spec)[0] - boundsOf(other.spec)[0])
+  return sorted.flatMap(({ spec, place }, at) => {
+    const before = sorted[at - 1]
+    return before === undefined || boundsOf(before.spec)[1] < boundsOf(spec)[0]
+      ? []
+      : [{ ...place, message: `subnet: ${spec['subnet']} overlaps with the network ${before.key}` }]
+  })
+}
+
+async function send (change: Change, session: Session): Promise<Outcome> {
+  const { key: name, wanted, present } = change
+  if (wanted === undefined) {
+    await ask({ ...session, isTrial: true }, ROLE, 'network-remove', { name }) // It refuses one with guests.
+    return await removeResource(change, session)
+  }
+  if (session.isTrial && present === undefined) {
+    const { nameServers: dns, ...options } = wanted.spec
+    await ask(session, ROLE, 'network-add', { name, dns, ...options })
+  }
+  const { gateway = gatewayOf(wanted.spec), ...rest } = wanted.spec
+  const definition = { ...stateOf(present, FIELDS), ...rest, ...gateway !== 'none' && { gateway } }
+  return await writeResource(change, { kind: KIND, name, definition }, session)
+}

@@ -1,0 +1,144 @@
+/**
+ * `hivemind vm export` and `vm import`, which carry the archive of a guest between a hypervisor and this machine. For
+ * an export, `placement` first names the node of the guest. After an import, it defines the guest.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync, statSync } from 'node:fs'
+import { open, rename, rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { RoleReply } from '@hivemind/api'
+import { EXIT, HivemindError } from '@hivemind/base'
+import { commandPermission, shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
+import {
+  errorFromProblem, reasonOption, STDOUT, showFileResult, standardOutput, type WriteContent
+} from '@hivemind/command/output'
+import { answerTextOf, isRow, sendCommand, showAnswer } from '@hivemind/command/roles'
+import { formatSize, syncDirectory } from '@hivemind/system'
+
+const EXPORT = {
+  name: 'vm export',
+  ask: 'vm-export',
+  reads: true,
+  fields: [],
+  next: { role: 'hypervisor', ask: 'export', reads: false }
+} as const
+
+export const vmExport = defineCommand({
+  name: 'vm export',
+  role: 'placement',
+  permission: commandPermission('placement', { permission: { needs: 'viewer' }, next: EXPORT.next }),
+  about: 'Write a guest with its definition, disks and volumes to a file of this machine.',
+  details: 'All is as it was at one moment. A virtual machine goes on running; a container pauses while its node ' +
+    'copies its files. The file needs no image of the cluster.',
+  examples: ['hivemind vm export db db.tar.gz'],
+  operands: [
+    { name: 'NAME', about: 'Name of the guest.' },
+    { name: 'FILE', about: 'File to write, which must not exist; or - for stdout.' }
+  ],
+  options: {},
+  async run ({ operands: [name = '', path = ''] }, context) {
+    const exportTo = async (write: WriteContent): Promise<Received> => await receive(
+      await sendCommand(context, 'placement', EXPORT, { guest: name }, { on: undefined }), write, context)
+    const received = path === STDOUT ? await exportTo(standardOutput(context, 'binary')) : await toFile(path, exportTo)
+    showFileResult(context, path, {
+      kind: 'GuestExport',
+      item: { name, file: path, ...received },
+      text: () => `exported ${name} to ${path === STDOUT ? 'stdout' : path}, ${formatSize(received.bytes)}`
+    })
+    return EXIT.ok
+  }
+})
+
+interface Received { readonly bytes: number, readonly sha256: string }
+
+/** The file gets its name only when it is complete. */
+async function toFile (path: string, exportTo: (write: WriteContent) => Promise<Received>): Promise<Received> {
+  if (existsSync(path)) throw usageError(`${path} exists already`, 'Remove it, or choose another name.')
+  const begun = `${path}.part`
+  const file = await open(begun, 'w', 0o600).catch((error: Error) => {
+    throw usageError(`cannot write ${path}: ${error.message}`, 'Choose another place.')
+  })
+  try {
+    const received = await exportTo(async chunk => await file.appendFile(chunk))
+    await file.sync()
+    await rename(begun, path)
+    syncDirectory(dirname(path))
+    return received
+  } finally {
+    await file.close()
+    await rm(begun, { force: true })
+  }
+}
+
+/** The last value has the hash of all before it. */
+async function receive (reply: RoleReply, write: WriteContent, { progress, io }: Context): Promise<Received> {
+  const hash = createHash('sha256')
+  let bytes = 0
+  let wanted: unknown
+  for await (const { value, problem } of reply.type === 'stream' ? reply.rows : []) {
+    if (problem !== undefined) throw new HivemindError(errorFromProblem(problem))
+    if (typeof value === 'string') progress.step(value)
+    if (!isRow(value)) continue
+    const chunk = Buffer.from(String(value['data'] ?? ''), 'base64')
+    hash.update(chunk)
+    await write(chunk)
+    bytes += chunk.length
+    wanted = value['sha256']
+  }
+  progress.clear()
+  throwIfInterrupted(io.stop, 'The export is incomplete, and no file was kept.')
+  const sha256 = hash.digest('hex')
+  if (wanted !== sha256) throw new HivemindError(errorOf('HIVE_CLI_ROLE', 'the archive has not arrived completely'))
+  return { bytes, sha256 }
+}
+
+const IMPORT = {
+  name: 'vm import',
+  ask: 'import',
+  reads: false,
+  fields: [],
+  next: { role: 'placement', ask: 'vm-import', reads: false }
+} as const
+
+export const vmImport = defineCommand({
+  name: 'vm import',
+  role: 'placement',
+  permission: shippedPermission('hypervisor', IMPORT.ask),
+  about: 'Make a stopped guest, with its disks and volumes, from a file that vm export has written.',
+  details: 'Under another name it is a clone: it gets new addresses, and its volumes have that name in front. ' +
+    'A clone has no aliases, services or published ports. Under its old name, the guest keeps its addresses if they ' +
+    'are free. An imported virtual machine has complete disks and no image, unless that is a kernel. With --replace, ' +
+    'what runs is restarted on the imported data, also if its node is lost, and the data that this replaces is kept.',
+  examples: [
+    'hivemind vm import db.tar.gz', 'hivemind vm import db.tar.gz db-test --on b --network test',
+    'hivemind vm import db.tar.gz --replace'
+  ],
+  operands: [
+    { name: 'FILE', about: 'File on this machine.' },
+    { name: 'NAME', about: 'Name of the guest; by default the one that it had.', optional: true }
+  ],
+  options: {
+    on: { kind: 'text', value: 'NODE', about: 'Node that gets the guest; by default the hypervisor that answers.' },
+    network: {
+      kind: 'text',
+      value: 'NETWORK',
+      repeats: ',',
+      about: 'Networks instead of those that it had; "" for none.'
+    },
+    storage: { kind: 'text', value: 'STORAGE', about: 'Storage instead of the one that it had.' },
+    replace: {
+      kind: 'flag', about: 'Take the place of the guest and volumes that exist, or return volumes to their application.'
+    },
+    reason: reasonOption
+  },
+  async run ({ operands: [archive = '', name], options: { on, network, storage, replace, reason } }, context) {
+    if (statSync(archive, { throwIfNoEntry: false })?.isFile() !== true)
+      throw usageError(`there is no file ${archive}`, 'Name a file that hivemind vm export has written.')
+    if (replace && name !== undefined)
+      throw usageError('with --replace, the guest has the name that is in the archive', 'Leave out the name.')
+    const input = { name, storage, network: network?.split(',').filter(one => one !== ''), ...replace && { replace } }
+    const reply = await sendCommand(context, 'hypervisor', IMPORT, input, { on, reason, files: { archive } })
+    return await showAnswer(context, reply, { reason }, answerTextOf({ name: IMPORT.name, columns: ['message'] }))
+  }
+})

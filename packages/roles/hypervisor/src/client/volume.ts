@@ -1,0 +1,108 @@
+/** `hivemind volume promote`: shows what would be lost, asks, gives the order, and follows it. */
+import { EXIT, HivemindError } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
+import { askHolder, withRetries } from '@hivemind/command/roles'
+import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
+
+const ROLE = 'placement'
+const ASK = 'volume-promote'
+const POLL_MS = 250
+/** How long it waits for the containers, once the volumes are switched. */
+const START_MS = 180_000
+const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
+const MAY_GO_ON = 'The cluster may have the order: hivemind volume list.'
+
+const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
+
+function planText (plan: PromotionPlan): string {
+  const { from, to, losesAfter, reinstalls } = plan
+  const loss = losesAfter === null
+    ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
+    : `What was written after ${new Date(losesAfter).toISOString()} ` +
+      `(${formatDuration(Math.max(0, Date.now() - losesAfter))} ago) is lost. The old copy is kept on ${from || 'its node'}.`
+  return [
+    `The standby on ${to} takes the place of ${namesIn(plan)}.`, loss,
+    ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]
+  ].map(printable).join('\n')
+}
+
+const progressOf = async (context: Context, { volumes, containers }: PromotionPlan, abortHint: string) =>
+  await withRetries(context, abortHint, async () => await askHolder<PromotionProgress>(
+    context, ROLE, 'volume-promotion', { id: volumes[0]?.id, containers }, { reads: true }))
+
+/** It is never repeated, because a second order could promote the next standby. @returns the plan that is followed */
+async function sendOrder (
+  context: Context, planned: PromotionPlan, order: object, reason: string | undefined
+): Promise<PromotionPlan> {
+  try {
+    return await askHolder<PromotionPlan>(context, ROLE, ASK, order, reasonOf(reason))
+  } catch (error) {
+    if (!(error instanceof HivemindError) || error.details.changed !== 'unknown') throw error
+    if ((await progressOf(context, planned, MAY_GO_ON)).phase !== 'failed') return planned // Only the answer was lost.
+    throw new HivemindError({ ...error.details, hint: MAY_GO_ON })
+  }
+}
+
+/** @returns how far it is when it has ended, or the time is up */
+async function follow (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
+  let endMs = performance.now() + waitMs
+  for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
+    throwIfInterrupted(context.io.stop, GOES_ON)
+    const progress = await progressOf(context, plan, GOES_ON)
+    if (progress.phase === 'done' || progress.phase === 'failed' || performance.now() >= endMs) return progress
+    if (progress.phase === 'starting') endMs = Math.min(endMs, performance.now() + START_MS)
+    const text = printable(progress.problem || progress.phase)
+    if (text !== shown) context.progress.step(text)
+    shown = text
+  }
+}
+
+function endText (plan: PromotionPlan, { phase, problem }: PromotionProgress): string {
+  const promoted = `promoted ${namesIn(plan)} on ${plan.to}`
+  if (phase === 'done') return promoted
+  if (phase === 'starting') return printable(`${promoted}, but not all containers work: ${problem || 'see hivemind status'}`)
+  return printable(phase === 'failed' ? `${namesIn(plan)}: ${problem}` : `${problem || `still ${phase}`}. ${GOES_ON}`)
+}
+
+export const volumePromote = defineCommand({
+  name: 'volume promote',
+  role: ROLE,
+  permission: shippedPermission(ROLE, ASK),
+  about: 'Let the standby of a volume take its place, so that its containers run on that node.',
+  details: 'If the node of the volume is unreachable, what was written since the last transfer is lost. Otherwise ' +
+    'nothing is. Volumes that run together are promoted together. Exit code 10 means that the promotion was given ' +
+    'up, or that the containers did not work in time.',
+  examples: ['hivemind volume promote shop_data --dry-run', 'hivemind volume promote shop_data'],
+  operands: [{ name: 'NAME', about: 'Name of the volume.' }],
+  options: {
+    force: {
+      kind: 'flag',
+      about: 'Take the standby as it is, although the old node is reachable or the new one lacks room for the containers.'
+    },
+    wait: { kind: 'duration', value: 'TIME', default: '15m', about: 'Maximum time to wait for the promotion.' },
+    yes: yesOption, 'dry-run': checkOption, reason: reasonOption
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    const { force, wait, yes } = options
+    const { output } = context
+    const planned = await withRetries(context, 'No promotion was ordered.', async () =>
+      await askHolder<PromotionPlan>(context, ROLE, ASK, { name, force }, { dryRun: true }))
+    context.progress.clear()
+    if (options['dry-run']) {
+      output.show({ kind: 'VolumePromotionPlan', item: planned, text: () => planText(planned) })
+      return EXIT.ok
+    }
+    if (output.form === 'table') output.write(`${planText(planned)}\n`)
+    await confirm(context, yes, name, `promote the standby of ${name}`)
+    // The node may have failed while the user was reading that nothing is lost.
+    const order = { name, force, lossless: planned.losesAfter === null }
+    const plan = await sendOrder(context, planned, order, options.reason)
+    const end = await follow(context, plan, wait)
+    context.progress.clear()
+    output.show({ kind: 'VolumePromotion', item: { ...plan, ...end }, text: () => endText(plan, end) })
+    return end.phase === 'done' ? EXIT.ok : EXIT.partial
+  }
+})

@@ -1,0 +1,73 @@
+/**
+ * The section `users` of a configuration file: the users of the ssh proxies. A file may have thousands of them, so they
+ * go to the role `accounts` in batches, which it checks and writes.
+ */
+import { HivemindError } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
+import {
+  ask, type Change, nameOf, outcomeOf, pickFields, presentOf, type Report, type RoleSection, repeated, type Session,
+  type Spec, shippedRows, sourceTags
+} from '@hivemind/command/configuration'
+import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
+
+const ROLE = 'accounts'
+const FIELDS = Object.keys(userSettings.shape)
+const DEFAULTS: Spec = userSettings.parse({})
+/** Well below the limit of a request. */
+const BATCH_BYTES = 1024 * 1024
+/** A key in Base64 begins with the length of the name of its type (RFC 4253 6.6). */
+const KEY = /\sAAAA[\w+/=]{40,}/
+
+const keysOf = ({ keys = [] }: Spec): readonly string[] => keys as readonly string[]
+
+export const section: RoleSection = {
+  order: 50,
+  path: ['users'], noun: 'user', kind: USER.name, isPublic: true, schema: userSettings,
+  keyOf: nameOf({ pattern: /^[a-z0-9][a-z0-9._-]{0,62}$/, expected: 'up to 63 lower-case letters, digits and ._-' }),
+  specOf (fields) {
+    if (keysOf(fields).every(key => KEY.test(key))) return pickFields(fields, FIELDS, DEFAULTS)
+    throw new SyntaxError('keys: expected public keys, each as the line of its .pub file')
+  },
+  list: cluster => shippedRows(cluster, USER.name)
+    .map(row => presentOf(row, row.name, pickFields(row.definition, FIELDS, DEFAULTS))),
+  clashes: entries => repeated(entries, ({ spec }) => keysOf(spec).map(key => KEY.exec(key)?.[0].trim() ?? key),
+    ({ key }) => `keys: the user ${key} has the same key`),
+  roleOf: () => ROLE,
+  dependsOn: [],
+  async perform (changes, session, report) {
+    // Those who give up a key come before those who may get it.
+    const rank = ({ wanted, present }: Change): number => wanted === undefined ? 0 : present === undefined ? 2 : 1
+    for (const batch of batchesOf(changes.toSorted((one, other) => rank(one) - rank(other))))
+      if (session.context.io.stop.aborted || !await send(batch, session, report)) return
+  }
+}
+
+function * batchesOf (changes: readonly Change[]): Generator<readonly Change[]> {
+  let [from, bytes] = [0, 0]
+  for (const [at, { wanted }] of changes.entries()) {
+    bytes += Buffer.byteLength(JSON.stringify(wanted?.spec ?? {}))
+    if (bytes < BATCH_BYTES && at + 1 - from < USER_BATCH_MAX && at + 1 < changes.length) continue
+    yield changes.slice(from, at + 1)
+    ;[from, bytes] = [at + 1, 0]
+  }
+}
+
+/** @returns whether to go on */
+async function send (batch: readonly Change[], session: Session, report: Report): Promise<boolean> {
+  const users = batch.map(({ key, wanted, present }) =>
+    ({ name: key, version: present?.version ?? 0, settings: wanted?.spec ?? null }))
+  try {
+    const { refused, isWritten } =
+      await ask<UserBatchAnswer>(session, ROLE, 'user-apply', { users, tags: sourceTags(session) })
+    const problems = new Map(refused.map(({ name, problem }) => [name, problem]))
+    for (const change of batch) {
+      const problem = problems.get(change.key)
+      if (problem !== undefined) report(change, { error: new HivemindError(errorOf('HIVE_CLI_USAGE', problem)) })
+      else if (isWritten || session.isTrial) report(change, {})
+    }
+    return session.isTrial || refused.length === 0
+  } catch (error) {
+    for (const change of batch) report(change, outcomeOf(error))
+    return session.isTrial
+  }
+}

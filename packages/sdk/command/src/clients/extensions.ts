@@ -1,0 +1,84 @@
+/**
+ * The points at which the client of a role takes part in a command of the core. An extension is called whether or not
+ * its role is enabled.
+ */
+import type { Client, Explanation, Role } from '@hivemind/api'
+import type { ExitCode } from '@hivemind/base'
+import type { LogLine } from '@hivemind/contracts'
+import type { RoleSection } from '../configuration/section.ts'
+import type { Context } from '../context.ts'
+import type { Row } from '../health/checks.ts'
+import type { Warning } from '../roles/role-queries.ts'
+import type { Style } from '../terminal/style.ts'
+
+export interface Extensions {
+  /** A section of the file that `plan`, `apply` and `export` work with. */
+  readonly 'configuration': RoleSection
+  readonly 'doctor': DoctorExtension
+  readonly 'why': WhyExtension
+  /** Tell what a drain would do to the guests of a node. Resolves with undefined if that is not known. */
+  readonly 'node drain --dry-run': (context: Context, nodeId: string) => Promise<DrainForecast | undefined>
+  /** Wait until a drained node is ready to get work again. */
+  readonly 'node drain --undo': (context: Context, nameOrId: string) => Promise<void>
+  /** Shut down the guests of a node whose agent has stopped. Resolves with the guests that were running. */
+  readonly 'agent stop --guests': (dataDir: string) => Promise<readonly StoppedGuest[]>
+  /** Throw if the cluster cannot enforce a token that is limited to some applications. */
+  readonly 'access-token create --apps': (client: Client) => Promise<void>
+  /** Do what must be done before the admin discards the old recovery key. */
+  readonly 'secret rotate': (context: Context) => Promise<void>
+  /** Test the newest backup of an application, and show the result. */
+  readonly 'backup verify --app': (context: Context, app: string) => Promise<ExitCode>
+  /** Read the keys of the repository from which a cluster is to be restored. */
+  readonly 'backup restore': (context: Context, options: RepositoryOptions) => Promise<BackupSource>
+}
+
+/** Each function gets the roles that are enabled. */
+export interface DoctorExtension {
+  readonly checks?: (roles: readonly Role[]) => readonly Row[]
+  /** Advice that only `--production` shows, because a cluster that ignores it is still healthy. */
+  readonly productionChecks?: (roles: readonly Role[], client: Client) => Promise<readonly Row[]>
+  /** A warning is left out if the cluster already reports a problem with the same object. */
+  readonly warnings?: (roles: readonly Role[], client: Client) => Promise<readonly Warning[]>
+}
+
+export interface WhyExtension {
+  /** Names of objects that the user's text may stand for. They are tried in order if the agent does not know it. */
+  readonly objectNames?: (text: string) => readonly string[]
+  /** Lines of logs that explain a failure. Resolves with undefined if logs would add nothing to the explanation. */
+  readonly loggedErrors?: (context: Context, explanation: Explanation) => Promise<readonly LogLine[] | undefined>
+}
+
+export interface DrainForecast {
+  /** The guests that fit nowhere else. */
+  readonly stranded: ReadonlyArray<{ readonly name: string, readonly reason: string }>
+  /** The containers that stop while their volumes move. */
+  readonly interrupted: readonly string[]
+}
+
+/** `problem` is empty for a guest that has shut down. */
+export interface StoppedGuest { readonly name: string, readonly problem: string }
+
+export interface RepositoryOptions {
+  readonly location: string
+  readonly keysFile: string | undefined
+  readonly recoveryKeyFile: string | undefined
+}
+
+export interface BackupSource {
+  readonly recoveryKey: string
+  /** Fetch the newest backup of the cluster into a directory. @returns the path of the file */
+  readonly download: (directory: string) => Promise<string>
+  /** Let the restored cluster read the repository. @param roles - the roles that run in that cluster */
+  readonly reconnect: (roles: readonly string[]) => Promise<ExitCode>
+}
+
+/** A command of `hivemind-lite` that sends one read-only query to a role, which exports it as `./lite-client`. */
+export interface LiteQuery {
+  readonly name: string
+  readonly about: string
+  /** As the usage shows them, with optional operands in brackets. */
+  readonly operands: readonly string[]
+  readonly request: (operands: readonly string[]) => { role: string, ask: string, input: object }
+  readonly text: (answer: unknown, style: Style) => string
+  readonly exitCode: (answer: unknown) => ExitCode
+}

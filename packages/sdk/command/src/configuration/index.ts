@@ -1,0 +1,3 @@
+/** What a section of a configuration file is written with. */
+export * from './resources.ts'
+export * from './section.ts'

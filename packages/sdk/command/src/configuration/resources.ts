@@ -1,0 +1,72 @@
+/**
+ * Helpers for sections whose entries are resources. A section checks a change with a dry run of its role's command, and
+ * then writes the resource itself. That way a write fails if the resource has changed since the plan, and a new
+ * resource gets the tag of its source in the same log entry.
+ */
+import type { Resource } from '@hivemind/api'
+import { shippedRoleOf } from '@hivemind/catalogue'
+import { dryRunOf } from '../output/reply.ts'
+import type { Change, Cluster, Outcome, Present, Session, Spec } from './section.ts'
+
+/** Its value is the name of the source that created a resource. */
+export const SOURCE_TAG = 'hivemind-source'
+export const APP_TAG = 'hivemind-app'
+/** A role may ask a provider, or test the configuration of a program. */
+const ASK_MS = 60_000
+
+export const sourceTags = ({ source }: Pick<Session, 'source'>): Record<string, string> =>
+  source === undefined ? {} : { [SOURCE_TAG]: source }
+
+/** The resources of a kind of a shipped role; none if a team's role has a kind of that name. */
+export function shippedRows ({ roles, resources }: Cluster, kind: string): readonly Resource[] {
+  const isOfTeam = roles.some(({ name, source, kinds }) =>
+    kinds.some(one => one.name === kind) && shippedRoleOf(name, source) === undefined)
+  return isOfTeam ? [] : resources.get(kind) ?? []
+}
+
+export function presentOf (row: Resource, key: string, spec: Spec): Present {
+  const { version, tags: { [SOURCE_TAG]: source, [APP_TAG]: app }, parentName } = row
+  const owner = app === undefined ? parentName || undefined : `the application ${app}`
+  return { key, spec, version, source, owner, row }
+}
+
+/** What a definition has beside the fields of the file: state, which a change must keep. */
+export const stateOf = (present: Present | undefined, fields: readonly string[]): Spec =>
+  Object.fromEntries(Object.entries(present?.row?.definition ?? {}).filter(([name]) => !fields.includes(name)))
+
+/** Send a request to a role; in a trial, without an effect. */
+export async function ask<Answer> (
+  { client, context, reason, isTrial }: Session, role: string, name: string, input: object
+): Promise<Answer> {
+  const body = { input: input as Spec, reason, ...dryRunOf(isTrial) }
+  const deadlineMs = Math.max(context.globals.timeout, ASK_MS)
+  const { item } = await client.call('role-ask', { params: { name: role, ask: name }, body }, { deadlineMs })
+  return item.answer as Answer
+}
+
+interface Written {
+  readonly kind: string
+  readonly name: string
+  readonly definition: Spec
+  readonly keys?: string[]
+}
+
+/** Create or change a resource. */
+export async function writeResource ({ present }: Change, written: Written, session: Session): Promise<Outcome> {
+  const { client, reason, isTrial } = session
+  const terms = { reason, ...dryRunOf(isTrial) }
+  if (present?.row === undefined)
+    await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })
+  else {
+    const body = { definition: written.definition, version: present.version, ...terms }
+    await client.call('resource-change', { params: { name: present.row.id }, body })
+  }
+  return {}
+}
+
+export async function removeResource ({ present }: Change, { client, reason, isTrial }: Session): Promise<Outcome> {
+  if (isTrial || present?.row === undefined) return {}
+  const { id: name, version } = present.row
+  await client.call('resource-remove', { params: { name }, query: { version, reason } })
+  return {}
+}
