@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util'
 import { type Control, exportState, importState } from '@hivemind/control'
 import { decodeState } from '@hivemind/wire'
 import { apply, asking, founded } from '../packages/core/control/test/entries.ts'
-import { encodeSnapshot } from '../packages/node/agent/src/storage/snapshot-encoding.ts'
+import { encodeSnapshot } from '../packages/node/agent/src/storage/snapshot-store.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 /** Limit for the time that the event loop may be blocked while a state is exported and encoded. */

@@ -14,7 +14,7 @@ import { NO_CHAIN } from '@hivemind/wal'
 import { decodeFrame, decodeJoinReply, decodePullFrame, encodeFrame, encodePull } from '@hivemind/wire'
 import { NO_HANDLERS } from '../../packages/node/agent/src/membership/join-preflight.ts'
 import { joinFrame } from '../../packages/node/agent/src/membership/token-signature.ts'
-import { kernelTools } from '../../packages/node/agent/src/runtime/kernel-tools.ts'
+import { kernelTools } from '../../packages/node/agent/src/runtime/bootstrap.ts'
 import { VERSION } from '../../packages/node/agent/src/version.ts'
 
 export const TICK_MS = 20

@@ -27,7 +27,7 @@ export async function readShippedRoles (root: string): Promise<readonly ShippedR
   return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages/roles', folder))))).flat()
 }
 
-interface RoleModule extends Pick<ShippedRole, 'monitoring'> {
+interface RoleModule extends Pick<ShippedRole, 'monitoring' | 'compat'> {
   readonly role?: Role
   readonly kinds?: readonly object[]
 }
@@ -36,9 +36,12 @@ async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
   const { name, exports } = readManifest(folder)
   const modules = Object.keys(exports).filter(path => !/^\.\/lab-|client$/.test(path)).map(path => name + path.slice(1))
   const loaded = await Promise.all(modules.map(async module => ({ module, ...await import(module) as RoleModule })))
-  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring }) => role === undefined
+  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, compat }) => role === undefined
     ? []
-    : [{ ...entryOf(module, role, [...Object.values(contracts), ...kinds]), ...monitoring && { monitoring } }])
+    : [{
+      ...entryOf(module, role, [...Object.values(contracts), ...kinds]),
+      ...monitoring && { monitoring }, ...compat && { compat }
+    }])
   if (main === undefined) throw new Error(`${name} exports no "role"`)
   return companion === undefined ? [main] : [{ ...main, companion: companion.name }, companion]
 }

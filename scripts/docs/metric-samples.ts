@@ -3,7 +3,7 @@
  * The data has only the fields that this code reads.
  */
 import type { Metric } from '@hivemind/role'
-import { exposition } from '../../packages/node/agent/src/monitoring/metrics.ts'
+import { exposition } from '../../packages/node/agent/src/status/metrics.ts'
 import { backupMetrics } from '../../packages/roles/backup/src/problems.ts'
 import { certificateMetrics } from '../../packages/roles/certificates/src/metrics.ts'
 import { queryMetrics } from '../../packages/roles/dns/src/metrics.ts'

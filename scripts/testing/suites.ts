@@ -34,7 +34,7 @@ const COMPUTING: readonly string[] = [
   ...inPackage('sim', 'simulations determinism swim partial-partitions'),
   ...inPackage('wal', `bit-flips-active bit-flips-sealed truncated-file crash model.property commit-after-truncation
     throughput torn-vote`),
-  ...inPackage('agent', 'http/malformed-requests storage/search-index'),
+  ...inPackage('agent', 'http/malformed-requests history/search-index'),
   ...inPackage('compose', 'syntax.property'),
   ...inPackage('control', 'limits tasks.property exactly-once.property malformed-entries.property'),
   ...inPackage('feed', 'forged-messages.property convergence.property'),
@@ -51,8 +51,8 @@ const COMPUTING: readonly string[] = [
 
 /** They start many real processes or connections, and wait for their timers. */
 const WAITING: readonly string[] = [
-  ...inPackage('agent', `roles/roles roles/programs roles/role-sdk roles/writes roles/cleanup roles/account
-    roles/last-good-settings roles/process-limits roles/role-sleep
+  ...inPackage('agent', `roles/roles roles/footprint/programs roles/role-sdk roles/requests/writes roles/footprint/cleanup roles/account
+    roles/supervision/last-good-settings roles/supervision/process-limits roles/supervision/role-sleep
     processes/processes replication/log-client http/exactly-once`),
   ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),
   ...inPackage('role', 'scaffold lease'),

@@ -18,9 +18,9 @@ const SHARED: readonly SharedCode[] = [
     copy: /^import (?!type )[^']*'node:child_process'|\('node:child_process'\)/m,
     use: 'run or runSync of @hivemind/system, unless the process lives on or its output is a stream',
     except: [
-      'packages/node/agent/src/audit/syslog.ts',
+      'packages/node/agent/src/audit/audit-log.ts',
       'packages/node/agent/src/processes/spawn.ts',
-      'packages/node/agent/src/readiness.ts',
+      'packages/node/agent/src/os/readiness.ts',
       'packages/sdk/command/src/local-agent/offline.ts',
       'packages/node/cli/src/agent/start.ts',
       'packages/roles/deployer/src/client/images/builder.ts',

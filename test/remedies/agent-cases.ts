@@ -11,7 +11,7 @@ import {
   COMPARED_FILE, DROPPED_FILE, DroppedEntries, oldLogFindings, splitFindings
 } from '../../packages/node/agent/src/monitoring/recovery-findings.ts'
 import { RecoveryKeyCheck } from '../../packages/node/agent/src/monitoring/recovery-key-findings.ts'
-import { roleFindings, upgradeFindings } from '../../packages/node/agent/src/monitoring/role-findings.ts'
+import { roleFindings, upgradeFindings } from '../../packages/node/agent/src/roles/role-reports.ts'
 import { ROLE_PROBLEMS_MAX, readProblems } from '../../packages/sdk/role/src/definition/problems.ts'
 import { casesOf, dryRun } from './case.ts'
 

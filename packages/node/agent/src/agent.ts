@@ -5,33 +5,31 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type ErrorDetails, EXIT, HivemindError, type NodeId } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
 import { libp2pNet } from '@hivemind/net'
-import { AddressMonitor } from './addresses/address-monitor.ts'
-import { listenWhenPossible } from './addresses/listening.ts'
+import { AddressMonitor, listenWhenPossible } from './addresses/address-monitor.ts'
 import { chooseAddresses, type NodeAddresses } from './addresses/node-addresses.ts'
 import { PeerSearch } from './addresses/peer-search.ts'
-import { ReachabilityCheck } from './addresses/reachability-check.ts'
-import { Broadcasts } from './broadcast/broadcasts.ts'
+import { ReachabilityCheck } from './addresses/reachability.ts'
+import { Broadcasts } from './calls/broadcasts.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
 import { CronLoader } from './cron/loader.ts'
 import { DebugSwitches } from './debug/debug-switches.ts'
 import { FactCollector } from './facts/fact-collector.ts'
 import { NodeUsage } from './facts/node-usage.ts'
 import { type HttpServer, startHttp } from './http/index.ts'
-import type { LocalNode } from './http/local-node.ts'
+import type { LocalNode } from './status/local-node.ts'
 import { createLocalNode } from './local-node.ts'
-import { type Logger, makeLog, standardOutput } from './logging.ts'
-import { recordRemoval } from './membership/removal.ts'
-import { LiteSocket, liteSocketOf } from './monitoring/lite-socket.ts'
+import { type Logger, makeLog, standardOutput } from './os/logging.ts'
+import { closeAll, closeStorage, isFrozen, recordRemoval, SHUTDOWN_MS } from './shutdown.ts'
+import { LiteSocket, liteSocketOf } from './lite/lite-socket.ts'
 import { Monitor } from './monitoring/monitor.ts'
-import { endProcess, printError } from './process-exit.ts'
+import { endProcess, printError } from './os/process-exit.ts'
 import { ProcessLoader } from './processes/loader.ts'
-import { notifySupervisor } from './readiness.ts'
+import { notifySupervisor } from './os/readiness.ts'
 import { RoleLoader } from './roles/loader.ts'
 import { type BootstrappedNode, bootstrap, persistMembership } from './runtime/bootstrap.ts'
 import { Runtime } from './runtime/runtime.ts'
 import { SecretService } from './secrets/service.ts'
 import { readSettings, type Settings } from './settings.ts'
-import { closeAll, closeStorage, isFrozen, SHUTDOWN_MS } from './shutdown.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import { openStorage, type Storage, writeCommitted } from './storage/startup-recovery.ts'
 import { VERSION } from './version.ts'
@@ -105,7 +103,9 @@ export class Agent {
     this.#secrets = new SecretService({ ...needs, directory, calls })
     this.#monitor = new Monitor({
       ...needs, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
-      node: () => this.#node, wal, notices: () => switches.notices(kernel.name)
+      history: () => this.#node, wal, notices: () => switches.notices(kernel.name),
+      exposition: async () =>
+        await (await import('./status/metrics.ts')).exposition({ node: this.#node, tickMs: settings.tickMs })
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({

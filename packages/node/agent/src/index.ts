@@ -1,3 +1,3 @@
 /** Error codes and types of the agent. The agent itself is a program: main.ts. */
 export { errors } from './errors.ts'
-export type * from './http/local-node.ts'
+export type * from './status/local-node.ts'

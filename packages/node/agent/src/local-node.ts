@@ -14,7 +14,7 @@ import type { CronLoader } from './cron/loader.ts'
 import { connectDebug } from './debug/debug-calls.ts'
 import type { DebugSwitches } from './debug/debug-switches.ts'
 import { errorOf } from './errors.ts'
-import type { AgentStatus, LocalNode, LogRow } from './http/local-node.ts'
+import type { AgentStatus, LocalNode, LogRow } from './status/local-node.ts'
 import type { Monitor } from './monitoring/monitor.ts'
 import { CODE_DIRECTORY } from './processes/account.ts'
 import type { ProcessLoader } from './processes/loader.ts'
@@ -83,7 +83,12 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     },
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
-    stop: reason => needs.stop(reason), askDebug: debugOf(needs, () => node), usage: needs.usage
+    stop: reason => needs.stop(reason), askDebug: connectDebug({
+      ...needs,
+      audit: needs.secrets.audit,
+      createReport: async () =>
+        await (await import('./status/debug-report.ts')).reportOf({ node, tickMs: needs.settings.tickMs })
+    }), usage: needs.usage
   }
   return node
 }
@@ -101,9 +106,6 @@ function copiesOf (needs: LocalNodeNeeds): Pick<LocalNode, 'exportState' | 'back
     }
   }
 }
-
-const debugOf = (needs: LocalNodeNeeds, node: () => LocalNode): LocalNode['askDebug'] =>
-  connectDebug({ ...needs, node, audit: needs.secrets.audit, tickMs: needs.settings.tickMs })
 
 const codeOf = ({ directory }: LocalNodeNeeds): { readonly code: ArchiveStore } =>
   ({ code: new ArchiveStore(directory.file(CODE_DIRECTORY)) })

@@ -1,9 +1,13 @@
-/** Shutdown: closes the parts of an agent in order. */
+/** The steps of a shutdown: closing the parts of an agent in order, and recording why the cluster has fenced it. */
 import { utimes } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Logger } from './logging.ts'
+import type { Logger } from './os/logging.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import type { Storage } from './storage/startup-recovery.ts'
+import type { Effect } from '@hivemind/kernel'
+import { printError } from './os/process-exit.ts'
+import type { SecretService } from './secrets/service.ts'
+import { writeQuarantine } from './storage/rejoin.ts'
 
 /** Limits of a shutdown, since a disk may hang. */
 export const SHUTDOWN_MS = {
@@ -46,5 +50,26 @@ export async function closeStorage (directory: DataDirectory, { wal, db }: Stora
   } finally {
     directory.markStopped()
     await db.close()
+  }
+}
+
+interface RemovalNeeds {
+  readonly directory: DataDirectory
+  readonly log: Logger
+  readonly secrets: Pick<SecretService, 'forgetIfRemoved'>
+}
+
+export function recordRemoval (
+  { error, laterBoot, rejoin, quarantine }: Effect & { type: 'fence' }, { directory, log, secrets }: RemovalNeeds
+): void {
+  if (laterBoot !== undefined) directory.skipBoots(laterBoot)
+  if (quarantine !== undefined) writeQuarantine(directory, error)
+  secrets.forgetIfRemoved(error)
+  if (rejoin !== undefined) {
+    log.warn({ code: error.code, peers: rejoin }, `${error.message}; the node archives its state and rejoins`)
+  } else {
+    directory.writeLastError(error)
+    log.error({ code: error.code, hint: error.hint }, error.message)
+    printError(error)
   }
 }

@@ -4,9 +4,9 @@
  * Until then it creates no identity, because the disk may be an image for several nodes.
  */
 import { existsSync, type FSWatcher, rmSync, watch } from 'node:fs'
-import { standardOutput } from './logging.ts'
-import { readRejoin } from './membership/rejoin.ts'
-import { notifySupervisor } from './readiness.ts'
+import { standardOutput } from './os/logging.ts'
+import { readRejoin } from './storage/rejoin.ts'
+import { notifySupervisor } from './os/readiness.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 
 /** Polling interval for systems that have no file watches left. */

@@ -54,3 +54,5 @@ export const role = defineRole({
   asks: asksOf(holder),
   samples: SAMPLES
 })
+
+export { compat } from './compat.ts'

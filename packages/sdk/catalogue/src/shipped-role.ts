@@ -40,6 +40,11 @@ export interface ShippedRole {
     /** Only an admin may mute its problems, and those that the agents find with it. */
     readonly adminOnly?: boolean
   }
+  /** What the agents must respect while members run earlier releases. Its module exports this beside the role. */
+  readonly compat?: {
+    /** While a member runs one of these releases, the role watches only these kinds of resources. */
+    readonly watches?: { readonly releases: readonly string[], readonly resources: readonly string[] }
+  }
   /** Debian's packages that it needs. */
   readonly systemPackages: readonly string[]
   readonly topics: readonly string[]

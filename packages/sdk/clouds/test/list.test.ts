@@ -7,7 +7,7 @@ import { accountSettings, CLOUD_NAMES, openServers } from '../src/index.ts'
 
 const PACKAGES = join(import.meta.dirname, '..', '..', '..')
 /** It recognises hypervisors by the vendors in their firmware, whether or not we have a client for them. */
-const VENDOR_NAMES = 'node/agent/src/facts/host-and-os.ts'
+const VENDOR_NAMES = 'node/agent/src/facts/machine.ts'
 
 t.test('only its own file and the list name a provider', async t => {
   const sources = globSync('*/*/src/**/*.ts', { cwd: PACKAGES, exclude: ['**/generated/**'] })

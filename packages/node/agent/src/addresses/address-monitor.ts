@@ -1,27 +1,35 @@
 /**
- * Follows the address of this machine while the agent runs, such as after a new DHCP lease: the node listens there and
- * advertises it.
- *
- * Compares the network interfaces every few seconds. Only when an address in use is gone does it choose anew.
+ * Keeps the node listening on an address that this machine has. At startup the agent waits for an address that is not
+ * assigned yet, or a port that an earlier process still holds. Afterwards it compares the network interfaces every few
+ * seconds. When an address in use is gone, as after a new DHCP lease, it chooses and advertises another.
  */
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { HivemindError } from '@hivemind/base'
-import { splitAddress } from '@hivemind/net'
-import type { Logger } from '../logging.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import { type Net, splitAddress } from '@hivemind/net'
+import type { Logger } from '../os/logging.ts'
 import type { Settings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { chooseAddresses, isLoopback, isWildcard, type NodeAddresses } from './node-addresses.ts'
 import type { PeerSearch } from './peer-search.ts'
-import type { ReachabilityCheck } from './reachability-check.ts'
+import type { ReachabilityCheck } from './reachability.ts'
+import type { Input } from '@hivemind/kernel'
+import type { Control } from '@hivemind/control'
+import { rmSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
+import { notifySupervisor } from '../os/readiness.ts'
 
 const INTERVAL_MS = 3_000
 
 interface AddressMonitorNeeds {
   readonly settings: Settings
   readonly directory: Pick<DataDirectory, 'nextBoot'>
-  readonly runtime: Pick<Runtime, 'net' | 'feed' | 'control' | 'listen'>
+  readonly runtime: {
+    readonly net: Net
+    feed (input: Input): void
+    control (): Pick<Control, 'members'>
+    listen (): Promise<void>
+  }
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly search: PeerSearch
   readonly reachability: ReachabilityCheck
@@ -107,3 +115,41 @@ export class AddressMonitor {
 }
 
 const hostOf = (address: string): string => splitAddress(address).host
+
+const LISTEN_RETRY_MS = 500
+/** Causes that may pass. EACCES and the like need another configuration. */
+const MAY_PASS = /EADDRINUSE|EADDRNOTAVAIL|ENOTFOUND|EAI_AGAIN|ENETDOWN|ENODEV/
+
+interface ListeningNeeds {
+  readonly directory: Pick<DataDirectory, 'file' | 'writeLastError'>
+  readonly log: Pick<Logger, 'info' | 'warn'>
+  readonly stop: AbortSignal
+}
+
+/**
+ * Listen as soon as the addresses can be used.
+ *
+ * @throws {HivemindError} HIVE_NET_LISTEN when that needs another configuration, or `stop` is aborted
+ */
+export async function listenWhenPossible (
+  listen: () => Promise<void>, { directory, log, stop }: ListeningNeeds
+): Promise<void> {
+  for (let waitsFor = ''; ;) {
+    try {
+      await listen()
+      if (waitsFor === '') return
+      rmSync(directory.file('last-error.json'), { force: true })
+      return log.info('the address can be used now')
+    } catch (error) {
+      if (stop.aborted) rmSync(directory.file('last-error.json'), { force: true })
+      if (!(error instanceof HivemindError) || !MAY_PASS.test(error.message) || stop.aborted) throw error
+      if (error.message !== waitsFor) {
+        log.warn({ code: error.code, hint: error.hint }, `${error.message}; the agent waits until it can`)
+        directory.writeLastError(error.details)
+        notifySupervisor(`STATUS=waiting: ${error.message}`)
+      }
+      waitsFor = error.message
+    }
+    await delay(LISTEN_RETRY_MS, undefined, { signal: stop }).catch(() => {})
+  }
+}

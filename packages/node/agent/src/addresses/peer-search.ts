@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import { clusterStatus, type Input, isCaughtUp, type Kernel } from '@hivemind/kernel'
 import type { Net } from '@hivemind/net'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import { readSettings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 

@@ -1,13 +1,13 @@
 /**
- * The audit log of this agent: refused calls, requests that have a role change something, uses of secrets, and changes
- * of its log level and trace. One JSON object a line, in `audit.log` of the data directory and in syslog.
+ * The audit log of this agent: refused calls, asks that change something, uses of secrets, and changes of the log level
+ * and the trace. Each record is a line of JSON, in `audit.log` of the data directory and in syslog.
  *
- * The agent never waits for it. When a record cannot be written, the agent warns once and goes on.
+ * The agent never waits for the audit log. When a record cannot be written, the agent warns once and goes on.
  */
 import { appendFile, rename, rm, stat } from 'node:fs/promises'
 import { RateLimit } from '@hivemind/base'
-import type { Log } from '../http/service.ts'
-import { Syslog } from './syslog.ts'
+import type { Log } from '../os/logging.ts'
+import { type ChildProcess, spawn } from 'node:child_process'
 
 export interface AuditRecord {
   readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'secret-used' | 'secret-refused' | 'debug-changed'
@@ -98,5 +98,61 @@ export class AuditLog {
       const name = older === 0 ? this.#path : `${this.#path}.${older}`
       await rename(name, `${this.#path}.${older + 1}`).catch(() => {}) // There may be fewer.
     }
+  }
+}
+
+const SOCKET = '/dev/log'
+const IDLE_MS = 10_000
+/** Without a syslog, it is tried again after this time. */
+const RETRY_MS = 60_000
+/** Lines that wait for a slow syslog; more are lost. */
+const WAITING_BYTES_MAX = 1024 * 1024
+
+export class Syslog {
+  readonly #log: Pick<Log, 'warn'>
+  readonly #socket: string
+  #logger: ChildProcess | null = null
+  #idle: NodeJS.Timeout | undefined
+  #notBefore = 0
+  #isBroken = false
+
+  constructor (log: Pick<Log, 'warn'>, socket = SOCKET) {
+    this.#log = log
+    this.#socket = socket
+  }
+
+  write (line: string): void {
+    if (this.#logger === null && performance.now() < this.#notBefore) return
+    this.#logger ??= this.#start()
+    const { stdin } = this.#logger
+    if (stdin === null || stdin.writableLength > WAITING_BYTES_MAX) return
+    stdin.write(`${line}\n`)
+    clearTimeout(this.#idle)
+    this.#idle = setTimeout(() => this.close(), IDLE_MS).unref()
+  }
+
+  close (): void {
+    clearTimeout(this.#idle)
+    this.#logger?.stdin?.end()
+    this.#logger = null
+  }
+
+  #start (): ChildProcess {
+    const words = ['--tag', 'hivemind', '--priority', 'authpriv.notice', '--size', '8KiB', '--socket-errors=on']
+    const logger = spawn('logger', [...words, '--socket', this.#socket], { stdio: ['pipe', 'ignore', 'pipe'] })
+    let problem = ''
+    logger.stderr.on('data', chunk => { problem = `${problem}${String(chunk)}`.slice(0, 500) })
+    logger.stdin.on('error', () => {}) // It has ended, which is reported below.
+    logger.once('error', error => this.#failed(logger, error.message))
+    logger.once('close', code => { if (code !== 0) this.#failed(logger, problem.trim()) })
+    logger.unref()
+    return logger
+  }
+
+  #failed (logger: ChildProcess, problem: string): void {
+    if (this.#logger === logger) this.#logger = null
+    this.#notBefore = performance.now() + RETRY_MS
+    if (!this.#isBroken) this.#log.warn({ problem }, 'audit records do not reach syslog; they are in audit.log')
+    this.#isBroken = true
   }
 }

@@ -9,7 +9,7 @@ import { archivesOf, type ControlSnapshot } from '@hivemind/control'
 import { type LogEntry, NO_CHAIN, type Wal } from '@hivemind/wal'
 import { rowsOf } from '../recovery/survivor.ts'
 import type { ArchiveStore } from '../roles/code/archive-store.ts'
-import { encodeSnapshot } from '../storage/snapshot-encoding.ts'
+import { encodeSnapshot } from '../storage/snapshot-store.ts'
 import { VERSION } from '../version.ts'
 import {
   type BackupDone, type BackupMeta, encodeCode, encodeEntries, entryBytes, jsonBytes, SectionWriter

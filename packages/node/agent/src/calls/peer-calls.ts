@@ -1,9 +1,9 @@
 /**
- * Calls between agents: requests that only the agent of another node can answer, such as those to a role that works
- * there.
+ * Calls between agents: requests that only the agent of another node can answer, and the search for a voter that
+ * answers one.
  *
- * A handler yields the answer as JSON values, and waits while the caller does not read. A call is answered where it
- * arrives and never passed on, so there are no loops.
+ * A handler yields its answer as JSON values, and waits while the caller does not read. A call is answered where it
+ * arrives and never forwarded, so there are no loops.
  */
 import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemind/base'
 import { type BulkWriter, type Net, type NetEvents, netErrorOf } from '@hivemind/net'
@@ -92,4 +92,44 @@ async function answer (values: AsyncGenerator<unknown, void, void>, stream: Bulk
     clearInterval(timer)
     await idle
   }
+}
+
+export interface VoterSearch {
+  readonly voters: readonly NodeId[]
+  /** Whom to ask first, in this order. */
+  readonly first: ReadonlyArray<NodeId | null>
+  /** The error when no voter can be reached. @param cause - why the last one was not; null without voters */
+  readonly unreached: (cause: HivemindError | null) => HivemindError
+  /** Codes with which another voter may do better. */
+  readonly elsewhere?: ReadonlySet<string>
+}
+
+/** @throws {HivemindError} the error of the voter that was asked last */
+export async function askVoters <Answer> (
+  { voters, first, unreached, elsewhere }: VoterSearch, ask: (voter: NodeId) => Promise<Answer>
+): Promise<Answer> {
+  const rank = (id: NodeId): number => first.includes(id) ? first.indexOf(id) : first.length
+  let last = unreached(null)
+  for (const id of [...voters].sort((one, other) => rank(one) - rank(other))) {
+    try {
+      return await ask(id)
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      if (isUnreached(error)) last = unreached(error)
+      else if (elsewhere?.has(error.code) === true) last = error
+      else throw error
+    }
+  }
+  throw last
+}
+
+/** Whether the other agent did not get the call, so that another one may carry it out. */
+const isUnreached = ({ code, details }: HivemindError): boolean =>
+  code.startsWith('HIVE_NET_') && details.changed === 'no'
+
+/** How a part of the agent finds the voters, and calls them. */
+export interface VoterAccess {
+  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
+  readonly voters: () => readonly NodeId[]
+  readonly leader: () => NodeId | null
 }

@@ -2,7 +2,7 @@
 import { wallMs } from '@hivemind/base'
 import type { CronJob } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Scheduler } from './scheduler.ts'
 

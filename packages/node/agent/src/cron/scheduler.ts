@@ -12,7 +12,8 @@ import { HivemindError, type WallMs } from '@hivemind/base'
 import { type Control, type CronBodies, type CronJob, type Draft, nextCronTick } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { hasChangedDays, parseSchedule, type Schedule, timesBetween } from '@hivemind/role/cron'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
+import { CHANGED_DAYS_WARNING } from '../compat.ts'
 
 export interface SchedulerNeeds {
   readonly jobs: () => Control['jobs']
@@ -23,8 +24,6 @@ export interface SchedulerNeeds {
 }
 
 const PROPOSAL_MS = 10_000
-const CHANGED_DAYS = 'a day field begins with "*", so the day of the month and the day of the week must both match; ' +
-  'release 0.1.0 ran the job when either did. See its next runs: hivemind cron show'
 
 export class Scheduler {
   readonly #needs: SchedulerNeeds
@@ -69,7 +68,7 @@ export class Scheduler {
     try {
       const parsed = parseSchedule(schedule, zone)
       this.#schedules.set(key, parsed)
-      if (hasChangedDays(schedule)) this.#needs.log.warn({ job: id, schedule }, CHANGED_DAYS)
+      if (hasChangedDays(schedule)) this.#needs.log.warn({ job: id, schedule }, CHANGED_DAYS_WARNING)
       return parsed
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error

@@ -9,8 +9,7 @@ import { checkVoterOnly } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { LocalNode } from '../http/local-node.ts'
-import { authorAt, callerIn } from '../roles/authors.ts'
+import { authorAt, callerIn } from '../audit/actors.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { DebugSwitches } from './debug-switches.ts'
 
@@ -20,8 +19,7 @@ export interface DebugCallsNeeds {
   readonly switches: DebugSwitches
   readonly calls: Pick<PeerCalls, 'handle' | 'call'>
   readonly audit: Pick<AuditLog, 'record'>
-  readonly node: () => LocalNode
-  readonly tickMs: number
+  readonly createReport: () => Promise<DebugReport>
 }
 
 interface SetRequest { readonly change: DebugChange, readonly actor: string }
@@ -44,7 +42,7 @@ const ANSWER_MAX = 2 * 1024 * 1024
 const sharedErrorOf = errorFactory(sharedErrors)
 
 export function connectDebug (needs: DebugCallsNeeds): AskDebug {
-  const { kernel, calls, switches, node, tickMs } = needs
+  const { kernel, calls, switches, createReport } = needs
   switches.onTracing = on => needs.runtime.feed({ type: 'tracing', on })
   const settings = (): DebugSettings => switches.settings(kernel.name, kernel.mode === 'raft')
   let report: Promise<DebugReport> | null = null // Callers share the one in progress, since it reads megabytes.
@@ -52,8 +50,7 @@ export function connectDebug (needs: DebugCallsNeeds): AskDebug {
     'debug-show': async () => settings(),
     'debug-set': async (input, from) => { await change(needs, input, from); return settings() },
     'debug-report': async () => {
-      report ??= import('./report.ts').then(async ({ reportOf }) => await reportOf({ node: node(), tickMs }))
-        .finally(() => { report = null })
+      report ??= createReport().finally(() => { report = null })
       return await report
     }
   }

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { DebugChange, DebugSettings } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { TraceRow } from '@hivemind/raft'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import type { NodeProblem } from '../monitoring/finding.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 

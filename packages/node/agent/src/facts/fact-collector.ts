@@ -5,10 +5,9 @@
  */
 import type { Fact, FactKey } from '@hivemind/api'
 import type { Publication } from '@hivemind/feed'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import { VERSION } from '../version.ts'
-import { cpuFact, disksFact, filesystemsFact, interfacesFact, memoryFact } from './hardware.ts'
-import { hostFact, osFact } from './host-and-os.ts'
+import { cpuFact, disksFact, filesystemsFact, hostFact, interfacesFact, memoryFact, osFact } from './machine.ts'
 import { type SystemReader, systemAt } from './system-reader.ts'
 
 /** A new disk is noticed within this time. */

@@ -6,7 +6,7 @@
  * in the cluster's log.
  */
 import { type CallRecord, logCall } from './access-log.ts'
-import type { Log } from './service.ts'
+import type { Log } from '../os/logging.ts'
 
 const INTERVAL_MS = 1_000
 

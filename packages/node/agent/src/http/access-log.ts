@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http'
 import { PATHS, REQUEST_ID_HEADER, type RouteName } from '@hivemind/api'
 import { NAMES } from '@hivemind/base'
 import type { FastifyInstance } from 'fastify'
-import type { Log } from './service.ts'
+import type { Log } from '../os/logging.ts'
 
 /** The request id that the caller sent, if it is valid; otherwise a new one. */
 export function requestIdOf (request: Pick<IncomingMessage, 'headers'>): string {

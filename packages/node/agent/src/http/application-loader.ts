@@ -10,9 +10,9 @@ import type { Application } from './application.ts'
 import type { Transport } from './authentication.ts'
 import { serveConsole } from './console-files.ts'
 import { HttpsPort } from './https/port.ts'
-import { problemOf } from './problem.ts'
+import { problemOf } from '../status/problem-details.ts'
 import type { HttpChoices } from './server.ts'
-import type { Log } from './service.ts'
+import type { Log } from '../os/logging.ts'
 
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
 const { createServer, STATUS_CODES } = process.getBuiltinModule('node:http')

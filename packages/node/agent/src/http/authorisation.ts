@@ -7,7 +7,7 @@ import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Perm
 import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
 import { type Caller, holderHere } from './authentication.ts'
-import type { Applied } from './local-node.ts'
+import type { Applied } from '../status/local-node.ts'
 import type { Call } from './service.ts'
 
 declare module 'fastify' {

@@ -4,7 +4,7 @@
  * While anybody listens, it compares a short version of each topic with the one before. So the cost depends neither on
  * the number of listeners nor on the rate of writes, and an agent without listeners does nothing.
  */
-import type { Applied, LocalNode } from './local-node.ts'
+import type { Applied, LocalNode } from '../status/local-node.ts'
 
 const LOOK_MS = 250
 /** A node that does not vote asks a voter for the problems. */

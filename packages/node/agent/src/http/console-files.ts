@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Log } from './service.ts'
+import type { Log } from '../os/logging.ts'
 
 const PREFIX = '/ui/'
 const INDEX = 'index.html'

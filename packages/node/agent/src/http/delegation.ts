@@ -4,8 +4,7 @@
  */
 import { errorOf, type RouteName } from '@hivemind/api'
 import { HivemindError, type NodeId } from '@hivemind/base'
-import type { PeerCalls } from '../calls/peer-calls.ts'
-import { askVoters } from '../calls/voter-calls.ts'
+import { askVoters, type VoterAccess } from '../calls/peer-calls.ts'
 import { Streamed } from './streamed.ts'
 
 export interface DelegatedCall {
@@ -25,15 +24,9 @@ interface StreamHead { readonly streamed?: string }
 /** Name of the call between agents. */
 const CALL = 'api'
 
-export interface DelegationNeeds {
-  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
-  readonly voters: () => readonly NodeId[]
-  readonly leader: () => NodeId | null
-}
-
 /** Answer the calls that other nodes pass on. */
 export function answerDelegated (
-  peers: Pick<DelegationNeeds, 'calls'> | undefined, answer: (call: DelegatedCall, from: NodeId) => Promise<unknown>
+  peers: Pick<VoterAccess, 'calls'> | undefined, answer: (call: DelegatedCall, from: NodeId) => Promise<unknown>
 ): void {
   peers?.calls.handle(CALL, async function * (input, from, signal) {
     const answered = await answer(input as DelegatedCall, from)
@@ -51,7 +44,7 @@ export function answerDelegated (
  * @throws {HivemindError} the error of the voter; `denied` when none can be reached; HIVE_TIMEOUT
  */
 export async function delegate (
-  { calls, voters, leader }: DelegationNeeds, call: DelegatedCall, denied: HivemindError
+  { calls, voters, leader }: VoterAccess, call: DelegatedCall, denied: HivemindError
 ): Promise<unknown> {
   const ended = new AbortController()
   const timer = setTimeout(() => ended.abort(), call.deadlineMs)

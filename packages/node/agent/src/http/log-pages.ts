@@ -4,9 +4,9 @@
  * Applied entries never change, so a cached page stays valid; only the size of the cache is limited.
  */
 import { index } from '@hivemind/base'
-import type { LocalNode } from './local-node.ts'
+import type { LocalNode } from '../status/local-node.ts'
 import { CHUNK_ROWS } from './routes/log.ts'
-import { rowOf } from './routes/log-rows.ts'
+import { rowOf } from '../history/log-rows.ts'
 import { eventText } from './routes/server-sent-events.ts'
 
 /** Rows as server-sent events, and the index that follows them. Without rows that is the requested index. */

@@ -3,9 +3,9 @@ import type { Observation, Seen as Shown } from '@hivemind/api'
 import type { NodeId } from '@hivemind/base'
 import { fenceOf, isUnreachable, type Resource } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
-import { readObservations } from '../roles/observation-feed.ts'
-import type { LocalNode } from './local-node.ts'
-import { timeText } from './service.ts'
+import { readObservations } from '../facts/observations.ts'
+import type { LocalNode } from '../status/local-node.ts'
+import { timeText } from '../os/time.ts'
 
 /** Nodes that are asked for observations of one resource. */
 const NODES_MAX = 100

@@ -3,13 +3,14 @@ import type { Server } from 'node:http'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Application } from './application.ts'
 import { ApplicationLoader } from './application-loader.ts'
-import { answerDelegated, type DelegationNeeds } from './delegation.ts'
+import { answerDelegated } from './delegation.ts'
+import type { VoterAccess } from '../calls/peer-calls.ts'
 import type { HttpsPort } from './https/port.ts'
 import type { SettingsDirectory } from './https/settings.ts'
 import { listenTcp, listenUnix } from './listeners.ts'
 import type { LoadLimits } from './load-limits.ts'
-import type { LocalNode } from './local-node.ts'
-import type { Log } from './service.ts'
+import type { LocalNode } from '../status/local-node.ts'
+import type { Log } from '../os/logging.ts'
 
 export interface HttpChoices {
   readonly node: LocalNode
@@ -23,7 +24,7 @@ export interface HttpChoices {
   /** For refused calls; absent in tests without one. */
   readonly audit?: Pick<AuditLog, 'record'>
   /** Other agents; absent in tests without any. */
-  readonly peers?: DelegationNeeds
+  readonly peers?: VoterAccess
   readonly limits?: LoadLimits
 }
 

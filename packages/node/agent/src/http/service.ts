@@ -7,19 +7,13 @@ import type { Caller } from './authentication.ts'
 import type { ChangeWatcher } from './change-watcher.ts'
 import type { DelegatedCall } from './delegation.ts'
 import type { HttpsPort } from './https/port.ts'
-import type { LocalNode } from './local-node.ts'
+import type { LocalNode } from '../status/local-node.ts'
 import type { LogPages } from './log-pages.ts'
 import type { ReadIndexBatcher } from './read-index-batching.ts'
 import { Streamed } from './streamed.ts'
 import type { TokenAuthority } from './token-authority.ts'
-
-/** The part of pino that the server uses. */
-export interface Log {
-  debug (fields: object, message: string): void
-  info (fields: object, message: string): void
-  warn (fields: object, message: string): void
-  error (fields: object, message: string): void
-}
+import type { Log } from '../os/logging.ts'
+import { metaOf } from '../status/status.ts'
 
 /** What all calls share. */
 export interface Service {
@@ -72,24 +66,6 @@ export const accepts = ({ request }: { readonly request: RequestInfo }, media: s
 /** Deadline of calls that set none. */
 export const defaultDeadlineMs = (tickMs: number): number => TIMES.requestTicks * tickMs
 
-/** Metadata of an answer: how recent and how reliable it is. */
-export function metaOf (
-  { node, tickMs }: Pick<Service, 'node' | 'tickMs'>,
-  consistency: Meta['consistency'] = 'stale'
-): Meta {
-  const { epoch, appliedIndex, ageTicks, leader, degraded, phase } = node.clusterStatus()
-  const stale = consistency === 'stale' && (degraded || leader === null || phase !== 'member')
-  return {
-    epoch,
-    index: appliedIndex,
-    consistency,
-    stale,
-    ageMs: ageTicks * tickMs,
-    leader: leader?.name ?? null,
-    degraded
-  }
-}
-
 /** Envelope of one item. */
 export const one = <Kind extends string, Item>(
   service: Service, kind: Kind, item: Item, consistency?: Meta['consistency']
@@ -99,9 +75,3 @@ export const one = <Kind extends string, Item>(
 export const list = <Kind extends string, Item>(
   service: Service, kind: Kind, items: Item[], consistency?: Meta['consistency']
 ) => ({ apiVersion: API_VERSION, kind, items, meta: metaOf(service, consistency) } as const)
-
-/** The last millisecond that RFC 3339 can write. */
-const TIME_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
-
-/** A time in RFC 3339. Times out of its range, which only a broken clock gives, become its first or last one. */
-export const timeText = (ms: number): string => new Date(Math.min(Math.max(ms, 0), TIME_MS_MAX) || 0).toISOString()

@@ -7,7 +7,7 @@ import { HivemindError } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
 import { type Caller, holderHere, tokenHolder } from './authentication.ts'
 import { CUT_OFF, checkAccess } from './authorisation.ts'
-import type { LocalNode } from './local-node.ts'
+import type { LocalNode } from '../status/local-node.ts'
 import type { ReadIndexBatcher } from './read-index-batching.ts'
 
 /** For so long a revoked token may still work on a node that was cut off. */

@@ -6,7 +6,7 @@
 import { readAccessToken } from '@hivemind/api'
 import { TOKEN_KIND } from '@hivemind/control'
 import type { DelegatedCall } from './delegation.ts'
-import type { LocalNode } from './local-node.ts'
+import type { LocalNode } from '../status/local-node.ts'
 import { resourceNamed } from './routes/resources.ts'
 import { draft } from './write-commands.ts'
 

@@ -7,7 +7,7 @@ import { errorOf, type RouteName, type Written } from '@hivemind/api'
 import { type ErrorCode, HivemindError, type Index, invariant } from '@hivemind/base'
 import { type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
 import type { Answer, MemberView, ProposeResult, Request } from '@hivemind/kernel'
-import { explainError } from '../roles/manifest-changes.ts'
+import { explainError } from '../roles/code/manifest-changes.ts'
 import { checkDraft } from './authorisation.ts'
 import type { Call } from './service.ts'
 

@@ -12,7 +12,7 @@ import type { NodeId, Tags } from '@hivemind/base'
 import type { Control, Draft } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { replaceFileSync } from '@hivemind/system'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 
 export interface JoinTagsNeeds {
   readonly self: { readonly id: NodeId, readonly name: string }

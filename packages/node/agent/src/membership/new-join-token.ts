@@ -2,8 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import { encodeJoinToken, tokenProof } from '@hivemind/api'
 import { type ClusterId, invariant, type NodeId, signedTokenId, type Tags, type WallMs } from '@hivemind/base'
-import { type Control, type EntryBodies, everyoneRuns } from '@hivemind/control'
+import type { Control, EntryBodies } from '@hivemind/control'
 import { storedProof } from './token-signature.ts'
+import { supportsSignedTokens } from '../compat.ts'
 
 type Fact = EntryBodies['token-created']
 interface ClusterView { readonly cluster: { readonly id: ClusterId } | null, readonly voters: readonly NodeId[] }
@@ -22,9 +23,9 @@ export function newJoinToken (
   }
 ): NewJoinToken {
   const { tags, replaces, ...more } = rights
-  const set = tags !== undefined && everyoneRuns(control, '0.1.1') ? { tags } : {}
+  const set = tags !== undefined && supportsSignedTokens(control) ? { tags } : {}
   const digits = randomBytes(5).toString('hex')
-  const id = everyoneRuns(control, '0.1.1') ? signedTokenId(digits) : `t${digits}`
+  const id = supportsSignedTokens(control) ? signedTokenId(digits) : `t${digits}`
   const secret = randomBytes(32).toString('hex')
   return {
     fact: {

@@ -3,7 +3,7 @@ import { HivemindError } from '@hivemind/base'
 import { type Control, dataOn } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
 import { errorOf } from '../errors.ts'
-import { readObservations } from '../roles/observation-feed.ts'
+import { readObservations } from '../facts/observations.ts'
 
 type Registry = Pick<Control, 'roles' | 'resources' | 'children' | 'members' | 'failures'>
 type Facts = Pick<FactsView, 'facts'> | null

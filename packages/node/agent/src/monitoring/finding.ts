@@ -1,4 +1,8 @@
-/** A finding: something that is wrong at this moment. One that lasts is a problem (`debounce.ts`). Pure. */
+/**
+ * Findings, and how they become problems. A finding is something that is wrong at the time of a check. It becomes a
+ * problem when it has lasted for some time, and the problem ends when the finding has been gone for some time. So a
+ * finding that flaps is one problem. Pure.
+ */
 import { problemKey as keyOf } from '@hivemind/api/health'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 
@@ -18,3 +22,52 @@ export const RANKS = { critical: 0, warning: 1, info: 2 } as const
 /** Worst first, and then oldest first. */
 export const byUrgency = (one: NodeProblem, other: NodeProblem): number =>
   RANKS[one.severity] - RANKS[other.severity] || one.since - other.since || (keyOf(one) < keyOf(other) ? -1 : 1)
+
+/** Both are a little below a multiple of the interval of checks, whose timer is not exact. */
+const BEGIN_MS = 9_500
+const END_MS = 14_500
+
+interface Tracked {
+  readonly finding: Finding
+  /** By the wall clock. */
+  readonly since: number
+  /** By the steady clock. */
+  readonly firstMs: number
+  readonly lastMs: number
+}
+
+export class Debounce {
+  readonly #endMs: number
+  readonly #tracked = new Map<string, Tracked>()
+
+  /** @param endMs - 0 for findings that are certain, such as those from the log */
+  constructor (endMs = END_MS) { this.#endMs = endMs }
+
+  /**
+   * Take over problems that were listed before. They stay until `untilMs`, and then end unless they are found again.
+   */
+  restore (problems: readonly NodeProblem[], untilMs: number): void {
+    for (const finding of problems)
+      this.#tracked.set(keyOf(finding), {
+        finding,
+        since: finding.since,
+        firstMs: -Infinity,
+        lastMs: untilMs - this.#endMs
+      })
+  }
+
+  /** @param findings - all that there are now. @returns the problems */
+  update (findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
+    const present = new Map(findings.toReversed().map(finding => [keyOf(finding), finding]))
+    for (const [key, finding] of present) {
+      const { since = wallMs, firstMs = steadyMs, lastMs = steadyMs } = this.#tracked.get(key) ?? {}
+      this.#tracked.set(key, {
+        finding, since: Math.min(finding.since ?? since, since), firstMs, lastMs: Math.max(lastMs, steadyMs)
+      })
+    }
+    for (const [key, { lastMs }] of this.#tracked)
+      if (!present.has(key) && steadyMs - lastMs >= this.#endMs) this.#tracked.delete(key)
+    return [...this.#tracked.values()].flatMap(({ finding: { afterMs = BEGIN_MS, ...rest }, since, firstMs, lastMs }) =>
+      lastMs - firstMs >= afterMs ? [{ ...rest, since }] : [])
+  }
+}

@@ -1,10 +1,12 @@
 /**
- * The monitor of a node: checks every five seconds what is wrong here, and publishes it as a host fact. A voter stores
- * these facts of all nodes, and so knows the problems of the cluster; other nodes ask a voter.
+ * The monitor of a node checks every five seconds what is wrong here, and publishes the problems as a host fact. A
+ * voter stores these facts of all nodes, and so knows the problems of the cluster; other nodes ask a voter. The calls
+ * `problems` and `metrics` only read, so every member may send them.
  *
- * Every member may send both calls: they only read.
+ * The fact is also saved, so that a restart of the agent does not look like a repair. The file is not flushed: without
+ * it, the problems are found again a little later.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
@@ -13,22 +15,28 @@ import { clusterStatus, degradedReason, isDegraded, type Kernel } from '@hivemin
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
 import type { Wal } from '@hivemind/wal'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { HttpsView } from '../http/https/port.ts'
-import type { LocalNode } from '../http/local-node.ts'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import { draftOf, WRITE_MS } from '../secrets/writes.ts'
 import { clusterFindings } from './cluster-findings.ts'
-import { Debounce } from './debounce.ts'
-import type { Finding, NodeProblem } from './finding.ts'
+import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
-import { cutOffFindings, nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
+import {
+  cutOffFindings, type HttpsState, nodeFindings, openFileFindings, processFindings, relayFindings
+} from './node-findings.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
-import type { RoleReports } from './role-reports.ts'
-import { loadProblems, saveProblems } from './saved-problems.ts'
 import { VoterRecords } from './voter-records.ts'
+import type { HistorySource } from '../history/history.ts'
+import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
+
+/** Reports on the roles that this node holds. */
+export interface RoleReporter {
+  findings (): Promise<readonly Finding[]>
+  metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>>
+}
 
 export interface MonitorNeeds {
   readonly kernel: Kernel
@@ -37,12 +45,13 @@ export interface MonitorNeeds {
   readonly calls: Pick<PeerCalls, 'handle' | 'call'>
   readonly log: Pick<Logger, 'warn'>
   /** Null while this node has no roles. */
-  readonly roleReports: () => RoleReports | null
-  readonly https: () => HttpsView | null
+  readonly roleReports: () => RoleReporter | null
+  readonly https: () => HttpsState | null
   /** What an operator has switched on. It is certain, so it begins and ends without a delay. */
   readonly notices: () => readonly NodeProblem[]
-  readonly node: () => LocalNode
-  readonly tickMs: number
+  readonly history: () => HistorySource
+  /** The metrics of this node as text, for another node that is scraped in its place. */
+  readonly exposition: () => Promise<string>
   readonly dataDirectory: string
 }
 
@@ -83,8 +92,7 @@ export class Monitor {
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     needs.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
     needs.calls.handle('metrics', async function * () {
-      const { exposition } = await import('./metrics.ts')
-      yield * chunksOf(await exposition({ node: needs.node(), tickMs: needs.tickMs }), CHUNK.characters)
+      yield * chunksOf(await needs.exposition(), CHUNK.characters)
     })
   }
 
@@ -208,10 +216,10 @@ export class Monitor {
   }
 
   async #check (): Promise<void> {
-    const { kernel, runtime, roleReports, node, https, log } = this.#needs
+    const { kernel, runtime, wal, roleReports, history, https, log } = this.#needs
     try {
       this.#checkCluster()
-      const { diskFull } = node().agentStatus()
+      const diskFull = wal.full()?.message ?? null
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
         ...cutOffFindings(kernel), ...splitFindings(kernel),
@@ -222,7 +230,7 @@ export class Monitor {
       this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
       if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       await this.#publish()
-      if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, node())
+      if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, history())
       await this.#removeEndedMutes()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
   }
@@ -271,4 +279,18 @@ async function collect (values: AsyncIterable<unknown>): Promise<unknown[]> {
 
 function * chunksOf<Whole extends string | readonly unknown[]> (whole: Whole, size: number): Generator<unknown> {
   for (let at = 0; at < whole.length; at += size) yield whole.slice(at, at + size)
+}
+
+const fileIn = (dataDirectory: string): string => join(dataDirectory, 'problems')
+
+/** @param fact - null for no problems. @throws when the disk is full */
+export function saveProblems (dataDirectory: string, fact: Uint8Array | null): void {
+  if (fact === null) rmSync(fileIn(dataDirectory), { force: true })
+  else replaceFileSync(fileIn(dataDirectory), fact, { durable: false })
+}
+
+export function loadProblems (dataDirectory: string): Uint8Array | null {
+  try {
+    return new Uint8Array(readFileSync(fileIn(dataDirectory)))
+  } catch { return null }
 }

@@ -8,7 +8,7 @@ import {
   type Control, isDraining, isUnreachable, type JournalPosition, MUTE_KIND, type Resource, resourcesSince
 } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
-import { isNode, withCauses } from './causes.ts'
+import { isNode, withCauses } from './merge.ts'
 import { byUrgency, keyOf, RANKS } from './finding.ts'
 
 /** The definition of its resource: the problem as it was when somebody muted it. */

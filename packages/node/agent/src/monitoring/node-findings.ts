@@ -3,11 +3,13 @@ import { LIMITS } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
 import { factsOf } from '@hivemind/feed'
 import { forgingRelays, type Kernel, unreachedLeader } from '@hivemind/kernel'
-import type { HttpsView } from '../http/https/port.ts'
 import { readStatus } from '../processes/process-status.ts'
 import type { Finding } from './finding.ts'
 
-export function nodeFindings (node: string, diskFull: string | null, https: HttpsView | null): readonly Finding[] {
+/** Where the HTTPS port listens, and why it is closed; `problem` is empty while it is open. */
+export interface HttpsState { readonly listen: string, readonly problem: string }
+
+export function nodeFindings (node: string, diskFull: string | null, https: HttpsState | null): readonly Finding[] {
   const about = { role: '', object: `node/${node}` }
   return [
     ...diskFull === null ? [] : [{

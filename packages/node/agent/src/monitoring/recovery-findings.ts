@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { NodeId } from '@hivemind/base'
 import { dissentingMember, isDegraded, type Kernel, returnedNodes } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import type { Finding } from './finding.ts'
 
 /** In an archive: the entries that the cluster's log lacks, and their number, once the logs have been compared. */
@@ -104,7 +104,7 @@ export class DroppedEntries {
       const [file, compared] = [join(archive, DROPPED_FILE), join(archive, COMPARED_FILE)]
       try {
         if (!existsSync(compared)) {
-          const { saveDroppedEntries } = await import('../recovery/dropped-entries.ts')
+          const { saveDroppedEntries } = await import('./dropped-entries.ts')
           const count = await saveDroppedEntries(archive, kernel.self, wal, kernel.control)
           if (count > 0) log.warn({ count, file }, "this node gave up entries that the cluster's log lacks")
         }

@@ -5,7 +5,7 @@ import { type Control, isUnreachable, type Member } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import type { Kernel } from '@hivemind/kernel'
 import { publishedServices, SERVICES } from '@hivemind/role/protocol'
-import { parseFacts } from '../roles/state-updates.ts'
+import { parseFacts } from '../facts/observations.ts'
 
 export interface Registration { readonly service: string, readonly node: string }
 

@@ -3,7 +3,7 @@ import { HivemindError } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Processes } from './processes.ts'
 
@@ -48,7 +48,7 @@ export class ProcessLoader {
   /** Stop all processes that this node started: it was removed from the cluster. */
   async endAll (): Promise<void> {
     await this.stop()
-    const { leftoverHomes, stopLeftovers } = await import('./leftovers.ts')
+    const { leftoverHomes, stopLeftovers } = await import('./saved-state.ts')
     const { dataDirectory, log } = this.#needs
     if (leftoverHomes(dataDirectory).length > 0) await stopLeftovers(dataDirectory, log)
   }

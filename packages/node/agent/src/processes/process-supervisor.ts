@@ -1,28 +1,29 @@
 /**
- * The process supervisor: performs what the state machine of one process decides, and reports its status.
+ * The supervisor of one process performs what its state machine decides: it starts and signals the process, checks its
+ * port or pid file, and reports its status.
  *
- * A process leads a process group of its own and shares nothing with the agent, so it goes on when the agent exits, and
- * the next agent finds it.
+ * A process leads its own process group and shares nothing with the agent, so it goes on when the agent exits, and the
+ * next agent finds it.
  */
 import type { ChildProcess } from 'node:child_process'
-import { closeSync, mkdirSync } from 'node:fs'
+import { closeSync, constants, mkdirSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
 import { openPlaces } from '@hivemind/api/open-permissions'
-import { environmentOf, type Process } from '@hivemind/control'
-import { identityOf, isAlive, type ProcessIdentity } from '@hivemind/system'
-import type { Logger } from '../logging.ts'
-import { RunningTime } from '../runtime/running-time.ts'
+import { environmentOf, type Process, type ProcessDefinition } from '@hivemind/control'
+import { identityOf, isAlive, type ProcessIdentity, runProbe } from '@hivemind/system'
+import type { Logger } from '../os/logging.ts'
+import { RunningTime } from '../os/time.ts'
 import type { Account } from './account.ts'
-import { checkHealth } from './health-check.ts'
 import { openOutputLog, rotateOutputLog } from './output-log.ts'
-import { setChildPriority } from './priority.ts'
-import { findByHome, HOME_VARIABLE, signalGroup, signalProcess } from './process-identity.ts'
+import { setChildPriority, spawnChild } from './spawn.ts'
+import {
+  findByHome, HOME_VARIABLE, loadState, removeHome, saveState, signalGroup, signalProcess
+} from './saved-state.ts'
 import type { ProcessStatus } from './process-status.ts'
-import { loadState, removeHome, saveState } from './saved-state.ts'
-import { spawnChild } from './spawn.ts'
 import {
   type DesiredState, type Effect, type Input, initialLifecycle, isRunning, type Lifecycle, step
 } from './state-machine.ts'
+import { open } from 'node:fs/promises'
 
 export interface ProcessSupervisorNeeds {
   /** Name of this node. */
@@ -272,4 +273,48 @@ export class ProcessSupervisor {
   #log (message: string, level: 'info' | 'warn' = 'info'): void {
     this.#needs.log[level]({ process: this.#process.resource.name }, message)
   }
+}
+
+export interface CheckResult { readonly verdict: 'up' | 'down' | 'dead', readonly problem: string }
+
+const UP: CheckResult = { verdict: 'up', problem: '' }
+const CONNECT_MS = 1_000
+/** A pid file holds one number; a longer file is something else. */
+const PID_BYTES_MAX = 64
+
+export async function checkHealth (check: ProcessDefinition['check']): Promise<CheckResult> {
+  switch (check.type) {
+    case 'none': return UP
+    case 'tcp': return await checkTcp(check.port)
+    case 'pid-file': return await checkPidFile(check.path)
+  }
+}
+
+async function checkTcp (port: number): Promise<CheckResult> {
+  const { ok, reason } = await runProbe({ type: 'tcp', host: '127.0.0.1', port }, { timeoutMs: CONNECT_MS })
+  return ok ? UP : { verdict: 'down', problem: `port ${port}: ${/\bE[A-Z]+\b/.exec(reason)?.[0] ?? reason}` }
+}
+
+/** Without a file, it stopped cleanly or never started. A file that names no running process is left from a crash. */
+async function checkPidFile (path: string): Promise<CheckResult> {
+  let text: string
+  try {
+    text = await readStart(path)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    return { verdict: 'down', problem: code === 'ENOENT' ? '' : `${path}: ${code}` }
+  }
+  const pid = /^\d{1,10}$/.test(text) ? Number(text) : 0
+  if (pid === 0) return { verdict: 'down', problem: `${path} contains no pid` }
+  if (identityOf(pid) !== null) return UP
+  return { verdict: 'dead', problem: `${path} names process ${pid}, which does not run` }
+}
+
+/** Without blocking: nobody may write to a named pipe, and reading it would never end. */
+async function readStart (path: string): Promise<string> {
+  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(PID_BYTES_MAX), 0, PID_BYTES_MAX, null)
+    return buffer.toString('utf8', 0, bytesRead).trim()
+  } finally { await file.close() }
 }

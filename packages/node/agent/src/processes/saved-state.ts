@@ -1,13 +1,18 @@
 /**
- * The saved state of a process: a small file beside it from which the next agent continues.
+ * Processes outlive the agent that started them. This file saves the state from which the next agent continues, finds
+ * the processes again, and stops them when no supervisor runs.
  *
- * The file is replaced as a whole, and not flushed: after a power failure no process runs that it could describe.
+ * The state file is replaced as a whole and not flushed: after a power failure no process runs that it could describe.
  */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import type { StopPolicy } from '@hivemind/control'
-import { type ProcessIdentity, replaceFileSync } from '@hivemind/system'
+import {
+  environmentOf, identityOf, isAlive, type ProcessIdentity, processIds, replaceFileSync, sendSignal, statOf
+} from '@hivemind/system'
 import type { Phase } from './state-machine.ts'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Logger } from '../os/logging.ts'
 
 export interface SavedState {
   readonly version: number
@@ -51,3 +56,96 @@ const PHASES: readonly unknown[] = ['off', 'starting', 'on', 'pausing', 'spent',
 
 /** Delete the files of a process: its saved state, its output log and its working directory. */
 export function removeHome (home: string): void { rmSync(home, { recursive: true, force: true }) }
+
+/** Environment variable by which a process is found whose pid was not saved in time. */
+export const HOME_VARIABLE = 'HIVEMIND_PROCESS_HOME'
+
+/** Find the process group leader that was started for a directory, when its pid is unknown. */
+export function findByHome (home: string): ProcessIdentity | null {
+  const variable = `${HOME_VARIABLE}=${home}`
+  const found = processIds().find(pid => pid > 1 && environmentOf(pid).includes(variable) && statOf(pid)?.group === pid)
+  return found === undefined ? null : identityOf(found)
+}
+
+/** Signal the process group of a process. @returns why that failed, or an empty string */
+export const signalGroup = ({ pid }: ProcessIdentity, name: NodeJS.Signals): string => sendSignal(-pid, name)
+
+export const signalProcess = ({ pid }: ProcessIdentity, name: NodeJS.Signals): string => sendSignal(pid, name)
+
+/** On a fenced node, processes have this long to stop before they are killed. */
+const FENCED_MS = 5_000
+/** A killed process that is still there after this time cannot be ended. */
+const KILL_MS = 2_000
+const POLL_MS = 50
+
+interface Leftover { readonly home: string, readonly born: ProcessIdentity, readonly stop: StopPolicy }
+
+/** Directory with one directory for each process of a node. */
+export const homeOf = (dataDirectory: string): string => resolve(dataDirectory, 'processes')
+
+/** Directories of processes that an earlier agent started. */
+export function leftoverHomes (dataDirectory: string): readonly string[] {
+  try {
+    const home = homeOf(dataDirectory)
+    return readdirSync(home).map(id => join(home, id))
+  } catch { return [] }
+}
+
+/** The process that an earlier agent started for a directory; null when it has exited. */
+export function findLeftover (home: string): ProcessIdentity | null {
+  const born = loadState(home)?.born ?? findByHome(home)
+  return born !== null && isAlive(born) ? born : null
+}
+
+function findRunning (dataDirectory: string): readonly Leftover[] {
+  return leftoverHomes(dataDirectory).flatMap(home => {
+    const born = findLeftover(home)
+    const stop = loadState(home)?.stop ?? { signal: 'SIGTERM', ms: FENCED_MS, kills: true }
+    return born === null ? [] : [{ home, born, stop }]
+  })
+}
+
+/** Signal processes, wait for their end, and kill those that may be killed. @returns those that still run */
+async function end (running: readonly Leftover[]): Promise<readonly Leftover[]> {
+  for (const { born, stop: { signal } } of running) signalGroup(born, signal as NodeJS.Signals)
+  const startedMs = performance.now()
+  for (const { born, stop: { ms, kills } } of running) {
+    while (isAlive(born) && performance.now() - startedMs < ms) await delay(POLL_MS)
+    if (isAlive(born) && kills) signalGroup(born, 'SIGKILL')
+  }
+  const killedMs = performance.now()
+  while (running.some(({ born, stop: { kills } }) => kills && isAlive(born)) && performance.now() - killedMs < KILL_MS)
+    await delay(POLL_MS)
+  return running.filter(({ born }) => isAlive(born))
+}
+
+/** Stop all processes that this node started, and delete their files: the node was removed from the cluster. */
+export async function stopLeftovers (
+  dataDirectory: string, log: Pick<Logger, 'info' | 'warn'>, timeoutMs = FENCED_MS
+): Promise<void> {
+  const running = findRunning(dataDirectory)
+  for (const { home, born } of running)
+    log.warn({ home, pid: born.pid }, 'stopping a process, since this node was removed from the cluster')
+  await end(running.map(one => ({ ...one, stop: { signal: 'SIGTERM', ms: timeoutMs, kills: true } })))
+  for (const home of leftoverHomes(dataDirectory)) removeHome(home)
+}
+
+export interface StoppedProcesses { readonly stopped: readonly number[], readonly running: readonly number[] }
+
+/**
+ * Stop the processes that a stopped agent has left running, as their templates say. Their desired state does not
+ * change, so the next agent starts them again.
+ *
+ * @returns their pids
+ */
+export async function stopWithoutAgent (dataDirectory: string): Promise<StoppedProcesses> {
+  const found = findRunning(dataDirectory)
+  const left = await end(found)
+  const stopped = found.filter(one => !left.includes(one))
+  for (const { home } of stopped) {
+    const saved = loadState(home)
+    if (saved !== null) saveState(home, { ...saved, phase: 'off', born: null }) // Its end does not count as a crash.
+  }
+  const pidsOf = (leftovers: readonly Leftover[]): number[] => leftovers.map(({ born: { pid } }) => pid)
+  return { stopped: pidsOf(stopped), running: pidsOf(left) }
+}

@@ -5,7 +5,7 @@
  * something runs; an unmanaged process is only checked, never started, signalled or killed.
  */
 import type { ProcessState, StopPolicy } from '@hivemind/control'
-import { countExits, restartDelayMs } from '../roles/restart-backoff.ts'
+import { countExits, restartDelayMs } from './restart-backoff.ts'
 
 export interface DesiredState {
   readonly wanted: 'online' | 'offline' | 'watched'

@@ -1,15 +1,16 @@
 /**
  * The forced configuration: two entries with which a cluster continues after it lost its quorum.
  *
- * They are appended to one log in a single write, with the revocations of tokens,
- * so either the new history begins or nothing has changed.
+ * If the cluster may continue from an older state, nobody can tell which revocations of tokens were lost, so all tokens
+ * are revoked. All entries go into one log in a single write, so either the new history begins or nothing has changed.
  */
 import { randomBytes } from 'node:crypto'
 import {
-  type Epoch, HivemindError, type Index, type NodeId, type Term, index as toIndex, type WallMs
+  type Epoch, HivemindError, type Index, index as toIndex, type NodeId, type Term, type WallMs
 } from '@hivemind/base'
 import {
-  type Claim, type Control, type EntryBodies, type Envelope, exportState, importState, step
+  allTokens, type Claim, type Control, type Draft, endOfToken, type EntryBodies, type Envelope, exportState,
+  importState, step
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
@@ -89,3 +90,14 @@ function tryApply (control: Control, first: Index, term: Term, envelopes: readon
   }
   return copy
 }
+
+type Content = Pick<Draft, 'type' | 'body'>
+
+/** Entries that end all access tokens and login links. */
+export const accessRevocations = (control: Control): readonly Content[] =>
+  allTokens(control).map(token => endOfToken(control, token))
+
+/** Entries that revoke the join tokens that can still be used. */
+export const joinRevocations = ({ tokens }: Control, now: WallMs): readonly Content[] => [...tokens.values()]
+  .filter(({ revoked, usesLeft, expiresAt }) => !revoked && usesLeft > 0 && expiresAt > now)
+  .map(({ id }) => ({ type: 'token-revoked', body: { id } }))

@@ -9,13 +9,11 @@ import { canonical, HivemindError, type NodeId, nodeId, wallMs } from '@hivemind
 import { planRecovery, type RecoveryPlan, type SurvivorReport } from '@hivemind/kernel'
 import { decodeEnvelope } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
-import { clearQuarantine } from '../membership/quarantine.ts'
+import { clearQuarantine } from '../storage/rejoin.ts'
 import { VERSION } from '../version.ts'
-import { type ForcedEntry, forceConfiguration } from './forced-configuration.ts'
+import { accessRevocations, forceConfiguration, type ForcedEntry, joinRevocations } from './forced-configuration.ts'
 import { type Survey, surveyMembers } from './member-survey.ts'
-import { readReport } from './report-file.ts'
-import { accessRevocations, joinRevocations } from './revocations.ts'
-import { openSurvivor, type Survivor } from './survivor.ts'
+import { openSurvivor, readReport, type Survivor } from './survivor.ts'
 
 /** A plan and its hash: SHA-256 of its canonical JSON, hexadecimal. */
 export interface NamedPlan {

@@ -1,16 +1,15 @@
 /**
- * Log replication server: sends committed entries from this node's disk to a peer, and a snapshot to one that is far
+ * Log replication server: sends committed entries from this node's disk to a peer, and a snapshot to a peer that is far
  * behind. It serves only entries that are applied here.
  */
 import { hash } from 'node:crypto'
-import { type Index, LIMITS, type Term, index as toIndex, term as toTerm } from '@hivemind/base'
+import { type Index, index as toIndex, LIMITS, type Term, term as toTerm } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { ClusterStatus, PullFrame, PullMessage } from '@hivemind/kernel'
 import type { BulkWriter } from '@hivemind/net'
 import { NO_CHAIN, sameChain, type Wal } from '@hivemind/wal'
 import { encodePullFrame } from '@hivemind/wire'
-import type { EntryFrames } from './entry-frames.ts'
 
 const ENTRIES_BYTES = 512 * 1024
 /** Send a snapshot when it saves the peer from applying at least this many entries. */
@@ -174,5 +173,45 @@ async function sendEntries (needs: LogServerNeeds, after: Index, through: Index,
     if (frame === null) return at
     await stream.write(frame.bytes)
     at = frame.last
+  }
+}
+
+/** Number and size of cached frames: at most 256 KiB together. */
+const CACHED_MAX = 4
+const CACHED_BYTES_MAX = 64 * 1024
+
+export interface EntryFrame { readonly bytes: Uint8Array, readonly last: Index }
+
+export class EntryFrames {
+  readonly #wal: Pick<Wal, 'read'>
+  readonly #cache = new Map<string, Promise<EntryFrame | null>>()
+
+  constructor (wal: Pick<Wal, 'read'>) { this.#wal = wal }
+
+  /**
+   * Entries after `at`, through `through` or as many as fit in a frame.
+   *
+   * @returns null when there are none
+   * @throws {HivemindError} as `Wal.read`
+   */
+  after (at: Index, through: Index): Promise<EntryFrame | null> {
+    const key = `${at} ${through}`
+    const cached = this.#cache.get(key)
+    if (cached !== undefined) return cached
+    const frame = this.#read(at, through)
+    this.#cache.set(key, frame)
+    const [oldest] = this.#cache.keys()
+    if (this.#cache.size > CACHED_MAX && oldest !== undefined) this.#cache.delete(oldest)
+    const forget = (): void => { if (this.#cache.get(key) === frame) this.#cache.delete(key) }
+    frame.then(made => { if (made === null || made.bytes.length > CACHED_BYTES_MAX) forget() }, forget)
+    return frame
+  }
+
+  async #read (at: Index, through: Index): Promise<EntryFrame | null> {
+    const rows = await this.#wal.read(toIndex(at + 1), through, ENTRIES_BYTES)
+    const last = rows.at(-1)
+    if (last === undefined) return null
+    const entries = rows.map(({ index, term, kind, payload }) => ({ index, term, kind, payload }))
+    return { bytes: encodePullFrame({ type: 'entries', entries, chain: last.chain }), last: last.index }
   }
 }

@@ -5,11 +5,10 @@ import type { Db } from '@hivemind/db'
 import type { ClusterStatus, Effect, RelayedPull } from '@hivemind/kernel'
 import type { BulkWriter, Identity, Net } from '@hivemind/net'
 import { decodePull, decodePullFrame, encodePull } from '@hivemind/wire'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
-import { EntryFrames } from './entry-frames.ts'
+import { EntryFrames, type LogServerNeeds, refuseRelay, serveLog } from './log-server.ts'
 import { LogClient, type LogClientNeeds } from './log-client.ts'
-import { type LogServerNeeds, refuseRelay, serveLog } from './log-server.ts'
 import { signingWriter } from './signed-frames.ts'
 
 /** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */

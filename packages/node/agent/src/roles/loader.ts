@@ -1,28 +1,41 @@
 /**
- * Loads the role supervisor when the first role is enabled or described, so that other nodes do not spend memory on it.
+ * The agent's entry to roles. It loads roles.ts when the first role is enabled or inspected, so that a node without
+ * roles spends no memory on that code.
  */
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
+import type { AskVoter } from '../secrets/voter-requests.ts'
+import type { RoleSecretsNeeds } from './requests/role-secrets.ts'
 import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
 import { type Answer, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
-import type { Broadcasts } from '../broadcast/broadcasts.ts'
+import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import { applyJoinTags } from '../membership/join-tags.ts'
-import type { RoleReports } from '../monitoring/role-reports.ts'
+import type { RoleReports } from './role-reports.ts'
 import type { Runtime } from '../runtime/runtime.ts'
-import type { AskVoter } from '../secrets/voter-requests.ts'
-import { hasRecords } from './cleanup-records.ts'
+import { hasRecords } from './footprint/cleanup-records.ts'
 import type { CodeUsage, RoleCode } from './code/role-code.ts'
-import type { EventHistoryNeeds } from './event-history.ts'
-import type { LocalRoleStatus } from './local-status.ts'
-import { explainErrors } from './manifest-changes.ts'
-import { hasPrograms } from './program-file.ts'
-import { ROLE_CALLS } from './reach/call-names.ts'
+import type { EventHistoryNeeds } from './requests/role-requests.ts'
+import type { LocalRoleStatus } from './process/local-status.ts'
+import { explainErrors } from './code/manifest-changes.ts'
+import { hasPrograms } from './footprint/program-file.ts'
 import type { HandlerNeeds } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
-import type { RoleDescription, RoleInspection } from './role-inspection.ts'
+import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
 import type { Roles, RolesNeeds } from './roles.ts'
-import { secretCalls } from './secret-calls.ts'
+
+/** The calls between agents about roles. reach/handlers.ts answers them, and is loaded with the first one. */
+const ROLE_CALLS: readonly string[] =
+  ['role-ask', ASK_WITH_TERMS, ASK_WITH_SCOPE, 'role-status', 'role-commands', 'role-facts']
+
+/** The longest time that a role waits for a secret. */
+const SECRET_MS = 10_000
+
+export const secretCalls = (ask: AskVoter): Pick<RoleSecretsNeeds, 'readSecret' | 'writeSecret'> => ({
+  readSecret: async request => await ask('read', request, SECRET_MS),
+  writeSecret: async request => await ask('write', request, SECRET_MS)
+})
 
 const NO_CONTENTS: ReadonlyMap<string, StoredContents> = new Map()
 

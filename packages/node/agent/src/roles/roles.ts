@@ -1,51 +1,42 @@
 /**
- * The roles of this node: supervises those that it holds.
- *
- * Loaded with the first role.
+ * The roles of this node. `Roles` connects the parts in the subfolders, and its `reconcile` keeps one supervisor for
+ * each role that the applied state grants to this node.
  */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, fenceOf, type Role, roleAt, } from '@hivemind/control'
+import { type Control, fenceOf, type Role, roleAt, runsOn } from '@hivemind/control'
 import type { Publication } from '@hivemind/feed'
 import type { Answer, Request } from '@hivemind/kernel'
 import {
-  bootMs, CHECK_REQUEST, type ClusterProblems, type ResourceRow, roleErrorOf
+  bootMs, CHECK_REQUEST, type ClusterProblems, type ReleaseReason, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
-import { type BackupRequestsNeeds, backupRequests } from '../backup/role-requests.ts'
-import type { Broadcasts } from '../broadcast/broadcasts.ts'
+import {
+  backupRequests, type BackupRequestsNeeds, type EventHistoryNeeds, eventRequests, nodeRequests, resourceRequests,
+  RoleRequests, silenceRequests
+} from './requests/role-requests.ts'
+import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { Logger } from '../logging.ts'
-import { RoleReports } from '../monitoring/role-reports.ts'
-import type { AdmissionNeeds } from './admission.ts'
-import { originOfTask } from './authors.ts'
-import { broadcastRequests } from './broadcast-delivery.ts'
-import { needsRequests } from './code/node-needs.ts'
+import type { Logger } from '../os/logging.ts'
+import { RoleReports } from './role-reports.ts'
+import { type AdmissionNeeds, RollingUpdate } from './rolling-update.ts'
+import { originOfTask, TaskRunner } from './task-runner.ts'
+import { broadcastRequests } from './requests/broadcast-delivery.ts'
+import { type MembershipNeeds, membershipRequests, needsRequests } from './requests/membership.ts'
 import { RoleCode } from './code/role-code.ts'
-import { RoleSources } from './code/role-sources.ts'
-import type { RoleSupervisorNeeds } from './desired-state.ts'
-import { lossReason } from './desired-state.ts'
-import { type EventHistoryNeeds, eventRequests } from './event-history.ts'
-import { HeldRoles, releasedFence } from './held-roles.ts'
-import type { Sourced } from './launch-preparation.ts'
-import type { LocalRoleStatus } from './local-status.ts'
-import { type MembershipNeeds, membershipRequests } from './membership.ts'
-import { nodeRequests } from './node-requests.ts'
-import type { ProgramOutput } from './programs.ts'
-import { checkWrites } from './proposals.ts'
-import { ResourceChecks } from './resource-checks.ts'
-import { resourceRequests } from './resource-requests.ts'
-import { RoleFootprint } from './role-footprint.ts'
-import { RoleInspection } from './role-inspection.ts'
-import { needsLease, RoleLeases, type RoleLeasesNeeds } from './role-leases.ts'
-import { RoleRequests } from './role-requests.ts'
-import { RoleSecrets, type RoleSecretsNeeds } from './role-secrets.ts'
-import { RoleSupervisor } from './role-supervisor.ts'
-import { RollingUpdate } from './rolling-update.ts'
-import { silenceRequests } from './silence.ts'
-import { StandbyProcesses } from './standby-process.ts'
-import type { Topics } from './state-updates.ts'
-import { TaskRunner } from './task-runner.ts'
+import { RoleSources, type Sourced } from './code/role-sources.ts'
+import type { RoleSupervisorNeeds } from './supervision/role-messages.ts'
+import { HeldRoles, releasedFence } from './supervision/held-roles.ts'
+import type { LocalRoleStatus } from './process/local-status.ts'
+import type { ProgramOutput } from './footprint/programs.ts'
+import { checkWrites } from './requests/proposals.ts'
+import { ResourceChecks, StandbyProcesses } from './inspection/standby-process.ts'
+import { RoleFootprint } from './footprint/role-footprint.ts'
+import { RoleInspection } from './inspection/role-inspection.ts'
+import { needsLease, RoleLeases, type RoleLeasesNeeds } from './supervision/role-leases.ts'
+import { RoleSecrets, type RoleSecretsNeeds } from './requests/role-secrets.ts'
+import { RoleSupervisor } from './supervision/role-supervisor.ts'
+import type { Topics } from './process/state-updates.ts'
 
 export interface RolesNeeds
   extends Pick<RoleSecretsNeeds, 'readSecret' | 'writeSecret'>,
@@ -254,4 +245,15 @@ export class Roles {
       observe: (seen: Readonly<Record<string, unknown>>) => this.#footprint.observe(role, seen)
     }
   }
+}
+
+/** Why a node does not hold a role any more. */
+export function lossReason (
+  control: Pick<Control, 'roles' | 'members'>,
+  name: string,
+  self: NodeId
+): ReleaseReason {
+  const role = control.roles.get(name)
+  const isEnabled = role !== undefined && control.members.has(self) && runsOn(control, role, self)
+  return isEnabled ? 'moved' : 'removed'
 }

@@ -1,22 +1,25 @@
 /**
- * The task runner: starts attempts that the applied state assigns to this node, lets the role run them, and reports the
- * results to the log.
+ * The task runner starts the attempts that the applied state assigns to this node, lets the role run them, and reports
+ * the results to the log.
  *
  * Assignments are read from the applied state on every call, so there is no queue that could be lost. An attempt that
- * an earlier process of this agent started was interrupted, unless its result is on disk.
- *
- * If the holder that was chosen for a task with `--any` does not start within two seconds, any other one does.
+ * an earlier process of this agent started counts as interrupted, unless its result is on disk. If the holder that was
+ * chosen for a task with `--any` does not start it within two seconds, another holder does.
  */
 import { randomBytes } from 'node:crypto'
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import {
-  type Draft, fenceOf, type LedgerRow, type RunnableTask, rowKey, type Target, type Task, type TaskBodies,
-  type TaskTables, taskAssignments
+  type Control, type Draft, fenceOf, type LedgerRow, rowKey, type RunnableTask, type Target, type Task, taskAssignments,
+  type TaskBodies, type TaskTables
 } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
-import type { Logger } from '../logging.ts'
-import { Outcomes } from './outcomes.ts'
+import type { Logger } from '../os/logging.ts'
+import { decodeEnvelope } from '@hivemind/wire'
+import type { EventHistoryNeeds } from './requests/role-requests.ts'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
 
 /** The part of a role supervisor that runs actions. */
 export interface ActionRunner {
@@ -219,3 +222,42 @@ export class TaskRunner {
 const AGENT_EXITED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the agent ended while it ran' }
 const CANCELLED: ActionResult = { outcome: 'interrupted', result: null, problem: 'it was cancelled before it ran' }
 const ROLE_STOPPED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the role stopped before it ran' }
+
+/** Who ordered a task, and why: for a tick, who added its cron job. The reason is unknown once the log is cut. */
+export async function originOfTask (
+  { storage: { wal } }: EventHistoryNeeds, { jobs }: Pick<Control, 'jobs'>, task: Task
+): Promise<Origin> {
+  const isTick = /^leader(@|$)/.test(task.actor) && task.cause.startsWith('cron ')
+  const { actor: author, addedIndex } = (isTick ? jobs.get(task.cause.slice('cron '.length)) : undefined) ?? task
+  const reasonAt = async (index: Index): Promise<string | undefined> => {
+    const [entry] = index < wal.first() ? [] : await wal.read(index, index, 1)
+    return entry === undefined ? undefined : decodeEnvelope(entry.payload)?.reason
+  }
+  return { author: author || undefined, reason: await reasonAt(addedIndex).catch(() => undefined) }
+}
+
+export class Outcomes {
+  readonly #directory: string
+
+  constructor (directory: string) { this.#directory = directory }
+
+  #path (task: string, attempt: number): string { return join(this.#directory, `${task}.${attempt}.json`) }
+
+  write (task: string, attempt: number, outcome: ActionResult): void {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    replaceFileSync(this.#path(task, attempt), JSON.stringify(outcome))
+  }
+
+  /** The result of an attempt; null when it is unknown. */
+  read (task: string, attempt: number): ActionResult | null {
+    try {
+      const text = readFileSync(this.#path(task, attempt), 'utf8')
+      const { outcome, result, problem } = JSON.parse(text) as Partial<ActionResult>
+      if (outcome !== 'done' && outcome !== 'failed' && outcome !== 'interrupted') return null
+      return { outcome, result: result ?? null, problem: typeof problem === 'string' ? problem : '' }
+    } catch { return null }
+  }
+
+  /** Delete a result that the log has, or does not want. */
+  forget (task: string, attempt: number): void { rmSync(this.#path(task, attempt), { force: true }) }
+}

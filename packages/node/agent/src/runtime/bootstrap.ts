@@ -6,18 +6,21 @@ import { randomBytes } from 'node:crypto'
 import { decodeJoinToken, tokenProof } from '@hivemind/api'
 import { clusterId, HivemindError, nodeId, prng, index as toIndex, wallMs } from '@hivemind/base'
 import { CREATED_BY } from '@hivemind/control'
-import { bootstrapEntries, type JoinPlan, type StartedKernel, startKernel } from '@hivemind/kernel'
+import { bootstrapEntries, type JoinPlan, type StartedKernel, startKernel, type Tools } from '@hivemind/kernel'
 import type { Entry } from '@hivemind/raft'
 import type { Wal } from '@hivemind/wal'
-import { accountActor } from '../account.ts'
+import { accountActor } from '../audit/actors.ts'
 import { readFailureAges } from '../membership/failure-age-file.ts'
-import { readQuarantine } from '../membership/quarantine.ts'
-import { readRejoin } from '../membership/rejoin.ts'
+import { readQuarantine, readRejoin } from '../storage/rejoin.ts'
 import type { Settings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import type { Storage } from '../storage/startup-recovery.ts'
 import { VERSION } from '../version.ts'
-import { kernelTools } from './kernel-tools.ts'
+import { type Identity, signBytes, verifySignature } from '@hivemind/net'
+import {
+  advertisedAddressBytes, decodeEnvelope, digestBytes, encodeEnvelope, signedContentsBytes
+} from '@hivemind/wire'
+import { verifyRequest } from '../membership/token-signature.ts'
 
 export interface BootstrappedNode {
   readonly started: StartedKernel
@@ -116,3 +119,19 @@ export async function persistMembership (
     await wal.append({ hard: null, truncateFrom: null, entries: founding, commit: toIndex(founding.length) })
   if (members.has(kernel.self) && cluster !== null) directory.becomeMember(cluster.id, kernel.self)
 }
+
+export const kernelTools = (identity: Identity): Tools => ({
+  encodeEnvelope,
+  decodeEnvelope,
+  signDigest: digest => ({ digest, signer: identity.id, signature: signBytes(identity, digestBytes(digest)) }),
+  verifyDigest: ({ digest, signer, signature }) => verifySignature(signer, digestBytes(digest), signature),
+  signAddresses: advertised => ({ advertised, signature: signBytes(identity, advertisedAddressBytes(advertised)) }),
+  verifyAddresses: ({ advertised, signature }) =>
+    verifySignature(advertised.member, advertisedAddressBytes(advertised), signature),
+  verifyRequest,
+  feed: {
+    sign: (scope, contents) => signBytes(identity, signedContentsBytes(scope, contents)),
+    verify: (scope, { contents, signature }) =>
+      verifySignature(contents.origin, signedContentsBytes(scope, contents), signature)
+  }
+})

@@ -6,27 +6,30 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Control, type ControlSnapshot, exportState } from '@hivemind/control'
 import {
-  type Answer, type AppliedRow, clusterStatus, type Effect, failureAges, type Input, idleTicks, type NodeView,
-  nextHop, type Request, stamp, step, view, withOwnHash
+  type Answer, type AppliedRow, clusterStatus, type Effect, failureAges, idleTicks, type Input, type Kernel, nextHop,
+  type NodeView, type Request, stamp, step, view, withOwnHash
 } from '@hivemind/kernel'
-import type { FrameProtocol, Net } from '@hivemind/net'
+import type { FrameProtocol, Identity, Net, NetEvents } from '@hivemind/net'
 import { decodeFrame } from '@hivemind/wire'
-import { dialBack } from '../addresses/dial-back.ts'
+import { dialBack } from '../addresses/reachability.ts'
 import { FailureAgeFile } from '../membership/failure-age-file.ts'
 import { JoinProtocol } from '../membership/join-protocol.ts'
 import { LogTransfers } from '../replication/log-transfers.ts'
 import { AppliedIndex } from '../storage/applied-index.ts'
 import { diskFullError } from '../storage/disk-full.ts'
-import { LogIndexes } from '../storage/log-indexes.ts'
+import { LogIndexes } from '../history/log-indexes.ts'
 import { LogLane } from '../storage/log-lane.ts'
-import { encodeSnapshot } from '../storage/snapshot-encoding.ts'
-import { SnapshotStore } from '../storage/snapshot-store.ts'
+import { encodeSnapshot, SnapshotStore } from '../storage/snapshot-store.ts'
 import { firstEntryToKeep } from '../storage/startup-recovery.ts'
 import { Clock } from './clock.ts'
 import { FrameCache } from './frame-cache.ts'
 import { PauseDetector } from './pause-detector.ts'
-import type { RuntimeNeeds } from './runtime-needs.ts'
-import { WallClock } from './wall-clock.ts'
+import { WallClock } from '../os/time.ts'
+import type { Db } from '@hivemind/db'
+import type { Wal } from '@hivemind/wal'
+import type { Logger } from '../os/logging.ts'
+import type { DataDirectory } from '../storage/data-directory.ts'
+import type { TraceFile } from './trace-file.ts'
 
 /** A stopping node waits this long for writes in progress, then disconnects: the disk may hang. */
 const FLUSH_MS = 500
@@ -297,4 +300,26 @@ export class Runtime {
       this.#needs.log.warn({ from, protocol, code: error.code, reason: error.message }, 'an invalid frame was ignored')
     }
   }
+}
+
+export interface RuntimeNeeds {
+  readonly kernel: Kernel
+  readonly identity: Identity
+  readonly wal: Wal
+  readonly db: Db
+  readonly log: Logger
+  readonly tickMs: number
+  readonly retainEntries: number
+  readonly makeNet: (events: Omit<NetEvents, 'onCall'>) => Net
+  readonly directory: DataDirectory
+  /** The cluster does not accept this node any more. */
+  readonly onFenced: (effect: Effect & { type: 'fence' }) => void
+  /** The disk failed; the process must stop at once. */
+  readonly onDiskFailure: (error: unknown) => void
+  /** The kernel threw an error, so its state cannot be trusted; the process must stop at once. */
+  readonly onInternalError: (error: unknown) => void
+  /** Leadership is transferred, or there was none. */
+  readonly onHandedOver: () => void
+  /** Takes the Raft trace, while the kernel traces. */
+  readonly trace: Pick<TraceFile, 'write'>
 }

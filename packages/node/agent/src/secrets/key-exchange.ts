@@ -8,13 +8,14 @@
  * voter offers the key of `init` to every other one, or asks them for it. One side is enough, so it also reaches and
  * leaves voters of 0.1.1 and 0.1.2.
  */
-import { HivemindError, isOlder, type NodeId } from '@hivemind/base'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, isUnreachable, presentSecretKey } from '@hivemind/control'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { errorOf } from '../errors.ts'
-import type { Logger } from '../logging.ts'
+import type { Logger } from '../os/logging.ts'
 import { createKey, keyId } from './cipher.ts'
 import { type Keyring, keysFrom } from './keyring.ts'
+import { supportsSecrets } from '../compat.ts'
 
 export interface KeyExchangeNeeds {
   readonly self: NodeId
@@ -93,7 +94,7 @@ export class KeyExchange {
     if (state.secretKeys.size > 0 || (hasKey && !state.voters.includes(self))) return [] // Only a voter is believed.
     const future = hasKey ? state.learners : []
     return [...state.voters, ...future].filter(id => id !== self && !this.#compared.has(id) && isTrusted(state, id) &&
-      !isUnreachable(state, id) && !isOlder(state.members.get(id)?.version ?? '0.1.0', '0.1.1'))
+      !isUnreachable(state, id) && supportsSecrets(state, id))
   }
 
   /** @returns whether all have answered */

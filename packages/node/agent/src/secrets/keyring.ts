@@ -1,14 +1,17 @@
 /**
- * The keys of secrets that this node keeps, in `secrets.key` of its data directory, readable by its owner only.
+ * The keys of secrets on this node, in `secrets.key` of its data directory, which only its owner can read. A restore
+ * creates that file from the recovery keys that an admin gives.
  *
- * They are in the order in which they were made. One that is newer than the present key of the cluster may be about to
- * replace it, so only older ones are dropped.
+ * The keys are in the order in which they were made. A key that is newer than the present key of the cluster may be
+ * about to replace it, so only older ones are dropped.
  */
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
-import { KEY_BYTES, keyId } from './cipher.ts'
+import { KEY_BYTES, keyId, unseal } from './cipher.ts'
+import { parseRecoveryKey } from '@hivemind/api'
+import type { Control } from '@hivemind/control'
 
 export const KEY_FILE = 'secrets.key'
 
@@ -81,4 +84,43 @@ function parseKeys (text: string): readonly Buffer[] | null {
 export function keysFrom (texts: readonly unknown[]): readonly Buffer[] | null {
   const keys = texts.map(text => Buffer.from(typeof text === 'string' ? text : '', 'base64'))
   return keys.every(({ length }) => length === KEY_BYTES) ? keys : null
+}
+
+/** @throws {HivemindError} HIVE_SECRET_RECOVERY_KEY; the message never contains the key */
+export function decodeRecoveryKey (text: string): Buffer {
+  const key = parseRecoveryKey(text)
+  if (typeof key !== 'string') return key
+  throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', `invalid recovery key: ${key}`))
+}
+
+/** One key, or several on lines of their own: a backup from the middle of a rotation needs two. */
+export const decodeRecoveryKeys = (text: string): readonly Buffer[] =>
+  text.trim().split(/\n(?=\s*hmr_)/).map(decodeRecoveryKey)
+
+export interface RestoredSecrets {
+  readonly readable: number
+  readonly unreadable: readonly string[]
+  /** Recovery keys that they need: more than one during a rotation. */
+  readonly keys: number
+}
+
+/** @throws {HivemindError} HIVE_SECRET_RECOVERY_KEY: nothing was written */
+export function restoreSecrets (
+  directory: Pick<DataDirectory, 'writeFile'>, { secrets, secretKeys }: Pick<Control, 'secrets' | 'secretKeys'>,
+  recoveryKey: string | undefined
+): RestoredSecrets {
+  const given = new Map(
+    (recoveryKey === undefined ? [] : decodeRecoveryKeys(recoveryKey)).map(key => [keyId(key), key])
+  )
+  // Before the first secret the state names no key, and the one of `init` stays the cluster's.
+  const keys = secretKeys.size === 0 ? [...given.values()] : [...secretKeys.keys()].flatMap(id => given.get(id) ?? [])
+  if (given.size > 0 && keys.length === 0)
+    throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', 'the recovery key belongs to none of these secrets'))
+  if (keys.length > 0) directory.writeFile(KEY_FILE, keyFileText(keys))
+  const unreadable = [...secrets.values()].filter(({ id: name, version, key: id, sealed }) => {
+    const key = given.get(id)
+    return key === undefined || unseal(key, sealed, { name, version }) === null
+  }).map(({ id }) => id)
+  const needed = new Set([...secrets.values()].map(({ key }) => key))
+  return { readable: secrets.size - unreadable.length, unreadable, keys: needed.size }
 }

@@ -11,10 +11,10 @@ import {
 } from '@hivemind/control'
 import type { ProposeResult, } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
-import { actorFor } from '../roles/authors.ts'
+import { actorFor } from '../audit/actors.ts'
 import { createKey, keyId, seal, unseal } from './cipher.ts'
 import { KeyExchange, type KeyExchangeNeeds } from './key-exchange.ts'
-import { decodeRecoveryKey } from './recovery-key.ts'
+import { decodeRecoveryKey } from './keyring.ts'
 import { Rotation, type RotationNeeds } from './rotation.ts'
 import type {
   ChangeNote,

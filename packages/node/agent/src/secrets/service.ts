@@ -2,9 +2,8 @@
 import type { ErrorDetails } from '@hivemind/base'
 import { clusterStatus, isDegraded, type Kernel } from '@hivemind/kernel'
 import { AuditLog } from '../audit/audit-log.ts'
-import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { DelegationNeeds } from '../http/index.ts'
-import type { Logger } from '../logging.ts'
+import type { PeerCalls, VoterAccess } from '../calls/peer-calls.ts'
+import type { Logger } from '../os/logging.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import { type KeyDirectory, Keyring } from './keyring.ts'
 import { Secrets } from './secrets.ts'
@@ -24,7 +23,7 @@ const REMOVED: ReadonlySet<string> = new Set(['HIVE_MEMBER_LEFT', 'HIVE_MEMBER_C
 export class SecretService {
   readonly ask: AskVoter
   /** How to reach a voter. */
-  readonly peers: DelegationNeeds
+  readonly peers: VoterAccess
   /** Who used secrets here, and which calls were refused. */
   readonly audit: AuditLog
   readonly #secrets: Secrets

@@ -5,8 +5,7 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, checkVoterOnly } from '@hivemind/control'
 import type { Origin } from '@hivemind/role/protocol'
 import type { AuditLog } from '../audit/audit-log.ts'
-import type { PeerCalls } from '../calls/peer-calls.ts'
-import { askVoters } from '../calls/voter-calls.ts'
+import { askVoters, type PeerCalls } from '../calls/peer-calls.ts'
 import { errorOf } from '../errors.ts'
 
 /** What the entries of a request say. Agents of 0.1.1 name no actor. */

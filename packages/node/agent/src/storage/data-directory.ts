@@ -1,18 +1,24 @@
 /**
- * The small files of the data directory: `identity.key`, `agent.pid`, `boots`, `member.json`, `peers.json`,
- * `repair.json`, `last-error.json` and the join token. Each is replaced atomically.
+ * The data directory: its permissions and its small files, each of which is replaced atomically. They are
+ * `identity.key`, `agent.pid`, `boots`, `member.json`, `peers.json`, `repair.json`, `last-error.json` and the join
+ * token.
+ *
+ * `peers.json` names peers to contact when the log is too damaged to name any. It may be damaged as well, so it is
+ * validated when it is read.
  */
 import { randomInt } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import {
+  chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, type Stats, statSync
+} from 'node:fs'
 import { join } from 'node:path'
-import { decodeText, type ErrorDetails, HivemindError, index as toIndex, term as toTerm } from '@hivemind/base'
-import type { KnownPeers, Peer } from '@hivemind/kernel'
-import { createIdentity, type Identity, identityFromBytes } from '@hivemind/net'
+import {
+  clusterId, decodeText, type ErrorDetails, HivemindError, index as toIndex, LIMITS, nodeId, term as toTerm
+} from '@hivemind/base'
+import type { KnownPeer, KnownPeers, Peer } from '@hivemind/kernel'
+import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hivemind/net'
 import type { Repair } from '@hivemind/raft'
 import { replaceFile, replaceFileSync } from '@hivemind/system'
 import { errorOf, mayPass } from '../errors.ts'
-import { decodePeerCache, encodePeerCache } from './peer-cache.ts'
-import { closeToOthers } from './permissions.ts'
 
 /** Boot numbers per process start. A million starts fit below the largest incarnation (swim/incarnation.ts). */
 const BOOT_STEP = 4_096
@@ -208,3 +214,62 @@ function readJson (path: string): Readonly<Record<'index' | 'term', unknown>> {
     return { index: null, term: null }
   }
 }
+
+/** Enough to find the cluster. With more, the file would change often in a large cluster. */
+const PEERS_MAX = 16
+const TEXT_BYTES_MAX = 64 * 1024
+
+/** Keeps peers with permanent connections, voters before others, sorted by id so that the text seldom changes. */
+export function encodePeerCache (cluster: string, peers: readonly Peer[]): string {
+  const byId = peers.filter(({ keep }) => keep).sort((one, other) => one.id < other.id ? -1 : 1)
+  const isVoter = ({ votes }: Peer): boolean => votes === true
+  const saved = [...byId.filter(isVoter), ...byId.filter(peer => !isVoter(peer))].slice(0, PEERS_MAX)
+    .map(({ id, name, addresses, votes = false }) => ({ id, name, addresses, votes }))
+  return `${JSON.stringify({ cluster, peers: saved })}\n`
+}
+
+/** @returns null for an invalid text, which counts as a missing file */
+export function decodePeerCache (text: string): KnownPeers | null {
+  if (text.length > TEXT_BYTES_MAX) return null
+  try {
+    const { cluster, peers } = Object(JSON.parse(text)) as { readonly cluster?: unknown, readonly peers?: unknown }
+    if (typeof cluster !== 'string' || !Array.isArray(peers) || peers.length > PEERS_MAX) return null
+    const read = peers.map(peerOf)
+    return read.includes(null) ? null : { cluster: clusterId(cluster), peers: read.filter(peer => peer !== null) }
+  } catch {
+    return null
+  }
+}
+
+function peerOf (value: unknown): KnownPeers['peers'][number] | null {
+  const { id, name, addresses, votes } = Object(value) as Readonly<Record<keyof KnownPeer, unknown>>
+  if (typeof id !== 'string' || !isNodeId(id) || !isText(name, LIMITS.nameBytesMax)) return null
+  if (!Array.isArray(addresses) || addresses.length > LIMITS.addressesMax) return null
+  const areValid = addresses.every(address => isText(address, LIMITS.addressBytesMax))
+  return areValid ? { id: nodeId(id), name, addresses, ...typeof votes === 'boolean' && { votes } } : null
+}
+
+const isText = (value: unknown, bytesMax: number): value is string =>
+  typeof value === 'string' && Buffer.byteLength(value) <= bytesMax
+
+/** Directories that the accounts of roles and processes enter to reach their own. */
+export const SHARED_DIRECTORIES: readonly string[] = ['role-code', 'roles', 'processes']
+
+/**
+ * Close everything in the data directory to other accounts: LevelDB and Node create directories for everybody. Our own
+ * files have mode 0600, so a right of the group was given on purpose, for example to read `agent.log`.
+ */
+export function closeToOthers (dataDirectory: string): void {
+  for (const name of readdirSync(dataDirectory)) {
+    const path = join(dataDirectory, name)
+    try {
+      const found = lstatSync(path)
+      const mode = found.mode & 0o777
+      const closed = mode & rightsLeft(name, found)
+      if (closed !== mode && !found.isSymbolicLink()) chmodSync(path, closed)
+    } catch { /* It is gone, or belongs to another account. */ }
+  }
+}
+
+const rightsLeft = (name: string, found: Stats): number =>
+  !found.isDirectory() ? 0o770 : SHARED_DIRECTORIES.includes(name) ? 0o711 : 0o700

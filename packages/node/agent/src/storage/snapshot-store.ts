@@ -1,12 +1,15 @@
 /**
- * Saves snapshots of the applied state in the database: the node's own, and those that it receives from a peer.
+ * Encodes snapshots of the applied state and saves them in the database: the node's own, and those from a peer.
+ * Encoding runs in slices, because a state of 100,000 records would block the event loop for a second.
  *
- * A snapshot of its own waits for the log, so a received one may be newer. If the older one were saved last, it would
+ * The node's own snapshot waits for the log, so a received one may be newer. If the older one were saved last, it would
  * end before the log begins, and the next start would find the state lost.
  */
-import { setTimeout as pause } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { HivemindError, type Index } from '@hivemind/base'
 import type { Db, Snapshot } from '@hivemind/db'
+import type { ControlSnapshot } from '@hivemind/control'
+import { concatStateSteps, encodeStateSlices } from '@hivemind/wire'
 
 /** Retry interval when the disk is full. */
 const RETRY_MS = 5_000
@@ -56,5 +59,30 @@ export class SnapshotStore {
       }
     }
     return false
+  }
+}
+
+/** Longest time that a slice blocks the event loop. A leader sends a heartbeat every few tens of milliseconds. */
+const SLICE_MS = 4
+
+/** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
+export async function encodeSnapshot (snapshot: ControlSnapshot): Promise<Uint8Array> {
+  const slices: Uint8Array[] = []
+  await runInSlices(encodeStateSlices(snapshot), slice => { slices.push(slice) })
+  return await runInSlices(concatStateSteps(slices))
+}
+
+/** Run a generator and let the event loop continue between its steps. @returns its result */
+async function runInSlices<Step, End> (
+  steps: Generator<Step, End, void>, take: (step: Step) => void = () => {}
+): Promise<End> {
+  let sinceMs = performance.now()
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done === true) return value
+    take(value)
+    if (performance.now() - sinceMs < SLICE_MS) continue
+    await nextTurn()
+    sinceMs = performance.now()
   }
 }

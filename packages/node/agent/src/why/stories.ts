@@ -5,10 +5,9 @@
  * Limit: entries that an earlier release wrote may tell less.
  */
 import type { Explanation, Story } from '@hivemind/api'
-import { timeText } from '../http/service.ts'
+import { timeText } from '../os/time.ts'
 import { clauseOf } from './clauses.ts'
-import { authorOf, type Entry, isMeasurement, resourceOf } from './entries.ts'
-import type { History } from './history.ts'
+import { authorOf, type Entry, type History, isMeasurement, resourceOf } from '../history/history.ts'
 import type { Subject } from './subjects.ts'
 
 /** Besides those that are always told. */

@@ -2,7 +2,7 @@
 import { nodeId } from '@hivemind/base'
 import type { Net, PeerStatus } from '@hivemind/net'
 import t from 'tap'
-import { dialBack } from '../../src/addresses/dial-back.ts'
+import { dialBack } from '../../src/addresses/reachability.ts'
 
 const MEMBER = nodeId('a')
 const STRANGER = nodeId('b')

@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import t from 'tap'
-import { AuditLog, type AuditRecord } from '../../src/audit/audit-log.ts'
-import { Syslog } from '../../src/audit/syslog.ts'
+import { AuditLog, type AuditRecord, Syslog } from '../../src/audit/audit-log.ts'
 
 const RECORD: AuditRecord = {
   event: 'call-refused', actor: 'nobody', from: '10.0.0.9', object: 'role-enable', code: 'HIVE_API_UNAUTHENTICATED'

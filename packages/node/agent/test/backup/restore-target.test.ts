@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { openRestoreTarget } from '../../src/backup/restore-target.ts'
+import { openRestoreTarget } from '../../src/backup/restore.ts'
 
 function runSystem (command: string, ...words: readonly string[]): void {
   const { status, stderr } = spawnSync(command, words, { encoding: 'utf8' })

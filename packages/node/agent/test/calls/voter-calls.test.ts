@@ -2,7 +2,7 @@
 import { HivemindError, nodeId } from '@hivemind/base'
 import { netErrorOf } from '@hivemind/net'
 import t from 'tap'
-import { askVoters } from '../../src/calls/voter-calls.ts'
+import { askVoters } from '../../src/calls/peer-calls.ts'
 
 const VOTERS = ['a', 'b', 'c'].map(nodeId)
 const unreached = (): HivemindError => new HivemindError(netErrorOf('HIVE_NET_NOT_CONNECTED', 'nobody answers'))

@@ -5,7 +5,7 @@
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import type { LocalNode, LogRow } from '../../src/http/local-node.ts'
+import type { LocalNode, LogRow } from '../../src/status/local-node.ts'
 import { LogPages } from '../../src/http/log-pages.ts'
 
 /** A log whose entries have a payload of `bytes`. */

@@ -7,7 +7,7 @@ import { decodeJoinToken, PATHS, type RouteName, tokenProof } from '@hivemind/ap
 import { contract, type RouteContract } from '@hivemind/api/contract'
 import { nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
-import { accountActor } from '../../src/account.ts'
+import { accountActor } from '../../src/audit/actors.ts'
 import { storedProof } from '../../src/membership/token-signature.ts'
 import { addMutedProblem, joinRequest, SELF, token } from './fixtures/fake-node.ts'
 import { ARGS } from './fixtures/route-args.ts'

@@ -4,7 +4,7 @@ import { type NodeId, nodeId } from '@hivemind/base'
 import t from 'tap'
 import type { DelegatedCall } from '../../src/http/delegation.ts'
 import { startHttp } from '../../src/http/index.ts'
-import type { Applied } from '../../src/http/local-node.ts'
+import type { Applied } from '../../src/status/local-node.ts'
 import { FakeNode } from './fixtures/fake-node.ts'
 import { newDirectory, newSocketPath } from './fixtures/server.ts'
 

@@ -2,10 +2,9 @@
 import { createHash } from 'node:crypto'
 import { brotliCompressSync } from 'node:zlib'
 import t from 'tap'
-import { Debounce } from '../../src/monitoring/debounce.ts'
-import type { NodeProblem } from '../../src/monitoring/finding.ts'
+import { Debounce, type NodeProblem } from '../../src/monitoring/finding.ts'
 import { mayReport, mergeProblems } from '../../src/monitoring/merge.ts'
-import { expositionText } from '../../src/monitoring/open-metrics.ts'
+import { expositionText } from '../../src/status/metrics.ts'
 import { decodeProblems, encodeProblems } from '../../src/monitoring/problem-fact.ts'
 
 const FINDING = {

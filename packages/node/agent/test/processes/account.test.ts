@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
 import type { Control, ProcessDefinition, Resource } from '@hivemind/control'
 import t from 'tap'
-import { stopLeftovers } from '../../src/processes/leftovers.ts'
+import { stopLeftovers } from '../../src/processes/saved-state.ts'
 import { type ProcessStatus, readStatus } from '../../src/processes/process-status.ts'
 import { Processes } from '../../src/processes/processes.ts'
 

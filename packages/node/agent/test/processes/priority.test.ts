@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { getPriority, setPriority } from 'node:os'
 import t from 'tap'
-import { niceOf, setChildPriority } from '../../src/processes/priority.ts'
+import { niceOf, setChildPriority } from '../../src/processes/spawn.ts'
 
 t.test('roles run below the agent, and processes like any service', async t => {
   const rows = [-20, -5, 0, 5, 19].map(own => [own, niceOf('normal', own), niceOf('background', own)])

@@ -16,7 +16,7 @@ import { type Control, type Role, start } from '@hivemind/control'
 import t, { type Test } from 'tap'
 import { PeerCalls } from '../../src/calls/peer-calls.ts'
 import { accountFor } from '../../src/processes/account.ts'
-import type { LocalRoleStatus } from '../../src/roles/local-status.ts'
+import type { LocalRoleStatus } from '../../src/roles/process/local-status.ts'
 import { Roles } from '../../src/roles/roles.ts'
 
 const USER = 'nobody'

@@ -3,7 +3,7 @@ import { setImmediate as settled } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import { ADMISSION, type Admission, roleErrorOf } from '@hivemind/role/protocol'
 import t from 'tap'
-import { type AdmissionNeeds, AdmissionTrial, askAdmission } from '../../src/roles/admission.ts'
+import { type AdmissionNeeds, AdmissionTrial, askAdmission } from '../../src/roles/rolling-update.ts'
 
 type Said = Admission['state'] | 'HIVE_ROLE_ELSEWHERE' | 'HIVE_ROLE_ASK' | 'nonsense'
 

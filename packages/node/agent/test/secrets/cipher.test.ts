@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { encodeRecoveryKey } from '@hivemind/api'
 import t from 'tap'
 import { createKey, keyId, seal, unseal } from '../../src/secrets/cipher.ts'
-import { decodeRecoveryKey } from '../../src/secrets/recovery-key.ts'
+import { decodeRecoveryKey } from '../../src/secrets/keyring.ts'
 
 const key = createKey()
 const owner = { name: 'token', version: 2 }

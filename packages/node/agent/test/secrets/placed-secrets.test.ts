@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { type NodeId, nodeId } from '@hivemind/base'
 import t from 'tap'
-import { RoleSecrets } from '../../src/roles/role-secrets.ts'
+import { RoleSecrets } from '../../src/roles/requests/role-secrets.ts'
 import { keyId, seal } from '../../src/secrets/cipher.ts'
 import { Secrets, type SecretsNeeds } from '../../src/secrets/secrets.ts'
 import { applied } from '../http/fixtures/applied.ts'

@@ -5,8 +5,7 @@ import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
 import { createIdentity } from '@hivemind/net'
 import t from 'tap'
-import { DataDirectory } from '../../src/storage/data-directory.ts'
-import { decodePeerCache, encodePeerCache } from '../../src/storage/peer-cache.ts'
+import { DataDirectory, decodePeerCache, encodePeerCache } from '../../src/storage/data-directory.ts'
 
 const ids = (await Promise.all(Array.from({ length: 20 }, createIdentity))).map(({ id }) => id).sort()
 const peer = (at: number, keep = true) =>

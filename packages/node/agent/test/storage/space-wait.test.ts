@@ -1,7 +1,7 @@
 /** A start on a full disk waits for space, and for nothing else. */
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import { startWithSpace } from '../../src/storage/space-wait.ts'
+import { startWithSpace } from '../../src/storage/disk-full.ts'
 
 const full = (): Error => Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
 const never = new AbortController().signal

@@ -10,7 +10,7 @@ import { decodeEnvelope, encodeEnvelope } from '@hivemind/wire'
 import { explainObject } from '../../src/http/routes/why.ts'
 import type { EndedEpisode } from '../../src/monitoring/problem-history.ts'
 import type { Registration } from '../../src/monitoring/targets.ts'
-import { LogIndexes } from '../../src/storage/log-indexes.ts'
+import { LogIndexes } from '../../src/history/log-indexes.ts'
 import { append, eventEnvelope, newDb, newWal, type Test } from '../fixtures/disk.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 

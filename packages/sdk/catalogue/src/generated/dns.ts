@@ -43,5 +43,6 @@ export const dns: ShippedRole = {
     {"name":"resync","reads":false,"permission":{"needs":"operator","ownNode":true}}
   ],
   actions: [],
-  commands: []
+  commands: [],
+  compat: {"watches":{"releases":["0.1.0","0.1.1"],"resources":["dns-record"]}}
 }

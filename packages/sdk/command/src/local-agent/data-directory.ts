@@ -154,7 +154,7 @@ export function addPeers (dataDir: string, added: readonly string[]): void {
 
 /**
  * Let a stopped agent whose log is of an earlier epoch join again. It moves that log to `archive/` when it starts
- * (agent/src/membership/rejoin.ts).
+ * (agent/src/storage/rejoin.ts).
  *
  * @returns the directory of the archive; null when the agent ended for another reason
  */

@@ -49,7 +49,7 @@ const RETURNING: readonly string[] = ['HIVE_LOG_DIVERGED', 'HIVE_DISK_RESTORED',
 /** An agent with one of these errors is not started again. */
 const FINAL: readonly string[] = ['HIVE_MEMBER_CUT', 'HIVE_MEMBER_LEFT']
 
-/** As agent/membership/rejoin.ts: the node keeps its identity, and joins again. */
+/** As agent/storage/rejoin.ts: the node keeps its identity, and joins again. */
 function archiveDisk (sim: KernelSimulation, node: KernelNode, addresses: readonly string[]): void {
   const { id } = node
   tally(sim, 'disks archived')

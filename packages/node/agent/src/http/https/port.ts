@@ -7,7 +7,7 @@ import type { ServerOptions } from 'node:https'
 import type { AddressInfo, BlockList } from 'node:net'
 import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
 import { listenHttps } from '../listeners.ts'
-import type { Log } from '../service.ts'
+import type { Log } from '../../os/logging.ts'
 import { type KeyPair, pinOf, readKeyPair } from './certificate.ts'
 import { Strangers } from './connections.ts'
 import {

@@ -13,7 +13,8 @@ import {
 import { missingRight } from '@hivemind/role/protocol'
 import { type Caller, holderHere } from '../authentication.ts'
 import { askerOf, CUT_OFF, checkAccess, checkDraft } from '../authorisation.ts'
-import { type Call, type Handler, one, timeText } from '../service.ts'
+import { type Call, type Handler, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { draft } from '../write-commands.ts'
 import { resourceNamed } from './resources.ts'
 

@@ -1,7 +1,8 @@
 /** Routes of broadcasts: send one, and watch a topic as a stream of server-sent events. */
 import { API_TIMES, type Broadcast as Shown } from '@hivemind/api'
-import type { Broadcast } from '../../broadcast/broadcasts.ts'
-import { type Handler, one, type Service, Streamed, timeText } from '../service.ts'
+import type { Broadcast } from '../../calls/broadcasts.ts'
+import { type Handler, one, type Service, Streamed } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { AutoResetEvent, eventText, HEARTBEAT } from './server-sent-events.ts'
 
 /** Broadcasts that wait for a slow client. Further ones are lost. */

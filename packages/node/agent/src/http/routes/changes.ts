@@ -1,6 +1,7 @@
 /** The stream that tells what to read again. It carries no data, so a slow client only gets fewer events. */
 import { API_TIMES, type Changes } from '@hivemind/api'
-import { type Handler, metaOf, type Service, Streamed } from '../service.ts'
+import { type Handler, type Service, Streamed } from '../service.ts'
+import { metaOf } from '../../status/status.ts'
 import { AutoResetEvent, eventText } from './server-sent-events.ts'
 
 export const followChanges: Handler<'change-follow'> = call =>

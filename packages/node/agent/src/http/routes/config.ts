@@ -2,7 +2,8 @@
 import type { RouteName, Setting } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { defaultOf, errorFromCode, SETTINGS, type SettingKey, storedValue } from '@hivemind/control'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { draft, proposeOne } from '../write-commands.ts'
 
 export const listSettings: Handler<'config-list'> = call =>

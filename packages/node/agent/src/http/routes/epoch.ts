@@ -1,6 +1,7 @@
 /** Routes of the epoch: show its history, and raise it. */
 import { epoch } from '@hivemind/base'
-import { type Handler, one, timeText } from '../service.ts'
+import { type Handler, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { draft, proposeOne } from '../write-commands.ts'
 
 export const showEpoch: Handler<'epoch-show'> = call => {

@@ -3,7 +3,8 @@ import { errorOf, type JoinRequest, type JoinToken } from '@hivemind/api'
 import { HivemindError, wallMs } from '@hivemind/base'
 import { dataOn, type JoinRequest as StoredRequest, type Token } from '@hivemind/control'
 import { newJoinToken } from '../../membership/new-join-token.ts'
-import { type Handler, list, one, type Service, timeText } from '../service.ts'
+import { type Handler, list, one, type Service } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { draft, proposeOne, proposeRepeatable } from '../write-commands.ts'
 
 const DATA_MAX = 100

@@ -2,7 +2,8 @@
 import { errorOf, type KeyClaim as Shown } from '@hivemind/api'
 import { HivemindError, parseSelector, selects } from '@hivemind/base'
 import { claimsOf, type KeyClaim } from '@hivemind/control'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, draft, proposeOne } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'
 

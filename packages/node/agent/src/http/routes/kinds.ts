@@ -2,7 +2,8 @@
 import { errorOf, type Kind as Shown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Kind } from '@hivemind/control'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, checkOne, draft, proposeOne } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'
 

@@ -1,8 +1,8 @@
 /** The route that finds entries of the log by actor and object. */
 import { isObject } from '@hivemind/api'
-import type { LocalNode } from '../local-node.ts'
+import type { LocalNode } from '../../status/local-node.ts'
 import { type Handler, list } from '../service.ts'
-import { rowOf } from './log-rows.ts'
+import { rowOf } from '../../history/log-rows.ts'
 
 /** A search that makes the index of a long log answers in pages, so that its client can show progress. */
 const PAGE_MS = 1_000

@@ -11,11 +11,12 @@ import {
 } from '@hivemind/api'
 import { HivemindError, type Index, index } from '@hivemind/base'
 import type { ProposeResult } from '@hivemind/kernel'
-import type { LocalNode } from '../local-node.ts'
-import { problemOf } from '../problem.ts'
-import { accepts, type Call, type Handler, list, metaOf, Streamed } from '../service.ts'
+import type { LocalNode } from '../../status/local-node.ts'
+import { problemOf } from '../../status/problem-details.ts'
+import { accepts, type Call, type Handler, list, Streamed } from '../service.ts'
+import { metaOf } from '../../status/status.ts'
 import { catchUp, draft, propose } from '../write-commands.ts'
-import { rowOf } from './log-rows.ts'
+import { rowOf } from '../../history/log-rows.ts'
 
 const PAGE_ROWS = 100
 /** Rows that an export or a follower reads from disk in one go. */

@@ -2,7 +2,8 @@
 import { errorOf, readAccessToken, readLogin } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { endOfToken, findLogin, readToken, TOKEN_KIND } from '@hivemind/control'
-import { type Call, type Handler, one, timeText } from '../service.ts'
+import { type Call, type Handler, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, draft, proposeOne } from '../write-commands.ts'
 import { resourceNamed, waitForApplied } from './resources.ts'
 

@@ -7,7 +7,8 @@ import { errorOf } from '../../errors.ts'
 import { readHostFacts } from '../../facts/host-facts.ts'
 import { dataNames, expectNoData } from '../../membership/node-data.ts'
 import { observationsBy } from '../observations.ts'
-import { type Call, type Handler, list, one, type Service, timeText } from '../service.ts'
+import { type Call, type Handler, list, one, type Service } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { draft, findMember, memberNamed, proposeOne, unknownMember } from '../write-commands.ts'
 
 export const listMembers: Handler<'member-list'> = call => {

@@ -1,28 +1,21 @@
 /** Routes for monitoring: problems, metrics, and service discovery in the format of Prometheus's `http_sd_configs`. */
-import {
-  type ClusterProblem, type EndedProblem, errorOf, METRICS_MEDIA, type ProblemSummary, type TargetGroup
-} from '@hivemind/api'
-import { underCauses } from '@hivemind/api/health'
+import { type EndedProblem, errorOf, METRICS_MEDIA, type TargetGroup } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { type ClusterProblem as KnownProblem, SERVICES } from '@hivemind/role/protocol'
-import { exposition } from '../../monitoring/metrics.ts'
-import { olderText } from '../../monitoring/open-metrics.ts'
+import { SERVICES } from '@hivemind/role/protocol'
+import { exposition, olderText } from '../../status/metrics.ts'
 import type { EndedEpisode } from '../../monitoring/problem-history.ts'
 import { nodeTargets, serviceTargets } from '../../monitoring/targets.ts'
-import { accepts, type Call, type Handler, list, timeText } from '../service.ts'
+import { accepts, type Call, type Handler, list } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { memberNamed } from '../write-commands.ts'
+import { shownProblem } from '../../status/status.ts'
 
-const WORST_MAX = 5
-const EFFECTS_MAX = 2
 /** After its start a voter has the facts of all nodes within two rounds of anti-entropy. */
 const FACTS_KNOWN_MS = 10_000
 
-const shown = ({ since, nodes, dependsOn, ...rest }: KnownProblem): ClusterProblem =>
-  ({ ...rest, since: timeText(since), nodes: [...nodes], ...dependsOn && { dependsOn: [...dependsOn] } })
-
 export const listProblems: Handler<'problem-list'> = async call => {
   const { problems, complete } = await call.node.monitor.problems(call.deadlineMs)
-  return { ...list(call, 'ProblemList', problems.map(shown)), complete }
+  return { ...list(call, 'ProblemList', problems.map(shownProblem)), complete }
 }
 
 export const shownEnded = (
@@ -34,25 +27,6 @@ export const listEndedProblems: Handler<'problem-history'> = async call => {
   const { node, query: { since }, deadlineMs } = call
   const { ended, complete } = await node.monitor.records.ended(since === undefined ? 0 : Date.parse(since), deadlineMs)
   return { ...list(call, 'EndedProblemList', ended.map(shownEnded)), complete }
-}
-
-/** The part of `status` about problems. */
-export async function problemSummary (
-  { node, deadlineMs }: Pick<Call<'status'>, 'node' | 'deadlineMs'>
-): Promise<ProblemSummary> {
-  const { problems, complete } = await node.monitor.problems(deadlineMs)
-  const count = (wanted: string): number => problems.filter(({ severity }) => severity === wanted).length
-  const muted = problems
-    .filter(one => one.muted !== undefined)
-    .map(({ role, type, object }) => ({ role, type, object }))
-  const all = problems.map(shown)
-  const groups = underCauses(all).slice(0, WORST_MAX)
-    .map(({ problem, effects }) => ({ problem, effects: effects.slice(0, EFFECTS_MAX) }))
-  return {
-    critical: count('critical'), warning: count('warning'), info: count('info'), complete,
-    worst: all.slice(0, WORST_MAX), ...all.some(({ causedBy }) => causedBy !== undefined) && { groups },
-    ...muted.length > 0 && { muted }
-  }
 }
 
 export const showMetrics: Handler<'metrics'> = async call => {

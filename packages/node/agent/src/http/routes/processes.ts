@@ -10,7 +10,8 @@ import {checkProcessRemoved, checkProcessWanted, errorOf as controlErrorOf, type
 import type { MemberView } from '@hivemind/kernel'
 import { type ProcessStatus, readStatus } from '../../processes/process-status.ts'
 import { requirePermission } from '../authorisation.ts'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, draft, memberNamed, proposeOne } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'
 

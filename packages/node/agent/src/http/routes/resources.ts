@@ -14,7 +14,8 @@ import {
 } from '@hivemind/control'
 import { askerOf } from '../authorisation.ts'
 import { observationsOf } from '../observations.ts'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, checkOne, draft, findMember, propose, proposeOne, proposeRepeatable } from '../write-commands.ts'
 
 type Writing = 'resource-create' | 'resource-change' | 'resource-remove'

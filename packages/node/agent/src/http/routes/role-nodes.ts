@@ -4,10 +4,11 @@ import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Role } from '@hivemind/control'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
-import type { LocalRoleStatus } from '../../roles/local-status.ts'
+import type { LocalRoleStatus } from '../../roles/process/local-status.ts'
 import type { NodeFacts } from '../../roles/reach/handlers.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
-import { type Call, type Handler, list, timeText } from '../service.ts'
+import { type Call, type Handler, list } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, memberNamed } from '../write-commands.ts'
 
 /** A list should not wait for a node that is slow. */

@@ -17,8 +17,10 @@ import {
   type RoleUpdate,
   runsOn
 } from '@hivemind/control'
-import { changedParts, forAllMembers } from '../../roles/manifest-changes.ts'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import { changedParts } from '../../roles/code/manifest-changes.ts'
+import { forAllMembers } from '../../compat.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, checkOne, draft, proposeOne } from '../write-commands.ts'
 import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
 import { waitForApplied } from './resources.ts'

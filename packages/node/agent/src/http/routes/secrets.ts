@@ -2,8 +2,8 @@
 import { errorOf, type Secret as Shown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { presentSecretKey, type Secret } from '@hivemind/control'
-import type { Call, Handler } from '../service.ts'
-import { list, one, timeText } from '../service.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, draft, proposeOne } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'
 

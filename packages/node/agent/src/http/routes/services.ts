@@ -3,7 +3,7 @@ import type { ServiceInstance } from '@hivemind/api'
 import { parsePeerAddress } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { publishedServices, SERVICES } from '@hivemind/role/protocol'
-import { parseFacts } from '../../roles/state-updates.ts'
+import { parseFacts } from '../../facts/observations.ts'
 import { type Handler, list } from '../service.ts'
 
 export const listServices: Handler<'service-list'> = call => {

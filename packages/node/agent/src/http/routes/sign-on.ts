@@ -12,7 +12,8 @@ import {checkVoterOnly, PERSON_KIND, type Permission, permissionOfGroups, type R
   type SignOnProvider, TOKEN_KIND
 } from '@hivemind/control'
 import type { Configuration } from 'openid-client'
-import { type Call, type Handler, one, timeText } from '../service.ts'
+import { type Call, type Handler, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { type Claims, failureText, groupsText, identify, userNameOf } from '../sign-on-claims.ts'
 import { catchUp, draft, proposeOne } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'

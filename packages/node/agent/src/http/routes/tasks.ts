@@ -14,8 +14,9 @@ import {
   type Target,
   type Task
 } from '@hivemind/control'
-import type { Applied } from '../local-node.ts'
-import { type Call, type Handler, list, one, timeText } from '../service.ts'
+import type { Applied } from '../../status/local-node.ts'
+import { type Call, type Handler, list, one } from '../service.ts'
+import { timeText } from '../../os/time.ts'
 import { catchUp, draft, memberNamed, proposeOne, proposeRepeatable } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'
 

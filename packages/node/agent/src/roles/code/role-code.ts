@@ -12,7 +12,7 @@ import {
   archivesOf, type Control, neededArchives, processesOf, type Role, type RoleSource, runsOn
 } from '@hivemind/control'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
-import type { Logger } from '../../logging.ts'
+import type { Logger } from '../../os/logging.ts'
 import { CODE_DIRECTORY } from '../../processes/account.ts'
 import { ArchiveStore } from './archive-store.ts'
 import { CodeTransfer, type Copy, codeError, shortHash } from './code-transfer.ts'

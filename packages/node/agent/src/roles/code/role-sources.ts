@@ -1,11 +1,14 @@
-/** Finds the code of a role on this node by its source, and prepares it for the account that the role runs as. */
+/**
+ * Prepares the launch of a role: finds its code on this node and the account that it runs as, and retries while either
+ * is missing.
+ */
 import { createRequire } from 'node:module'
 import { isAbsolute, join } from 'node:path'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import type { RoleSource } from '@hivemind/control'
-import { accountFor } from '../../processes/account.ts'
-import type { Launch, Sourced } from '../launch-preparation.ts'
+import { type Account, accountFor } from '../../processes/account.ts'
 import type { RoleCode } from './role-code.ts'
+import { openPlaces } from '@hivemind/api/open-permissions'
 
 export interface RoleSourcesNeeds {
   readonly dataDirectory: string
@@ -54,5 +57,97 @@ export class RoleSources {
       }
     }
     return at
+  }
+}
+
+/** An operator may create a missing account, and a node with the code may return, so they are looked for again. */
+const RETRY_MS = 10_000
+
+/** The part of a role that says what to start. */
+export interface Sourced {
+  readonly source: RoleSource
+  /** Absent for the agent's own account. */
+  readonly user?: string | undefined
+}
+
+/** What a role process starts with. */
+export interface Launch {
+  /** Its code. */
+  readonly path: string
+  /** Null for the agent's own. */
+  readonly account: Account | null
+}
+
+export interface LaunchPreparationNeeds {
+  /** Find the code of a role that needs no preparation; null for others. */
+  readonly locate: (role: Sourced) => string | null
+  /** Fetch the code, find the account, and prepare the node for it. @throws {HivemindError} HIVE_ROLE_* */
+  readonly prepare: (role: Sourced) => Promise<Launch>
+  /** Called when both were found, and when it is time to look again. */
+  readonly changed: () => void
+  readonly warn: (message: string) => void
+}
+
+export class LaunchPreparation {
+  readonly #needs: LaunchPreparationNeeds
+  /** User and source of the present or last look. */
+  #key = ''
+  #found: Launch | null = null
+  #problem = ''
+  #timer: NodeJS.Timeout | null = null
+
+  constructor (needs: LaunchPreparationNeeds) { this.#needs = needs }
+
+  /** Why the role cannot run here; empty when there is no known reason. */
+  get problem (): string { return this.#problem }
+
+  /**
+   * Take what one process needs. The next process needs another look, since the account may have changed.
+   *
+   * @returns undefined while it is unknown or missing
+   */
+  take ({ user, source }: Sourced): Launch | undefined {
+    const role = { source, user }
+    const path = this.#needs.locate(role)
+    if (path !== null) return this.#checked({ path, account: null })
+    const key = JSON.stringify(role)
+    if (this.#key !== key) void this.#look(key, role)
+    const found = this.#found
+    if (found === null) return undefined
+    this.reset()
+    return this.#checked(found)
+  }
+
+  /** An upgrade must not stop a role, so open permissions are refused only when it is enabled. */
+  #checked (launch: Launch): Launch {
+    for (const { path, remedy } of openPlaces(launch.path, launch.account?.uid))
+      this.#needs.warn(`other accounts can change ${path}, and so replace the code of the role; run: ${remedy}`)
+    return launch
+  }
+
+  reset (): void {
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#timer = null
+    this.#key = ''
+    this.#found = null
+    this.#problem = ''
+  }
+
+  async #look (key: string, role: Sourced): Promise<void> {
+    const before = this.#problem
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#key = key
+    this.#found = null
+    const found = await this.#needs.prepare(role).catch((error: Error) => error)
+    if (this.#key !== key) return
+    if (found instanceof Error) {
+      this.#problem = `${(found as { readonly code?: string }).code ?? found.name}: ${found.message}`
+      if (this.#problem !== before) this.#needs.warn(this.#problem)
+      this.#timer = setTimeout(() => { this.#key = ''; this.#needs.changed() }, RETRY_MS).unref()
+    } else {
+      this.#problem = ''
+      this.#found = found
+      this.#needs.changed()
+    }
   }
 }

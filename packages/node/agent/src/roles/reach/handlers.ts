@@ -1,14 +1,23 @@
-/** What agents answer about the roles on their nodes: to their own callers, and to other agents. */
-import type { NodeId } from '@hivemind/base'
-import { OLD_WORDS, shippedRoleAt } from '@hivemind/catalogue'
+/**
+ * Answers calls about the roles of this node, for local callers and for other agents: asks, status, commands and facts.
+ * The permission that another node claims for its caller counts only if that node is a voter.
+ */
+import { type ErrorDetails, HivemindError, type NodeId, readScope } from '@hivemind/base'
 import { type Control, checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
-import { LIST_COMMANDS } from '@hivemind/role/protocol'
+import {
+  type Asker, type AskTerms, demandsRoot, END_STREAM, LIST_COMMANDS, type LogPosition, NEXT_VALUES, PERMISSIONS,
+  type RoleCommand, roleErrorOf, type StreamPage
+} from '@hivemind/role/protocol'
 import type { CallHandler } from '../../calls/peer-calls.ts'
-import type { Roles } from '../roles.ts'
-import { parseFacts } from '../state-updates.ts'
-import { type AskGuard, answerAsks } from './answers.ts'
-import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from './call-names.ts'
+import { parseFacts } from '../../facts/observations.ts'
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS, impliedPermission, withoutNewCommands } from '../../compat.ts'
+import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
+import type { LocalRoleStatus } from '../process/local-status.ts'
+import type { ProgramOutput } from '../footprint/programs.ts'
+import type { AuditLog } from '../../audit/audit-log.ts'
+import { authorAt, callerIn } from '../../audit/actors.ts'
+import { StreamedAnswer, WrittenAnswer } from '../process/pending-calls.ts'
 
 interface AboutRole { readonly role: string, readonly withPrograms?: boolean, readonly topic?: string }
 
@@ -18,8 +27,16 @@ export interface NodeFacts {
   readonly facts: Readonly<Record<string, unknown>>
 }
 
+/** The roles of this node, as far as calls use them. `Roles` describes each method. */
+interface LocalRoles {
+  ask (role: string, ...request: Parameters<RoleSupervisor['ask']>): Promise<unknown>
+  askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown>
+  localStatus (role: string): LocalRoleStatus | null
+  programOutput (role: string): readonly ProgramOutput[]
+}
+
 export interface HandlerNeeds {
-  readonly roles: () => Promise<Roles>
+  readonly roles: () => Promise<LocalRoles>
   /** Facts that this node publishes on a topic; null for none. */
   readonly ownFacts: (topic: string) => Pick<Contents, 'at' | 'facts'> | null
   readonly self: NodeId
@@ -39,17 +56,6 @@ const askHandler = ({ roles, self, control, audit }: HandlerNeeds): CallHandler 
     nameOf: node => control().members.get(node)?.name ?? node, audit
   }
 )
-
-/**
- * The program of 0.1.1 runs the first command of a name that it is told about, so a newer word of a shipped role would
- * hide that of a team. Later programs have these in their catalogue.
- */
-async function listedCommands ({ roles, control }: HandlerNeeds, role: string): Promise<unknown> {
-  const commands = await (await roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS) as Array<{ readonly name: string }>
-  const source = control().roles.get(role)?.source
-  if (source === undefined || shippedRoleAt(source) === undefined) return commands
-  return commands.filter(({ name }) => OLD_WORDS.has(name.includes(' ') ? name.slice(0, name.indexOf(' ')) : role))
-}
 
 export const roleCallHandlers = (
   needs: HandlerNeeds
@@ -71,10 +77,159 @@ export const roleCallHandlers = (
       : status
   },
 
-  async * 'role-commands' (input) { yield await listedCommands(needs, (input as AboutRole).role) },
+  async * 'role-commands' (input) {
+    const { role } = input as AboutRole
+    const commands = await (await needs.roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS) as readonly RoleCommand[]
+    yield withoutNewCommands(needs.control().roles.get(role), commands)
+  },
 
   async * 'role-facts' (input) {
     const own = needs.ownFacts((input as AboutRole).topic ?? '')
     yield own === null ? null : { at: own.at, facts: parseFacts(own.facts) } satisfies NodeFacts
   }
 })
+
+/** A request to a role. */
+export interface RoleAsk extends AskTerms {
+  readonly role: string
+  readonly ask: string
+  readonly input: unknown
+  /** Time for the answer, or for the first part of a stream. */
+  readonly deadlineMs: number
+}
+
+/** One answer; or a stream of values, which begins with an empty list. `written` is the last write so far. */
+export type AnswerPart = ({ readonly answer: unknown } | { readonly values: readonly unknown[] }) & {
+  readonly written?: LogPosition | undefined
+  /** Set if no holder has answered, but a process that only knows the log. */
+  readonly fromLog?: true
+  /** Set at the start of a stream whose values are the items of one long answer. */
+  readonly isList?: true
+}
+
+/** Sends one request to the process of a role. @throws {HivemindError} as `RoleSupervisor.ask` */
+export type AskProcess = (request: RoleAsk) => Promise<unknown>
+
+/** A role sends a page every two seconds at least. */
+const PAGE_MS = 10_000
+
+/** Ask a role that works here. */
+export async function * answerHere (
+  askProcess: AskProcess, request: RoleAsk, signal: AbortSignal
+): AsyncGenerator<AnswerPart, void, void> {
+  const answer = await askProcess(request)
+  if (answer instanceof WrittenAnswer) return yield answer
+  if (!(answer instanceof StreamedAnswer)) return yield { answer }
+  const ask = async (name: string): Promise<unknown> =>
+    await askProcess({ ...request, ask: name, input: answer.id, deadlineMs: PAGE_MS })
+  const end = (): void => { ask(END_STREAM).catch(() => {}) } // The role may have ended.
+  signal.addEventListener('abort', end)
+  let done = false
+  try {
+    yield { values: [], ...answer.isList && { isList: true } }
+    while (!done && !signal.aborted) {
+      const page = await ask(NEXT_VALUES).catch(error => { throw withinStream(error, request) }) as StreamPage
+      if (page.values.length > 0) yield { values: page.values, written: page.written }
+      done = page.done
+    }
+  } finally {
+    signal.removeEventListener('abort', end)
+    if (!done) end() // Also if the signal was aborted before this listened.
+  }
+}
+
+/** Errors of the request for a page, which say nothing about the ask that has begun. */
+const PAGE_ERRORS: ReadonlySet<string> = new Set(['HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ASK', 'HIVE_BUSY'])
+
+const withinStream = (error: unknown, { readsOnly, dryRun }: RoleAsk): unknown =>
+  error instanceof HivemindError && PAGE_ERRORS.has(error.code) && !readsOnly && dryRun !== true
+    ? new HivemindError({ ...error.details, changed: 'unknown' }, { cause: error })
+    : error
+
+/** Names of requests that roles define. Others are the agent's own. */
+const ASK = /^[a-z][a-z0-9-]{0,62}$/
+
+export interface AskGuard {
+  /** Why another node may not have a role change anything here; null when it may. */
+  readonly ofRole: (from: NodeId, role: string) => ErrorDetails | null
+  /** Why a node may not speak for operators and admins; null when it may. */
+  readonly ofRights: (from: NodeId) => ErrorDetails | null
+  readonly nameOf: (node: NodeId) => string
+  readonly audit: Pick<AuditLog, 'record'>
+}
+
+/** Answer the call `role-ask`. That of another agent is not trusted to be well-formed. */
+export const answerAsks = (
+  askProcess: AskProcess, self: NodeId, guard: AskGuard
+): CallHandler => async function * (given, from, signal) {
+  const request = readAsk(given)
+  const isOwn = from === self
+  const denied = isOwn || request.readsOnly ? null : guard.ofRole(from, request.role)
+  const untrusted = guard.ofRights(from)
+  // Root on another node is not root here, and only a voter's word about its caller counts.
+  const { permission, scope } = request.asker
+  const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }
+  const author = authorAt(request.author ?? 'unknown', guard.nameOf(from))
+  const readsOnly = request.readsOnly || denied !== null
+  try {
+    yield * answerHere(askProcess, { ...request, asker, author, readsOnly }, signal)
+  } catch (error) {
+    const denial = denialOf(error, denied, asker.permission === 'viewer' ? untrusted : null)
+    if (denial === null) throw error
+    const object = `${request.role.slice(0, 64)} ${request.ask}`
+    guard.audit.record({ event: 'role-refused', ...callerIn(author), object, code: denial.code })
+    throw new HivemindError(explained(denial, request.role, guard.nameOf(self)), { cause: error })
+  }
+}
+
+/** The caller may not have chosen the node that refuses, and signing in does not make anybody root there. */
+const explained = (denial: ErrorDetails, role: string, node: string): ErrorDetails => ({
+  ...denial, message: `${denial.message}; ${node} answered`,
+  ...demandsRoot(denial.message) && {
+    hint: 'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
+      `so. To give a node the role: hivemind node add NODE --role ${role}`
+  }
+})
+
+/**
+ * What the caller is told when it may not send an ask; null for other errors. With HIVE_WRITE_DENIED, its node has a
+ * voter try it for a caller who is signed in.
+ */
+function denialOf (error: unknown, denied: ErrorDetails | null, untrusted: ErrorDetails | null): ErrorDetails | null {
+  if (!(error instanceof HivemindError)) return null
+  if (error.code !== 'HIVE_ROLE_FORBIDDEN') return error.code === 'HIVE_ROLE_ASK' ? denied : null
+  return untrusted === null ? error.details : { ...untrusted, message: `${untrusted.message}: ${error.message}` }
+}
+
+function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
+  const { role, ask, input, readsOnly, passedOn, deadlineMs, asker, author, reason, dryRun } =
+    (given ?? {}) as Partial<Record<string, unknown>>
+  if (typeof role !== 'string' || typeof ask !== 'string' || !ASK.test(ask) || !(Number(deadlineMs) > 0))
+    throw invalidRequest()
+  return {
+    role,
+    ask,
+    input,
+    deadlineMs: Number(deadlineMs),
+    readsOnly: readsOnly !== false,
+    passedOn: passedOn === true,
+    asker: readAsker(asker, readsOnly === false),
+    dryRun: dryRun === true,
+    author: typeof author === 'string' ? author : undefined,
+    reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
+  }
+}
+
+function readAsker (given: unknown, writes: boolean): Asker {
+  const { permission: named, scope: limits, isLocal, isVoter } = Object(given) as Partial<Record<string, unknown>>
+  if (named === 'deployer' || limits != null) {
+    const scope = readScope(limits)
+    if (scope === null) throw invalidRequest()
+    return { permission: named === 'deployer' ? named : 'viewer', scope }
+  }
+  const permission = PERMISSIONS.find(one => one === named) ?? impliedPermission(writes)
+  return { permission, isLocal: isLocal === true, isVoter: isVoter === true }
+}
+
+const invalidRequest = (): HivemindError =>
+  new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))

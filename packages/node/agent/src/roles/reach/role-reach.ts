@@ -1,7 +1,7 @@
 /**
  * Reaches roles from any node: chooses holders of a role, and calls their agents.
  *
- * The agent of a holder never passes a request on, so there are no loops. A request is repeated on another holder only
+ * The agent of a holder never forwards a request, so there are no loops. A request is repeated on another holder only
  * if no role got it.
  */
 import { setTimeout as delay } from 'node:timers/promises'
@@ -10,10 +10,8 @@ import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
-import type { AnswerPart } from './answers.ts'
-import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from './call-names.ts'
-import { type HandlerNeeds, roleCallHandlers } from './handlers.ts'
-import { mergeAll } from './merge.ts'
+import { type AnswerPart, type HandlerNeeds, roleCallHandlers } from './handlers.ts'
+import { UNSUPPORTED_CALLS } from '../../compat.ts'
 
 export interface RoleReachNeeds extends HandlerNeeds {
   readonly self: NodeId
@@ -35,11 +33,6 @@ const MOVE_MS = 8_000
 const RETRY_MS = 100
 /** For so long a query waits for a role that does not work on its node, before it is answered from the log. */
 const RESTART_MS = 1_000
-
-/** Why the agent of an earlier release refuses a call. */
-const UNSUPPORTED: Readonly<Record<string, string>> = {
-  [ASK_WITH_TERMS]: 'knows neither --reason nor --dry-run', [ASK_WITH_SCOPE]: 'does not know the permission deployer'
-}
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
@@ -229,7 +222,7 @@ export class RoleReach {
     if (error.code === 'HIVE_NET_UNSUPPORTED') {
       const { version = '' } = this.#needs.control().members.get(node) ?? {}
       const message = `${name} runs release ${version}, whose agent ` +
-        (UNSUPPORTED[call] ?? 'answers only callers on its own node')
+        (UNSUPPORTED_CALLS[call] ?? 'answers only callers on its own node')
       return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
     }
     const { changed } = error.details
@@ -268,3 +261,35 @@ function withoutHolder ({ roles }: Readonly<Control>, name: string): HivemindErr
 /** Callers spread over the holders. */
 const shuffled = <Item>(items: readonly Item[]): readonly Item[] =>
   items.map(item => [Math.random(), item] as const).sort(([one], [other]) => one - other).map(([, item]) => item)
+
+export async function * mergeAll<Value> (
+  sources: ReadonlyArray<AsyncGenerator<Value, void, void>>
+): AsyncGenerator<Value, void, void> {
+  const running = new Set(sources)
+  const ready: Array<readonly [AsyncGenerator<Value, void, void>, IteratorResult<Value, void>]> = []
+  const failures: unknown[] = []
+  let wake = (): void => {}
+  // Not Promise.race: it would add a reaction to the promise of an idle source for each value of the others.
+  const advance = (source: AsyncGenerator<Value, void, void>): void => {
+    source.next().then(result => ready.push([source, result]), error => failures.push(error)).then(() => wake())
+  }
+  for (const source of sources) advance(source)
+  try {
+    while (running.size > 0) {
+      const next = ready.shift()
+      if (next === undefined) {
+        if (failures.length > 0) throw failures[0]
+        await new Promise<void>(resolve => { wake = resolve })
+        continue
+      }
+      const [source, result] = next
+      if (result.done === true) running.delete(source)
+      else {
+        yield result.value
+        advance(source)
+      }
+    }
+  } finally {
+    for (const source of running) source.return().catch(() => {})
+  }
+}

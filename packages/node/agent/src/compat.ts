@@ -1,0 +1,86 @@
+/**
+ * What the agent does only for nodes, clients and logs of earlier releases. Each item names the release that needs it.
+ * This file is loaded at startup, so it imports little.
+ */
+import { isOlder, type NodeId } from '@hivemind/base'
+import { OLD_WORDS, shippedRoleAt, shippedRoleOf } from '@hivemind/catalogue'
+import { type Control, everyoneRuns, type Role, type RoleSpec, type SecretKey } from '@hivemind/control'
+import type { Entry, History } from './history/history.ts'
+
+type Members = Pick<Control, 'members'>
+
+/** Whether no member runs 0.1.0, which knows neither signed join tokens nor tokens with tags. */
+export const supportsSignedTokens = (control: Members): boolean => everyoneRuns(control, '0.1.1')
+
+/** Whether no member runs 0.1.0, whose roles may not know the settings that `initialConfig` adds. */
+export const supportsInitialConfig = (control: Members): boolean => everyoneRuns(control, '0.1.1')
+
+/** Whether a member can take the keys of secrets. Release 0.1.0 has no secrets. */
+export const supportsSecrets = ({ members }: Members, id: NodeId): boolean =>
+  !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.1')
+
+/**
+ * The manifest with which a role is enabled or updated. Every node is sent the resources that this manifest watches,
+ * and a shipped role may declare that its code of earlier releases fails on some of them. While a member runs such a
+ * release, the role watches only the kinds that are safe; `upgrade finish` adds the others.
+ */
+export function forAllMembers<Spec extends Pick<RoleSpec, 'watches'>> (
+  { members }: Members, name: string, source: Role['source'], spec: Spec
+): Spec {
+  const limit = shippedRoleOf(name, source)?.compat?.watches
+  if (limit === undefined || ![...members.values()].some(({ version }) => limit.releases.includes(version))) return spec
+  return { ...spec, watches: { ...spec.watches, resources: [...limit.resources] } }
+}
+
+/**
+ * The commands of a role that the agent may list. The command line of 0.1.1 runs the first listed command with a
+ * matching name, so a newer command of a shipped role would hide a team's command. Later command lines find the newer
+ * commands in their own catalogue.
+ */
+export function withoutNewCommands<Command extends { readonly name: string }> (
+  role: Role | undefined, commands: readonly Command[]
+): readonly Command[] {
+  if (role === undefined || shippedRoleAt(role.source) === undefined) return commands
+  return commands.filter(({ name }) => OLD_WORDS.has(name.includes(' ') ? name.slice(0, name.indexOf(' ')) : role.id))
+}
+
+/** Agents of 0.1.1 send no permission with an ask. Their callers who may write are at least operators. */
+export const impliedPermission = (writes: boolean): 'operator' | 'viewer' => writes ? 'operator' : 'viewer'
+
+/** `role-ask` with a reason or as a dry run. Agents of 0.1.1 would ignore both, and write; this name they refuse. */
+export const ASK_WITH_TERMS = 'role-ask-with-terms'
+
+/** `role-ask` of a deployer. Agents of 0.1.2 would take it for an operator; this name they refuse. */
+export const ASK_WITH_SCOPE = 'role-ask-with-scope'
+
+/** Why the agent of an earlier release refuses a call. */
+export const UNSUPPORTED_CALLS: Readonly<Record<string, string>> = {
+  [ASK_WITH_TERMS]: 'knows neither --reason nor --dry-run', [ASK_WITH_SCOPE]: 'does not know the permission deployer'
+}
+
+/** Logged for a cron job that release 0.1.0 ran on other days. */
+export const CHANGED_DAYS_WARNING = 'a day field begins with "*", so the day of the month and the day of the week must both match; ' +
+  'release 0.1.0 ran the job when either did. See its next runs: hivemind cron show'
+
+/** The cluster is founded by one of the first entries. */
+const FIRST_ENTRIES = [1, 2]
+
+const FOUNDER_ENTRIES_MAX = 1_000
+
+/** Whether a role's write brought the key, in place of a lost one or while the only voter with the first was away. */
+export async function wasMadeUnseen ({ index }: SecretKey, history: History): Promise<boolean> {
+  const entry = await history.entry(index)
+  // Later releases give a reason.
+  if (entry?.type !== 'secret-key-changed' || entry.reason !== '' || !/(^| via )role:/.test(entry.actor)) return false
+  if (entry.body.from !== '') return true
+  const first = await Promise.all(FIRST_ENTRIES.map(async at => await history.entry(at)))
+  const [founder] = first.flatMap(one => one?.type === 'cluster-created' ? one.body.founder.id : [])
+  return founder !== undefined && wasAway(founder, await history.about(founder, FOUNDER_ENTRIES_MAX, index))
+}
+
+/** @param entries - about the founder, the latest first. It deleted its key when it stopped voting */
+function wasAway (founder: string, entries: readonly Entry[]): boolean {
+  const own = entries.filter(({ body }) => 'member' in body && body.member === founder).map(({ type }) => type)
+  return own.some(type => ['voter-unwanted', 'voter-replaced', 'member-left', 'member-removed'].includes(type)) ||
+    own.find(type => type === 'member-failed' || type === 'member-returned') === 'member-failed'
+}

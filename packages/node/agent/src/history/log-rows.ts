@@ -1,0 +1,50 @@
+/** Log entries as rows of the API. */
+import type { LogRow as ApiRow } from '@hivemind/api'
+import { type Envelope, eventIn } from '@hivemind/control'
+import { timeText } from '../os/time.ts'
+import type { Epoch, Index, Term } from '@hivemind/base'
+
+/** An applied entry as it is read from the log. */
+export interface LogRow {
+  readonly index: Index
+  readonly term: Term
+  readonly kind: 'noop' | 'command' | 'configuration'
+  /** Epoch in force after the entry. */
+  readonly epoch: Epoch
+  /** Running SHA-256 chain over the log through this entry, 64 hexadecimal digits. */
+  readonly hash: string
+  /** Null for no-ops and undecodable payloads. */
+  readonly envelope: Envelope | null
+}
+
+/** An event of a client is shown under its own name with its own payload, every other entry as it is in the log. */
+export function rowOf ({ index, term, epoch, kind, hash, envelope }: LogRow): ApiRow {
+  const place = { index, term, epoch }
+  if (envelope === null) {
+    const [shown, type] =
+      kind === 'noop'
+        ? ['noop', 'leader-elected'] as const
+        : [kind === 'configuration' ? kind : 'decision', 'undecodable'] as const
+    return { ...place, kind: shown, type, payload: null, hash, at: null, txid: null, actor: null, reason: '' }
+  }
+  const { at, txid, actor, cause, reason } = envelope
+  const why = { ...cause === '' ? {} : { cause }, reason }
+  return { ...place, ...payloadOf(kind, envelope), hash, at: timeText(at), txid, actor, ...why }
+}
+
+function payloadOf (kind: LogRow['kind'], { type, body }: Envelope): Pick<ApiRow, 'kind' | 'type' | 'payload'> {
+  if (kind === 'noop') return { kind: 'noop', type: 'leader-elected', payload: null }
+  if (kind === 'configuration') return { kind: 'configuration', type, payload: body }
+  const found = eventIn({ type, body })
+  if (found !== null) return { kind: 'event', type: found.event, payload: found.payload }
+  return {
+    kind: 'decision',
+    type,
+    payload: type === 'token-created' || type === 'join-requested' ? withoutSecrets(body) : body
+  }
+}
+
+/** The hash of a token's secret is enough to use the token, so readers of the log must not see it. */
+function withoutSecrets (body: unknown): unknown {
+  return JSON.parse(JSON.stringify(body, (key, value: unknown) => key === 'secretHash' ? '(hidden)' : value)) as unknown
+}

@@ -1,0 +1,67 @@
+/**
+ * The socket on which every account of this machine can see how the cluster is. The agent writes one line of JSON to
+ * each connection and closes it. It reads nothing, so no request can reach the API or a parser.
+ */
+import { chmodSync, mkdirSync } from 'node:fs'
+import { createServer, type Socket } from 'node:net'
+import { dirname } from 'node:path'
+import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
+import { settingOf } from '@hivemind/control'
+import { listenUnix } from '../http/listeners.ts'
+import type { LocalNode } from '../status/local-node.ts'
+import type { Logger } from '../os/logging.ts'
+
+const CONNECTIONS_MAX = 64
+const CONNECTION_MS = 3_000
+/** However often accounts ask, the voters are asked only once in this time. */
+const FRESH_MS = 1_000
+
+/** @returns null for an agent that is not the machine's own, such as one of a lab */
+export const liteSocketOf = (dataDirectory: string): string | null =>
+  process.env[LITE_SOCKET_VARIABLE] || (dataDirectory === SYSTEM_DATA_DIRECTORY ? SYSTEM_LITE_SOCKET : null)
+
+export class LiteSocket {
+  readonly #node: LocalNode
+  readonly #log: Pick<Logger, 'warn'>
+  readonly #server = createServer({ pauseOnConnect: true }, socket => this.#answer(socket))
+  #last: { readonly atMs: number, readonly json: Promise<string> } | null = null
+
+  constructor (node: LocalNode, log: Pick<Logger, 'warn'>) {
+    this.#node = node
+    this.#log = log
+    this.#server.maxConnections = CONNECTIONS_MAX
+  }
+
+  /** Never rejects: the agent also works without this socket. */
+  async start (path: string | null): Promise<void> {
+    if (path === null) return
+    const warn = (error: unknown): void =>
+      this.#log.warn({ path, error: String(error) }, 'other accounts cannot use hivemind-lite')
+    try {
+      if (mkdirSync(dirname(path), { recursive: true }) !== undefined) chmodSync(dirname(path), 0o755)
+      await listenUnix(this.#server, path)
+      this.#server.on('error', warn).unref()
+      chmodSync(path, 0o666)
+    } catch (error) { warn(error) }
+  }
+
+  stop (): void { this.#server.close() }
+
+  #answer (socket: Socket): void {
+    const close = (): void => void socket.destroy()
+    const timer = setTimeout(close, CONNECTION_MS).unref()
+    socket.on('error', close).on('close', () => clearTimeout(timer))
+    this.#json().then(json => socket.end(`${json}\n`, close), close)
+  }
+
+  /** While the setting is off the answer is `null`, so that the client can tell that from an agent that is down. */
+  async #json (): Promise<string> {
+    if (settingOf(this.#node.control(), 'lite.access') !== 'everyone') return 'null'
+    const atMs = performance.now()
+    if (this.#last === null || atMs - this.#last.atMs >= FRESH_MS) {
+      const summary = import('./lite-summary.ts').then(({ liteSummary }) => liteSummary(this.#node))
+      this.#last = { atMs, json: summary.then(made => JSON.stringify(made)) }
+    }
+    return await this.#last.json
+  }
+}

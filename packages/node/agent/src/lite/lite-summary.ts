@@ -1,0 +1,35 @@
+/**
+ * What every account of a machine may know. Each field is named here, so that a new field of the status stays private.
+ * The objects and texts of problems are left out, because they can name users, paths and the output of programs.
+ */
+import { type LiteSummary, type Reason, verdictOf } from '@hivemind/api/health'
+import type { LocalNode } from '../status/local-node.ts'
+import { metaOf, problemSummary, statusOf } from '../status/status.ts'
+
+const DEADLINE_MS = 2_500
+/** Their texts have only numbers and the names of nodes. Of other rules, only the name is told. */
+const PUBLIC_RULES: ReadonlySet<Reason['rule']> =
+  new Set(['fenced', 'joining', 'repairing', 'unreachable', 'few-voters', 'incomplete', 'stale'])
+
+export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
+  const problems = await problemSummary({ node, deadlineMs: DEADLINE_MS })
+  const status = statusOf({ node })
+  const { name, cluster, epoch, leader, appliedIndex, quorum, members, agent: { tickMs } } = status
+  const { index, consistency, stale, ageMs, degraded } = metaOf({ node, tickMs })
+  const { level, state, reasons } = verdictOf({ ...status, problems }, { stale, ageMs })
+  const { critical, warning } = problems
+  const textOf = ({ rule, text }: Reason): string => PUBLIC_RULES.has(rule) ? text
+    : rule === 'problems' ? `problems: ${critical} critical, ${warning} warning` : rule.replace('-', ' ')
+  return {
+    status: {
+      name, epoch, appliedIndex, cluster: cluster && { name: cluster.name }, leader: leader && { name: leader.name },
+      quorum: { voters: quorum.voters, reachable: quorum.reachable },
+      members: { total: members.total, alive: members.alive, unreachable: members.unreachable },
+      problems: { critical, warning },
+      verdict: { level, state, reasons: reasons.map(one => ({ severity: one.severity, text: textOf(one) })) }
+    },
+    nodes: node.view().members.map(({ name, condition, stopped, conditionTicks, raft, addresses }) =>
+      ({ name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses] })),
+    meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null }
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * Time as the agent reads and shows it: a wall clock that ignores short errors of the system clock, a monotonic time
+ * that leaves out pauses of this process, and times as text.
+ */
+import type { WallMs } from '@hivemind/base'
+import { type ClockStep, readClock, startClock } from '@hivemind/kernel'
+import type { Logger } from './logging.ts'
+
+export class WallClock {
+  readonly #log: Pick<Logger, 'warn'>
+  readonly #clock = startClock(Date.now(), performance.now())
+
+  constructor (log: Pick<Logger, 'warn'>) { this.#log = log }
+
+  get lastStep (): ClockStep | null { return this.#clock.lastStep }
+
+  now (): WallMs {
+    const before = this.#clock.lastStep
+    const wasUsed = before?.used
+    const now = readClock(this.#clock, Date.now(), performance.now())
+    const { lastStep } = this.#clock
+    if (lastStep === null || (lastStep === before && lastStep.used === wasUsed)) return now
+    const seconds = Math.round(lastStep.byMs / 1_000)
+    this.#log.warn({ seconds }, lastStep.used
+      ? 'the new time of the system clock is used from now on'
+      : 'the system clock stepped; jobs and log entries follow when the new time has lasted for up to ten minutes')
+    return now
+  }
+}
+
+export class RunningTime {
+  readonly #gapMsMax: number
+  #readAt = performance.now()
+  #ms = 0
+
+  /** @param readsEveryMs - how often `ms` is read at least; twice that long without a reading is a pause */
+  constructor (readsEveryMs: number) { this.#gapMsMax = 2 * readsEveryMs }
+
+  /** Milliseconds since it was created. */
+  get ms (): number {
+    const now = performance.now()
+    this.#ms += Math.min(now - this.#readAt, this.#gapMsMax)
+    this.#readAt = now
+    return this.#ms
+  }
+}
+
+/** The last millisecond that RFC 3339 can write. */
+const TIME_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
+
+/** A time in RFC 3339. Times out of its range, which only a broken clock gives, become its first or last one. */
+export const timeText = (ms: number): string => new Date(Math.min(Math.max(ms, 0), TIME_MS_MAX) || 0).toISOString()

@@ -1,0 +1,51 @@
+/**
+ * The log has the manifest with which a role was enabled, and its code may have a later one. After an upgrade that is
+ * so for shipped roles, until `hivemind upgrade finish`: it is not automatic, since it ends the way back. Pure.
+ */
+import { canonical, type ErrorDetails } from '@hivemind/base'
+import { shippedRoleOf } from '@hivemind/catalogue'
+import { type Control, type Draft, type EntryBodies, errorFromCode, kindIn, type RoleSpec } from '@hivemind/control'
+import type { Answer, Request } from '@hivemind/kernel'
+
+const PARTS = [
+  'holders', 'performs', 'requires', 'bootstrapRequires', 'degraded', 'watches', 'publishes', 'feedKiB', 'observes',
+  'proposes', 'config', 'actions', 'processes', 'kinds', 'protects'
+] as const
+
+/** The parts in which the code differs from the log. Its `config` includes the defaults that it fills in. */
+export const changedParts = (found: RoleSpec, enabled: RoleSpec): string[] =>
+  PARTS.filter(part => canonical(found[part] ?? null) !== canonical(enabled[part] ?? null))
+
+type Tables = Pick<Control, 'roles' | 'kinds' | 'resources'>
+type Entry = Pick<Draft, 'type' | 'body'>
+
+/** Fields that a kind of an enabled shipped role has in this release, and not yet in the log. */
+function laterFields ({ roles, kinds }: Tables, kind: string): readonly string[] {
+  const logged = kinds.get(kind)?.schema.properties ?? {}
+  return [...roles.values()].flatMap(({ id, source }) => shippedRoleOf(id, source)?.kinds ?? [])
+    .flatMap(({ name, fields }) => name === kind ? fields : [])
+    .map(({ name }) => name.replace(/\W.*/, '')).filter(name => !Object.hasOwn(logged, name))
+}
+
+/** The log would only say that it does not know a field. Any other error is returned as it is. */
+export function explainError (control: Tables, entry: Entry, error: ErrorDetails): ErrorDetails {
+  if (error.code !== 'HIVE_RESOURCE_DEFINITION') return error
+  const written = entry.type === 'role-wrote' ? (entry.body as EntryBodies['role-wrote']).fact : entry
+  const { name, definition = {} } = written.body as Partial<EntryBodies['resource-created']>
+  const kind = kindIn(control, written)
+  const field = laterFields(control, kind).find(one => Object.hasOwn(definition, one))
+  return field === undefined ? error : errorFromCode('HIVE_UPGRADE_PENDING',
+    `"${field}" of ${kind}/${name} is new in this release, and the upgrade of the cluster is not finished; ` +
+    'when every node is upgraded, run: hivemind upgrade finish')
+}
+
+/** The same for all entries of a request. */
+export function explainErrors (control: Tables, request: Request, answer: Answer): Answer {
+  if (request.type !== 'propose' || answer.type !== 'proposed') return answer
+  const results = answer.results.map((result, at) => {
+    const draft = request.drafts[at]
+    if (result.type !== 'refused' || draft === undefined) return result
+    return { ...result, error: explainError(control, draft, result.error) }
+  })
+  return { ...answer, results }
+}

@@ -1,0 +1,66 @@
+/**
+ * The desired state of a program that a role runs, saved beside its process, so that the next agent continues with it.
+ *
+ * The file is not flushed: after a power failure no program runs that it could describe.
+ */
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ProgramSpec } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
+import type { SupervisedProcess } from '../../processes/process-supervisor.ts'
+
+export interface ProgramState {
+  readonly role: string
+  readonly name: string
+  readonly spec: ProgramSpec
+  /** Revision of the role that started it last. */
+  readonly revision: number
+  /** The account of the role; absent for the agent's own. */
+  readonly user?: string
+  readonly wanted: 'online' | 'offline'
+  /** Rises with each change. */
+  readonly version: number
+  /** Version of the last requested restart. */
+  readonly restarted: number
+}
+
+const FILE = 'program.json'
+
+export function saveProgram (home: string, state: ProgramState): void {
+  mkdirSync(home, { recursive: true, mode: 0o700 })
+  const path = join(home, FILE)
+  replaceFileSync(path, JSON.stringify(state), { durable: false })
+}
+
+/** @returns null for a directory of another kind of process, or an unreadable file */
+export function loadProgram (home: string): ProgramState | null {
+  try {
+    return JSON.parse(readFileSync(join(home, FILE), 'utf8')) as ProgramState
+  } catch { return null }
+}
+
+/** Its name as a process, and that of its directory. Processes of the log have other ones, without a dot. */
+export const programId = ({ role, name }: Pick<ProgramState, 'role' | 'name'>): string => `${role}.${name}`
+
+/** Whether an earlier agent has started programs of roles. */
+export function hasPrograms (dataDirectory: string): boolean {
+  try {
+    return readdirSync(join(dataDirectory, 'processes')).some(id => id.includes('.'))
+  } catch { return false }
+}
+
+/** A program as the process supervisor runs it. It is always started again, since its role decides when to stop it. */
+export function supervisedProcess (state: ProgramState): SupervisedProcess {
+  const { role, name, spec, user, wanted, version, restarted } = state
+  const { command, environment, ports, readyPort, stop: { signal, ms } } = spec
+  return {
+    resource: { id: programId(state), name: programId(state), version },
+    definition: {
+      role, template: name, instance: 1, managed: true, wanted, command, environment, restarted,
+      endpoints: Object.entries(ports).map(([name, port]) => ({ name, port })),
+      check: readyPort === null ? { type: 'none' } : { type: 'tcp', port: readyPort },
+      restarts: Number.MAX_SAFE_INTEGER, stop: { signal, ms, kills: true }, settings: {},
+      ...user === undefined ? {} : { user }
+    }
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * The programs that the roles of this node run, such as nginx. The agent is their parent and restarts them; the role
+ * decides when each starts and stops. They end when the role is released, unless they outlive that.
+ */
+import { isAbsolute, join } from 'node:path'
+import { canonical, HivemindError } from '@hivemind/base'
+import type { Role } from '@hivemind/control'
+import {
+  type ProcessStatus, type ProgramRequest, programRequest, type ReleaseReason, roleErrorOf
+} from '@hivemind/role/protocol'
+import type { Logger } from '../../os/logging.ts'
+import { accountFor } from '../../processes/account.ts'
+import { findLeftover, homeOf, leftoverHomes, removeHome } from '../../processes/saved-state.ts'
+import { readOutputLog } from '../../processes/output-log.ts'
+import { ProcessSupervisor } from '../../processes/process-supervisor.ts'
+import { loadProgram, type ProgramState, programId, saveProgram, supervisedProcess } from './program-file.ts'
+import type { RoleCaller } from '../requests/role-requests.ts'
+
+export interface ProgramsNeeds {
+  /** Name of this node. */
+  readonly node: string
+  readonly dataDirectory: string
+  /** Directory of a role. */
+  readonly directoryOf: (role: string) => string
+  readonly log: Pick<Logger, 'info' | 'warn'>
+  /** Called when the state of a program changed. */
+  readonly changed: () => void
+}
+
+export interface ProgramOutput { readonly name: string, readonly lines: string[] }
+
+interface Program {
+  state: ProgramState
+  readonly supervisor: ProcessSupervisor
+  lastExit: string
+}
+
+/** As many as are kept of the role itself. */
+const OUTPUT_LINES = 20
+const TICK_MS = 250
+/** A request to follow a program is answered after this time, even if nothing happened. */
+const WATCH_MS = 30_000
+const OFFLINE: ProcessStatus = { state: 'OFFLINE', pid: null, ports: {}, exits: 0, lastExit: '' }
+
+const processError = (message: string): HivemindError => new HivemindError(roleErrorOf('HIVE_ROLE_PROCESS', message))
+
+export class Programs {
+  readonly #needs: ProgramsNeeds
+  readonly #programs = new Map<string, Program>()
+  readonly #waiting = new Set<() => void>()
+  readonly #timer: NodeJS.Timeout
+
+  constructor (needs: ProgramsNeeds) {
+    this.#needs = needs
+    this.#timer = setInterval(() => {
+      for (const { supervisor } of this.#programs.values()) supervisor.tick()
+    }, TICK_MS).unref()
+    for (const home of leftoverHomes(needs.dataDirectory)) {
+      const state = loadProgram(home)
+      if (state === null) continue
+      if (findLeftover(home) === null) removeHome(home) // Its role starts it again when it is ready for that.
+      else this.#add(state)
+    }
+  }
+
+  /** Roles with programs on this node. */
+  get roles (): readonly string[] { return [...new Set([...this.#programs.values()].map(({ state }) => state.role))] }
+
+  /** The last lines that each program of a role has written. */
+  outputOf (role: string): readonly ProgramOutput[] {
+    return [...this.#programs].filter(([, { state }]) => state.role === role)
+      .map(([id, { state: { name } }]) => ({ name, lines: [...readOutputLog(this.#homeOf(id), OUTPUT_LINES)] }))
+  }
+
+  isOnline (role: string, name: string): boolean { return this.#statusOf(programId({ role, name })).state === 'ONLINE' }
+
+  /** Answer a request of a role. @throws {HivemindError} HIVE_ROLE_PROCESS */
+  readonly answer = async ({ role }: RoleCaller, input: unknown): Promise<ProcessStatus> => {
+    const request = programRequest.parse(input)
+    const id = programId({ role: role.id, name: request.name })
+    switch (request.action) {
+      case 'status': break
+      case 'start': return await this.#start(role, id, request)
+      case 'restart': {
+        const program = this.#require(id)
+        const version = program.state.version + 1
+        this.#set(program, { ...program.state, wanted: 'online', version, restarted: version })
+        return await this.#ready(id)
+      }
+      case 'stop': await this.#stop(id); break
+      case 'signal': {
+        const problem = this.#require(id).supervisor.sendSignal(request.signal as NodeJS.Signals)
+        if (problem !== '') throw processError(`cannot send ${request.signal} to ${id}: ${problem}`)
+        break
+      }
+      case 'watch': await this.#until(() => this.#statusOf(id).pid !== request.pid, WATCH_MS)
+    }
+    return this.#statusOf(id)
+  }
+
+  /**
+   * The role was released: stop its programs, except for those that outlive that. Resolves when they have exited.
+   *
+   * @param leftMs - time until they are killed, if that is less than what they ask for
+   */
+  async release (role: string, reason: ReleaseReason, leftMs = Infinity): Promise<void> {
+    const ending = [...this.#programs].filter(([, { state }]) =>
+      state.role === role && !(state.spec.outlives as readonly string[]).includes(reason))
+    await Promise.all(ending.map(async ([id]) => {
+      await this.#stop(id, leftMs)
+      if (reason === 'removed' || reason === 'moved') this.#forget(id)
+    }))
+  }
+
+  /** Stop the programs of a role that its present revision has not started. */
+  stopOthers (role: string, revision: number): void {
+    for (const [id, { state }] of this.#programs)
+      if (state.role === role && state.revision !== revision) void this.#stop(id).then(() => {
+        if (this.#programs.get(id)?.state.wanted === 'offline') this.#forget(id) // Otherwise it was started again.
+      })
+  }
+
+  /** Stop supervising, because the agent exits. */
+  stop (): void {
+    clearInterval(this.#timer)
+    for (const { supervisor } of this.#programs.values()) supervisor.detach()
+  }
+
+  async #start (
+    role: Role, id: string, { name, spec, declared }: ProgramRequest & { readonly action: 'start' }
+  ): Promise<ProcessStatus> {
+    const isOld = ({ state: { revision, spec: { outlives } } }: Program): boolean =>
+      revision !== role.revision && !outlives.includes('updating')
+    const others = [...this.#programs].filter(([other, one]) => other !== id && one.state.role === role.id &&
+      (isOld(one) || !declared.includes(one.state.name)))
+    await Promise.all(others.map(async ([other]) => await this.#stop(other)))
+    const user = role.user === undefined ? {} : { user: role.user }
+    const before = this.#programs.get(id)
+    const { version = 1, restarted = 0 } = before?.state ?? {}
+    const state: ProgramState = {
+      role: role.id, name, spec, revision: role.revision, ...user, wanted: 'online', version, restarted
+    }
+    if (before === undefined) this.#add(state)
+    else if (isSame(before.state, state) && !isOld(before) && !before.supervisor.hasFailed) this.#set(before, state)
+    else this.#set(before, { ...state, version: version + 1, restarted: version + 1 })
+    return await this.#ready(id)
+  }
+
+  #add (state: ProgramState): void {
+    const { node, dataDirectory, directoryOf, log } = this.#needs
+    const id = programId(state)
+    saveProgram(this.#homeOf(id), state)
+    const supervisor = new ProcessSupervisor({
+      node, home: this.#homeOf(id), workingDirectory: directoryOf(state.role), log, ticksEveryMs: TICK_MS,
+      changed: () => this.#handleChange(id),
+      account: async (user, directory, program) => await accountFor(user, {
+        what: 'a process', dataDirectory, directory, reads: isAbsolute(program) ? [program] : []
+      })
+    }, supervisedProcess(state))
+    this.#programs.set(id, { state, supervisor, lastExit: '' })
+  }
+
+  #homeOf (id: string): string { return join(homeOf(this.#needs.dataDirectory), id) }
+
+  /** Change its desired state. Only a higher version starts or restarts it. */
+  #set (program: Program, state: ProgramState): void {
+    saveProgram(this.#homeOf(programId(state)), state)
+    program.state = state
+    program.supervisor.update(supervisedProcess(state))
+  }
+
+  #handleChange (id: string): void {
+    const program = this.#programs.get(id)
+    if (program === undefined) return // It is being added.
+    if (program.supervisor.hasFailed) {
+      const problem = program.supervisor.status()?.problem ?? ''
+      const [output = ''] = readOutputLog(this.#homeOf(id), 1)
+      program.lastExit = output === '' ? problem : `${problem}; its last output: ${output.slice(0, 500)}`
+    }
+    for (const look of this.#waiting) look()
+    this.#needs.changed()
+  }
+
+  #require (id: string): Program {
+    const program = this.#programs.get(id)
+    if (program === undefined) throw processError(`${id} was not started`)
+    return program
+  }
+
+  #statusOf (id: string): ProcessStatus {
+    const program = this.#programs.get(id)
+    const status = program?.supervisor.status()
+    if (program === undefined || status === null || status === undefined) return OFFLINE
+    const { state, pid, ends: exits } = status
+    return { state, pid, exits, ports: program.state.spec.ports, lastExit: program.lastExit }
+  }
+
+  /** @throws {HivemindError} HIVE_ROLE_PROCESS when it exits, or is stopped, before it is online */
+  async #ready (id: string): Promise<ProcessStatus> {
+    const hasEnded = (): boolean => {
+      const program = this.#programs.get(id)
+      return program === undefined || program.state.wanted === 'offline' || program.supervisor.hasFailed
+    }
+    await this.#until(() => this.#statusOf(id).state === 'ONLINE' || hasEnded())
+    const status = this.#statusOf(id)
+    if (status.state === 'ONLINE') return status
+    throw processError(`${id} ${status.lastExit === '' ? 'was stopped' : `does not run: ${status.lastExit}`}`)
+  }
+
+  async #stop (id: string, leftMs = Infinity): Promise<void> {
+    const program = this.#programs.get(id)
+    if (program === undefined) return
+    const { state } = program
+    const { stop } = state.spec
+    const ms = Math.max(0, Math.min(stop.ms, leftMs))
+    if (state.wanted === 'online') this.#set(program, {
+      ...state, wanted: 'offline', version: state.version + 1, spec: { ...state.spec, stop: { ...stop, ms } }
+    })
+    await this.#until(() => program.supervisor.status()?.pid === null || program.supervisor.hasFailed)
+  }
+
+  #forget (id: string): void {
+    this.#programs.get(id)?.supervisor.detach()
+    this.#programs.delete(id)
+    removeHome(this.#homeOf(id))
+  }
+
+  /** Resolves when it is so, or the time is over. */
+  async #until (isSo: () => boolean, timeoutMs = Infinity): Promise<void> {
+    if (isSo()) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const look = (): void => { if (isSo()) resolve() }
+    const timer = timeoutMs === Infinity ? undefined : setTimeout(resolve, timeoutMs)
+    this.#waiting.add(look)
+    try {
+      await promise
+    } finally {
+      clearTimeout(timer)
+      this.#waiting.delete(look)
+    }
+  }
+}
+
+/** Whether both are to run, in the same way. */
+const isSame = (one: ProgramState, other: ProgramState): boolean => {
+  const parts = ({ spec: { command, environment, ports }, user = '', wanted }: ProgramState): string =>
+    canonical({ command, environment, ports, user, wanted })
+  return parts(one) === parts(other)
+}

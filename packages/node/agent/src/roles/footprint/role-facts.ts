@@ -1,0 +1,175 @@
+/**
+ * Facts that the roles of this node publish on topics, and the instances of services that they offer (`context.serve`).
+ * A topic has one set of facts for each node, so those of all its roles are merged here.
+ *
+ * Instances are saved, so that they stay in DNS while an agent that was killed starts again. The file is not flushed:
+ * after a power failure the roles offer them again.
+ */
+import { readFileSync } from 'node:fs'
+import { HivemindError } from '@hivemind/base'
+import { roleErrorOf, SERVICES, type ServedInstance, serveRequest } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
+import type { Logger } from '../../os/logging.ts'
+import type { RoleCaller } from '../requests/role-requests.ts'
+
+type Facts = Readonly<Record<string, unknown>>
+
+export interface RoleFactsNeeds {
+  /** Where instances are saved. */
+  readonly file: string
+  /** Replace all facts of this node on a topic. */
+  readonly publish: (topic: string, facts: Facts) => void
+  /** Whether a program of a role is ready. */
+  readonly isOnline: (role: string, program: string) => boolean
+  readonly log: Pick<Logger, 'warn'>
+}
+
+interface Served {
+  readonly role: string
+  /** Revision of the role that offered it last. */
+  readonly revision: number
+  readonly instance: ServedInstance
+  /** Why it gets no traffic; empty when it does. */
+  readonly reason: string
+  /** When that began, in wall-clock milliseconds. */
+  readonly since: number
+}
+
+const keyOf = (service: string): string => `service/${service}`
+
+export class RoleFacts {
+  readonly #needs: RoleFactsNeeds
+  /** By topic and role. */
+  readonly #facts = new Map<string, Map<string, Facts>>()
+  readonly #served: Map<string, Served>
+  /** Whether instances of the last agent were not published yet. */
+  #isRestored: boolean
+
+  constructor (needs: RoleFactsNeeds) {
+    this.#needs = needs
+    this.#served = new Map(loadServed(needs.file))
+    this.#isRestored = this.#served.size > 0
+  }
+
+  /** Roles that offer services. */
+  get roles (): readonly string[] { return [...this.#served.values()].map(({ role }) => role) }
+
+  /**
+   * The instances of a role that balancers should send traffic to, as soon as their programs run. One that yields only
+   * shares its name with the application that routes mean.
+   */
+  offered (role: string): ReadonlyArray<{ readonly service: string, readonly port: number }> {
+    return [...this.#served].flatMap(([service, { role: owner, instance }]) => {
+      const { accepting, standby, yields, protocol, port } = instance
+      return owner === role && accepting && !standby && yields !== true && protocol === 'tcp' ? [{ service, port }] : []
+    })
+  }
+
+  /** Replace the facts of a role on a topic. */
+  publish (role: string, topic: string, facts: Facts): void {
+    const roles = this.#facts.get(topic) ?? new Map<string, Facts>()
+    this.#facts.set(topic, roles)
+    if (Object.keys(facts).length === 0) roles.delete(role)
+    else roles.set(role, facts)
+    this.#publishTopic(topic)
+  }
+
+  /** Answer a request of a role. @throws {HivemindError} HIVE_ROLE_FACTS when another role offers the service */
+  readonly serve = ({ role }: RoleCaller, input: unknown): void => {
+    const { service, instance } = serveRequest.parse(input)
+    if (role.publishes?.includes(SERVICES) !== true) {
+      const undeclared = `role ${role.id} does not declare "${SERVICES}" in "publishes"`
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_FACTS', undeclared))
+    }
+    const owner = instance?.yields === true ? this.#served.get(service)?.role : this.#ownerOf(service)
+    if (owner !== undefined && owner !== role.id) {
+      const message = `role ${owner} of this node offers service ${service} already; choose another name`
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_FACTS', message))
+    }
+    const before = this.#served.get(service)
+    if (instance === null) this.#served.delete(service)
+    else this.#served.set(service, this.#judged({
+      role: role.id, revision: role.revision, instance, reason: before?.reason ?? '', since: before?.since ?? Date.now()
+    }))
+    this.#change()
+  }
+
+  /** The state of programs may have changed, and with it which instances get traffic. */
+  update (): void {
+    const before = [...this.#served]
+    for (const [service, served] of before) this.#served.set(service, this.#judged(served))
+    if (this.#isRestored || before.some(([service, served]) => this.#served.get(service) !== served)) this.#change()
+  }
+
+  /** Withdraw the services of a role, except for those that this revision of it offers. */
+  withdrawServices (role: string, except = 0): void {
+    const served = [...this.#served].filter(([, one]) => one.role === role && one.revision !== except)
+    for (const [service] of served) this.#served.delete(service)
+    if (served.length > 0) this.#change()
+  }
+
+  /** Withdraw all that a role has published and offers. */
+  withdraw (role: string): void {
+    this.withdrawServices(role)
+    for (const [topic, roles] of this.#facts) if (roles.has(role)) this.publish(role, topic, {})
+  }
+
+  #ownerOf (service: string): string | undefined {
+    return this.#served.get(service)?.role ?? this.#publisherOf(service)
+  }
+
+  #publisherOf (service: string): string | undefined {
+    return [...this.#facts.get(SERVICES) ?? []].find(([, facts]) => Object.hasOwn(facts, keyOf(service)))?.[0]
+  }
+
+  /** @returns the same object when nothing changed */
+  #judged (served: Served): Served {
+    const { role, instance: { accepting, process } } = served
+    const isDown = process !== undefined && !this.#needs.isOnline(role, process)
+    const reason = isDown ? `its process ${process} is not online` : accepting ? '' : 'it accepts no new work'
+    return reason === served.reason ? served : { ...served, reason, since: Date.now() }
+  }
+
+  #change (): void {
+    this.#isRestored = false
+    this.#publishTopic(SERVICES)
+    const { file, log } = this.#needs
+    try {
+      replaceFileSync(file, JSON.stringify([...this.#served]), { durable: false })
+    } catch (error) { log.warn({ file }, `cannot save the services of this node: ${String(error)}`) }
+  }
+
+  #servedFacts (): ReadonlyArray<readonly [string, unknown]> {
+    return [...this.#served]
+      .filter(([service, { instance }]) => instance.yields !== true || this.#publisherOf(service) === undefined)
+      .map(factOf)
+  }
+
+  /** Of two roles with the same fact, the first one keeps it. */
+  #publishTopic (topic: string): void {
+    const merged = new Map<string, unknown>(topic === SERVICES ? this.#servedFacts() : [])
+    for (const [role, facts] of this.#facts.get(topic) ?? []) {
+      for (const [key, value] of Object.entries(facts)) {
+        if (!merged.has(key)) merged.set(key, value)
+        else this.#needs.log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
+      }
+    }
+    this.#needs.publish(topic, Object.fromEntries(merged))
+  }
+}
+
+/** The same form as that of role `host`. */
+const factOf = ([service, { instance, reason, since }]: readonly [string, Served]): readonly [string, unknown] => {
+  const { port, protocol, tags, address, standby } = instance
+  return [keyOf(service), {
+    port, protocol, tags, ...address === undefined ? {} : { address }, ...standby ? { standby } : {},
+    health: reason === '' ? 'passing' : 'failing', since, ...reason === '' ? {} : { reason }
+  }]
+}
+
+function loadServed (file: string): ReadonlyArray<readonly [string, Served]> {
+  try {
+    const all = JSON.parse(readFileSync(file, 'utf8')) as ReadonlyArray<readonly [string, Served]>
+    return all.filter(([service, { instance }]) => serveRequest.safeParse({ service, instance }).success)
+  } catch { return [] }
+}

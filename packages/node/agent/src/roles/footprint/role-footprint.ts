@@ -1,0 +1,173 @@
+/**
+ * The footprint of roles is what they have on this node besides their own process: programs, published facts, services,
+ * and the duty to clean up. All of it can outlive the role's process and the agent, so it is tracked apart from the
+ * supervisor.
+ */
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Index } from '@hivemind/base'
+import type { Role } from '@hivemind/control'
+import type { Publication } from '@hivemind/feed'
+import { bootMs, isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
+import { CleanupRecords, type WorkedRole } from './cleanup-records.ts'
+import { RoleMessages, type RoleSupervisorNeeds } from '../supervision/role-messages.ts'
+import { ObservationFeed } from '../../facts/observations.ts'
+import { type ProgramOutput, Programs, type ProgramsNeeds } from './programs.ts'
+import { RoleFacts, type RoleFactsNeeds } from './role-facts.ts'
+import type { RoleRequestHandler } from '../requests/role-requests.ts'
+import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
+import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
+import { RoleProcess } from '../process/role-process.ts'
+import { type DesiredState, StateUpdates } from '../process/state-updates.ts'
+
+const CATCH_UP_MS = 5_000
+const CATCH_UP_AGAIN_MS = 1_000
+/** A program that does not stop in time is killed so long before the lease ends. */
+const KILL_MS = 300
+
+type FootprintNeeds = Omit<ProgramsNeeds, 'changed'> & Pick<RoleFactsNeeds, 'publish'> & {
+  /** What a supervisor of a role is given. */
+  readonly supervisorNeeds: (role: string) => RoleSupervisorNeeds
+  readonly control: () => DesiredState['control']
+  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
+  readonly catchUp: (timeoutMs: number) => Promise<boolean>
+  readonly publishFacts: (facts: readonly Publication[]) => void
+}
+
+export class RoleFootprint {
+  readonly #needs: FootprintNeeds
+  readonly #programs: Programs
+  readonly #facts: RoleFacts
+  readonly #cleanups: CleanupRecords
+  readonly #observations: ObservationFeed
+  /** After a start, the applied state may be older than what was left here. */
+  #isCurrent = false
+  /** End of the last lease of each role that has one, by `bootMs`. */
+  readonly #leaseEnds = new Map<string, number>()
+  /** Answers to requests of roles. */
+  readonly handlers: { readonly process: RoleRequestHandler, readonly serve: RoleRequestHandler }
+
+  constructor (needs: FootprintNeeds) {
+    this.#needs = needs
+    const { directoryOf, publish, log } = needs
+    this.#facts = new RoleFacts({
+      file: directoryOf('.served'), publish, log, isOnline: (role, name) => this.#programs.isOnline(role, name)
+    })
+    this.#programs = new Programs({ ...needs, changed: () => this.#facts.update() })
+    this.#cleanups = new CleanupRecords(needs.dataDirectory)
+    this.#observations = new ObservationFeed(needs.publishFacts)
+    void this.#catchUp()
+    this.handlers = { process: this.#programs.answer, serve: this.#facts.serve }
+  }
+
+  async #catchUp (): Promise<void> {
+    while (!await this.#needs.catchUp(CATCH_UP_MS)) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
+    this.#isCurrent = true
+  }
+
+  /** Roles that have something here, or must clean up now. Whether this node still holds them is known. */
+  get roles (): readonly string[] {
+    return this.#isCurrent ? [...this.#programs.roles, ...this.#facts.roles, ...this.#cleanups.due()] : []
+  }
+
+  /** @returns which limit the observations exceed, or null */
+  observe (role: string, seen: Readonly<Record<string, unknown>>): string | null {
+    return this.#observations.publish(role, seen, Date.now())
+  }
+
+  publish (role: string, topic: string, facts: Readonly<Record<string, unknown>>): void {
+    this.#facts.publish(role, topic, facts)
+  }
+
+  /** A process of a role that cleans up begins to work. */
+  begin (role: Role, fence: Index): void { this.#cleanups.record({ role, fence }) }
+
+  offered (role: string): ReturnType<RoleFacts['offered']> { return this.#facts.offered(role) }
+
+  programOutput (role: string): readonly ProgramOutput[] { return this.#programs.outputOf(role) }
+
+  /** Why a role that this node lost could not clean up; empty for no reason. */
+  problemOf (role: string): string { return this.#cleanups.problemOf(role) }
+
+  /** Compare with the state of a role that this node holds. */
+  update ({ role, leaseMs, degraded }: DesiredState, supervisor: RoleSupervisor): void {
+    const { id, revision } = role
+    this.#facts.update()
+    const hasLease = leaseMs < Infinity
+    if (hasLease && leaseMs > 0) this.#leaseEnds.set(id, leaseMs)
+    // Programs of a role with a lease end with its process, whose watchdog would stop them if this agent froze.
+    if (!supervisor.isActive && !supervisor.isAsleep && (hasLease || (degraded && role.degraded === 'stop')))
+      void this.#programs.release(id, 'degraded', this.#leftMs(id))
+    if (supervisor.presentSettings === null || supervisor.revision !== revision) return
+    // The role is ready, so what only the version before it needed can go.
+    this.#facts.withdrawServices(id, revision)
+    this.#programs.stopOthers(id, revision)
+  }
+
+  #leftMs (role: string): number { return (this.#leaseEnds.get(role) ?? Infinity) - bootMs() - KILL_MS }
+
+  /** The node has lost a role: it gets no more traffic, and may still finish its work. */
+  withdraw (role: string): void {
+    this.#facts.withdraw(role)
+    this.observe(role, {})
+  }
+
+  /** The node has lost a role, and its process has ended. @param releasedFor - why that has cleaned up last */
+  async remove (role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
+    const { supervisorNeeds, control, log } = this.#needs
+    await this.#programs.release(role, reason, this.#leftMs(role)) // Cleaning up may take longer than the lease.
+    const worked = this.#cleanups.get(role)
+    const isClean = releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')
+    const problem = worked === null || isClean
+      ? null
+      : await cleanUp(supervisorNeeds(role), worked, reason, control()).catch(String)
+    this.#leaseEnds.delete(role)
+    if (problem === null) return this.#cleanups.forget(role)
+    this.#cleanups.fail(role, problem)
+    log.warn({ role }, `the role was ${reason}, and could not clean up on this node: ${problem}`)
+  }
+
+  /** The agent stops. */
+  async stop (): Promise<void> {
+    await Promise.all(this.#programs.roles.map(async role =>
+      await this.#programs.release(role, 'stopping', this.#leftMs(role))))
+    this.#programs.stop()
+  }
+}
+
+/** @returns why it could not clean up; null when it did */
+export async function cleanUp (
+  needs: RoleSupervisorNeeds, { role, fence }: WorkedRole, reason: ReleaseReason,
+  control: DesiredState['control']
+): Promise<string | null> {
+  const { self, main, directory, log, topics } = needs
+  const { account, path } = await needs.prepare(role)
+  const messages = new RoleMessages(needs, new PendingCalls(), new RunningActions(() => {}))
+  const { promise, resolve } = Promise.withResolvers<string | null>()
+  const process = new RoleProcess({
+    role: role.id, main, directory, account, log,
+    received (message) {
+      switch (message.type) {
+        case 'hello': {
+          const { name, version } = message.manifest
+          if (name !== role.id || !isCompatible(version, role.version))
+            return resolve(`its code is ${name} ${version} now, expected ${role.id} ${role.version}`)
+          const updates = new StateUpdates()
+          for (let rows = updates.next(control, topics, role.watches); rows !== null;) {
+            process.send(rows)
+            rows = updates.next(control, topics, role.watches)
+          }
+          return process.revoke(reason, fence)
+        }
+        case 'unfit': return resolve(`${message.refusal.code}: ${message.refusal.message}`)
+        case 'revoked': return resolve(null)
+        case 'log': case 'propose': case 'request': case 'publish': case 'observe': case 'answered': case 'acted':
+          messages.receive(message, { role, control, isWorking: false }, answer => process.send(answer))
+      }
+    },
+    exited: end => resolve([end, ...process.lastLines.slice(-1)].join('; '))
+  })
+  process.send({ type: 'begin', path, self, cluster: control.cluster, config: { ...role.config } })
+  try {
+    return await promise
+  } finally { process.kill('it has cleaned up') }
+}

@@ -1,0 +1,145 @@
+/** Runs the code of a role without granting the role: to read its manifest, to check its settings, or as a standby. */
+import { join } from 'node:path'
+import { HivemindError } from '@hivemind/base'
+import { type Control, protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
+import {
+  DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, type NodeNeeds, protocolProblem, roleErrorOf
+} from '@hivemind/role/protocol'
+import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
+import { detailsOf } from '../process/pending-calls.ts'
+import type { ProposalsNeeds } from '../requests/proposals.ts'
+import { RoleProcess, type RoleProcessNeeds } from '../process/role-process.ts'
+import { supportsInitialConfig } from '../../compat.ts'
+
+export interface RoleInspectionNeeds extends Pick<ProposalsNeeds, 'self'>, Pick<RoleProcessNeeds, 'main' | 'log'> {
+  readonly dataDirectory: string
+  readonly control: () => Readonly<Control>
+  readonly sources: Pick<RoleSources, 'prepare'>
+  /** Settings with which roles work here, by role. */
+  readonly presentSettings: () => Record<string, Record<string, unknown>>
+}
+
+/** The manifest of a role and its configuration, as the entry that enables it holds them. */
+export interface RoleDescription extends RoleSpec { readonly name: string }
+
+export interface RoleExamination extends RoleDescription {
+  readonly fits: boolean
+  /** Asks and actions that do not say who may use them. */
+  readonly undeclared: readonly string[]
+}
+
+const DESCRIBE_MS = 15_000
+
+export class RoleInspection {
+  readonly #needs: RoleInspectionNeeds
+
+  constructor (needs: RoleInspectionNeeds) { this.#needs = needs }
+
+  /** Start a process that gets no fence. */
+  async start (
+    { id, source, config, user }: Role, events: Pick<RoleProcessNeeds, 'received' | 'exited' | 'drained'>
+  ): Promise<RoleProcess> {
+    const { self, log, main } = this.#needs
+    const { directory, account, path } = await this.#prepare({ source, user })
+    const process = new RoleProcess({ role: id, main, directory, account, log, ...events })
+    const proposed = { runsHere: false, present: {} }
+    process.send({ type: 'begin', path, self, cluster: this.#needs.control().cluster, config: { ...config }, proposed })
+    return process
+  }
+
+  /**
+   * Load a role's code in a process of its own, read its manifest, and let it check its settings.
+   *
+   * @param user - the account that the code runs as, by default the agent's own
+   * @param runsHere - whether the role may run on this node, so that the settings must be usable here
+   * @throws {HivemindError} HIVE_ROLE_LOAD, HIVE_ROLE_MANIFEST, HIVE_ROLE_CONFIG, HIVE_ROLE_ENDED, HIVE_ROLE_USER
+   */
+  async describe (
+    source: Role['source'], config: Readonly<Record<string, unknown>>, user?: string, runsHere = true
+  ): Promise<RoleDescription> {
+    return descriptionOf(await this.#load(source, config, user, runsHere))
+  }
+
+  async #load (
+    source: Role['source'], config: Readonly<Record<string, unknown>>, user: string | undefined, runsHere: boolean
+  ): Promise<Hello> {
+    const { self, log, main } = this.#needs
+    const { directory, account, path } = await this.#prepare({ source, user })
+    const hello = await new Promise<FromRole | string>(resolve => {
+      const process = new RoleProcess({
+        role: 'described', main, directory, account, log,
+        limits: { ...DEFAULT_LIMITS, nice: 0 }, // Somebody waits for it.
+        received: message => { resolve(message); process.kill('its manifest was read') },
+        exited: reason => resolve([reason, ...process.lastLines].join('; '))
+      })
+      setTimeout(() => process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`), DESCRIBE_MS).unref()
+      const proposed = { runsHere, present: this.#needs.presentSettings(), ...this.#enabledRoles() }
+      process.send({ type: 'begin', path, self, config: { ...config }, proposed })
+    })
+    if (typeof hello === 'string')
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', `${path}: ${hello.slice(0, 2_000)}`))
+    if (hello.type === 'unfit') throw new HivemindError(detailsOf(hello.refusal))
+    if (hello.type !== 'hello')
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_PROTOCOL', `${path} sent ${hello.type} before its manifest`))
+    const mismatch = protocolProblem(hello.protocol)
+    if (mismatch !== null) throw new HivemindError(roleErrorOf('HIVE_ROLE_VERSION', `${path}: ${mismatch}`))
+    return hello
+  }
+
+  #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
+    const control = this.#needs.control()
+    const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
+    return { enabled, isMixed: !supportsInitialConfig(control) }
+  }
+
+  /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */
+  async examine (
+    role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
+  ): Promise<RoleExamination> {
+    const runsHere = runsOn(this.#needs.control(), role, this.#needs.self.id)
+    const hello = await this.#load(role.source, role.config, role.user, runsHere)
+    const found = descriptionOf(hello)
+    const fits = found.name === role.id && isCompatible(found.version, role.version)
+    return { ...found, fits, undeclared: hello.undeclared ?? [] }
+  }
+
+  /** What a node needs for an enabled role. @throws {HivemindError} as `describe` */
+  async needsOf ({ source, config, user }: Role): Promise<NodeNeeds> {
+    return (await this.#load(source, config, user, false)).needs ?? { packages: [], ports: [] }
+  }
+
+  async #prepare (role: Sourced): Promise<Launch & { readonly directory: string }> {
+    const { dataDirectory, sources } = this.#needs
+    const directory = join(dataDirectory, 'roles', role.user === undefined ? '.described' : `.described-${role.user}`)
+    return { ...await sources.prepare(role, directory), directory }
+  }
+}
+
+type Hello = FromRole & { readonly type: 'hello' }
+
+/** What is empty is left out, since members of an earlier release need the form without it. */
+export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
+  const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
+  const { publishes, feedKiB, observes, processes, kinds } = manifest
+  const { feeds, ...watched } = watches
+  const actions = manifest.actions.map(({ needs, ...action }) => needs === 'admin' ? { ...action, needs } : action)
+  const protects = protectionsToLog(manifest.protects)
+  return {
+    name, version, holders: holdersCount(holders), performs, requires, bootstrapRequires, degraded, proposes,
+    watches: feeds.length === 0 ? watched : { ...watched, feeds },
+    ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
+    ...observes.length === 0 ? {} : { observes },
+    config, ...(actions.length === 0 ? {} : { actions }),
+    ...(processes.length === 0 ? {} : { processes }),
+    ...(kinds.length === 0 ? {} : { kinds }), ...protects === undefined ? {} : { protects }
+  }
+}
+
+/** @returns why it cannot, or null */
+export function versionProblem ({ manifest, protocol }: Hello, role: Role): string | null {
+  const mismatch = protocolProblem(protocol)
+  if (mismatch !== null) return `HIVE_ROLE_VERSION: ${mismatch}`
+  if (manifest.name === role.id && isCompatible(manifest.version, role.version)) return null
+  const found = `${manifest.name} ${manifest.version}`
+  return `HIVE_ROLE_VERSION: this node has ${found}, enabled is ${role.id} ${role.version}`
+}

@@ -1,0 +1,188 @@
+/**
+ * Standby processes run a role's code on a node that does not hold the role. Such a process gets the state, but only
+ * answers queries and checks resources before they are written. It ends after a minute without requests.
+ */
+import { HivemindError } from '@hivemind/base'
+import type { Control, Role } from '@hivemind/control'
+import {
+  CHECK_RESOURCE, type FromRole, type ResourceRow, type ResourceVerdict, type ResourceWrite, roleErrorOf
+} from '@hivemind/role/protocol'
+import { PendingCalls } from '../process/pending-calls.ts'
+import type { RoleProcess, RoleProcessNeeds } from '../process/role-process.ts'
+import type { RoleRequests } from '../requests/role-requests.ts'
+import { StateUpdates, type Topics } from '../process/state-updates.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+const IDLE_MS = 60_000
+/** For so long a process that could not load its role is not started again. */
+const FAILED_MS = 10_000
+
+export interface StandbyNeeds {
+  readonly control: () => Readonly<Control>
+  readonly topics: Topics
+  /** Answers what a standby process may request: to read a resource, or the role's events. */
+  readonly requests: Pick<RoleRequests, 'answer'>
+  /** Start a process that loads the code of a role. */
+  readonly start: (
+    role: Role, events: Pick<RoleProcessNeeds, 'received' | 'exited' | 'drained'>
+  ) => Promise<RoleProcess>
+}
+
+export class StandbyProcesses {
+  readonly #needs: StandbyNeeds
+  readonly #processes = new Map<string, StandbyProcess>()
+
+  constructor (needs: StandbyNeeds) { this.#needs = needs }
+
+  /** @param withResources - whether its view contains resources */
+  of (role: Role, withResources: boolean): Pick<StandbyProcess, 'ask'> {
+    const key = `${role.id}@${role.revision} ${role.changedIndex} ${withResources}`
+    const known = this.#processes.get(key)
+    if (known !== undefined) return known
+    const watches = withResources ? role.watches : { ...role.watches, resources: [] }
+    const started = new StandbyProcess(role, watches, this.#needs, () => this.#processes.delete(key))
+    this.#processes.set(key, started)
+    return started
+  }
+
+  stop (): void { for (const process of this.#processes.values()) process.stop() }
+}
+
+class StandbyProcess {
+  readonly #role: Role
+  readonly #watches: Role['watches']
+  readonly #needs: StandbyNeeds
+  readonly #calls = new PendingCalls()
+  readonly #updates = new StateUpdates()
+  readonly #process: Promise<RoleProcess>
+  readonly #loaded = Promise.withResolvers<void>()
+  readonly #timer: NodeJS.Timeout
+  /** Requests send the state one after the other, so that each sees all of it. */
+  #updating = this.#loaded.promise
+  #isLoaded = false
+  #notifyDrained = (): void => {}
+
+  constructor (role: Role, watches: Role['watches'], needs: StandbyNeeds, ended: () => void) {
+    this.#role = role
+    this.#watches = watches
+    this.#needs = needs
+    const end = (reason: string): void => {
+      if (this.#isLoaded) ended()
+      else setTimeout(ended, FAILED_MS).unref()
+      clearTimeout(this.#timer)
+      this.#loaded.reject(new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', reason)))
+      this.#notifyDrained()
+      this.#calls.failAll(reason)
+    }
+    this.#loaded.promise.then(() => { this.#isLoaded = true }, () => {}) // Each request reports a failure.
+    this.#process = needs.start(role, {
+      received: message => this.#receive(message), drained: () => this.#notifyDrained(), exited: end
+    })
+    this.#process.catch((error: Error) => end(error.message))
+    this.#timer = setTimeout(() => this.stop(), IDLE_MS).unref()
+  }
+
+  #receive (message: FromRole): void {
+    if (message.type === 'hello') this.#loaded.resolve()
+    else if (message.type === 'answered') this.#calls.answer(message)
+    else if (message.type === 'unfit') this.stop()
+    else if (message.type === 'request')
+      void this.#needs.requests.answer({ role: this.#role, fence: 0 }, message)
+        .then(async reply => (await this.#process).send(reply))
+  }
+
+  /** @throws {HivemindError} as `PendingCalls.call` does, also when the role cannot be loaded */
+  async ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown> {
+    if (this.#isLoaded) this.#timer.refresh()
+    const updated = this.#updating.then(async () => await this.#sendUpdates(await this.#process))
+    this.#updating = updated
+    return await this.#calls.call(
+      `role ${this.#role.id}`,
+      id => {
+        // Its time limit includes the start of the process.
+        const message = {
+          type: 'ask',
+          id,
+          ask,
+          input,
+          readsOnly,
+          asker: { permission: 'viewer' },
+          standby: true
+        } as const
+        updated.then(
+          async () => (await this.#process).send(message),
+          (error: Error) => this.#calls.failAll(error.message)
+        )
+      },
+      deadlineMs
+    )
+  }
+
+  async #sendUpdates (process: RoleProcess): Promise<void> {
+    const { control, topics } = this.#needs
+    for (;;) {
+      const rows = this.#updates.next(control(), topics, this.#watches)
+      if (rows === null) return
+      process.send(rows)
+      if (!process.keepsUp) await new Promise<void>(resolve => { this.#notifyDrained = resolve })
+    }
+  }
+
+  stop (): void { void this.#process.then(process => process.kill('nobody asks it any more'), () => {}) }
+}
+
+const CHECK_MS = 5_000
+const BUSY_MS = 5
+/** With more resources, a process that only checks does not compare a new one with them. */
+const COMPARED_MAX = 10_000
+
+type Ask = (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number) => Promise<unknown>
+
+export interface ResourceChecksNeeds {
+  readonly control: () => Readonly<Control>
+  /** The role's process on this node; undefined when the role does not run here. */
+  readonly present: (role: string) => { readonly ask: Ask } | undefined
+  readonly standby: Pick<StandbyProcesses, 'of'>
+}
+
+/** A role that only watches a kind must not get to write it with the rights of a caller. */
+const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
+  kinds.some(({ kind }) => kind === name) && proposes.resources.includes(name)
+
+export class ResourceChecks {
+  readonly #needs: ResourceChecksNeeds
+  /** Roles, with their revision, whose code checks no resources. */
+  readonly #withoutCheck = new Set<string>()
+
+  constructor (needs: ResourceChecksNeeds) { this.#needs = needs }
+
+  /** @returns why a role could not use it, or the definition to write */
+  async check (resource: ResourceRow, isAdmin: boolean): Promise<string | ResourceRow['definition']> {
+    const write = { isAdmin, before: this.#needs.control().resources.get(resource.id)?.definition }
+    let { definition } = resource
+    for (const role of this.#needs.control().roles.values()) {
+      const key = `${role.id}@${role.revision}`
+      if (!role.watches.resources.includes(resource.kind) || this.#withoutCheck.has(key)) continue
+      const verdict = await this.#ask(role, { ...resource, definition, write }).catch(() => null)
+      if (typeof verdict === 'string') return `${role.id}: ${verdict}`
+      if (verdict === false) this.#withoutCheck.add(key)
+      else if (ownsKind(role, resource.kind)) definition = verdict?.definition ?? definition
+    }
+    return definition
+  }
+
+  async #ask (role: Role, resource: ResourceRow & { readonly write: ResourceWrite }): Promise<ResourceVerdict | false> {
+    const { control, present, standby } = this.#needs
+    const end = performance.now() + CHECK_MS
+    for (;;) {
+      const asked = present(role.id) ?? standby.of(role, control().resources.size <= COMPARED_MAX)
+      try {
+        return await asked.ask(CHECK_RESOURCE, resource, true, CHECK_MS) as ResourceVerdict | false
+      } catch (error) {
+        const isBusy = error instanceof HivemindError && error.code === 'HIVE_BUSY'
+        if (!isBusy || performance.now() > end) throw error
+        await sleep(BUSY_MS)
+      }
+    }
+  }
+}

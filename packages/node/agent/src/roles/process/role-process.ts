@@ -1,0 +1,279 @@
+/**
+ * One process of a role: starts it, exchanges messages with it, logs its output, checks that it responds, and ends it.
+ *
+ * A process that breaks the protocol, floods the agent, uses too much memory or stops responding is killed. Its
+ * environment holds little more than its name, its home and a plain PATH.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { mkdirSync, readFileSync } from 'node:fs'
+import type { Duplex, Readable, Writable } from 'node:stream'
+import { MALLOC_SETTINGS } from '@hivemind/base'
+import {
+  bootMs, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits, readFromRole,
+  type ReleaseReason, ROLE_LINE_MAX
+} from '@hivemind/role/protocol'
+import type { Logger } from '../../os/logging.ts'
+import type { Account } from '../../processes/account.ts'
+import { setChildPriority, spawnChild } from '../../processes/spawn.ts'
+import { RunningTime } from '../../os/time.ts'
+import { HangDetector, threadStateOf } from './hang-detector.ts'
+import { StringDecoder } from 'node:string_decoder'
+
+export interface RoleProcessNeeds {
+  readonly role: string
+  /** The program that role processes run. */
+  readonly main: string
+  /** Its working directory. */
+  readonly directory: string
+  /** The account it runs as; null for the agent's own. */
+  readonly account: Account | null
+  readonly limits?: ProcessLimits
+  readonly log: Pick<Logger, 'info' | 'warn'>
+  readonly received: (message: FromRole) => void
+  /** Called when it has read everything after it lagged. */
+  readonly drained?: () => void
+  /** @param reason - why it exited, as text */
+  readonly exited: (reason: string) => void
+}
+
+export const ROLE_TIMES = {
+  /** Interval of health checks (ping). */
+  pingMs: 2_000,
+  /** Time to stop work after the role is revoked, before the process is killed. */
+  revokeMs: 2_000
+} as const
+
+/** Of the heap, the part for new objects. Each megabyte of it costs two to three in every role, for little speed. */
+const SEMI_SPACE_MB = 1
+const MIB = 1024 * 1024
+/** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
+const MESSAGES_PER_SECOND = 2_000
+/** The watchdog of its lease reads from this file descriptor. */
+const RENEWALS_FD = 4
+
+export class RoleProcess {
+  readonly #needs: RoleProcessNeeds
+  readonly #child: ChildProcess
+  readonly #lines: NdjsonStream
+  readonly #memoryMiB: number
+  readonly #output: Output
+  readonly #timer: NodeJS.Timeout
+  /** Its silence is measured when health is checked. */
+  readonly #time = new RunningTime(ROLE_TIMES.pingMs)
+  readonly #hangs = new HangDetector()
+  readonly #renewals: Writable
+  #messages = 0
+  #secondAt = 0
+  /** How long the agent's event loop had been busy at the last message. */
+  #agentBusyMs = performance.eventLoopUtilization().active
+  #nextPing = 0
+  #killReason: string | null = null
+  #exited = false
+  #reconcilingMs = 0
+  /** System packages that the role needs and this node lacks. */
+  missingPackages: readonly string[] = []
+  /** Time that the role may need to clean up. */
+  #releaseMs = 0
+  #revokeTimer: NodeJS.Timeout | undefined
+  #revokedFor: ReleaseReason | null = null
+  #leaseMs = Infinity
+  /** When a renewal last came after the end of the lease. */
+  #lateRenewalMs = -Infinity
+
+  constructor (needs: RoleProcessNeeds) {
+    this.#needs = needs
+    const { role, main, directory, account, log, limits = DEFAULT_LIMITS } = needs
+    this.#memoryMiB = limits.memoryMiB
+    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    const conditions = process.execArgv.filter(word => word.startsWith('--conditions'))
+    // With everything around the heap, a process needs up to about twice as much.
+    const heap = [`--max-old-space-size=${Math.floor(limits.memoryMiB / 2)}`, `--max-semi-space-size=${SEMI_SPACE_MB}`]
+    this.#child = spawnChild(process.execPath, [...conditions, ...heap, main], {
+      cwd: directory,
+      env: {
+        HIVEMIND_ROLE: role,
+        PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+        HOME: directory,
+        ...MALLOC_SETTINGS,
+        // Of the agent's environment, a role gets only which certificate authorities to trust, and Node's cache.
+        NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
+        NODE_USE_SYSTEM_CA: process.env['NODE_USE_SYSTEM_CA'],
+        // The agent runs the compiled code in that folder, so it is only for roles of the same account.
+        ...(account === null ? { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] } : { USER: account.user })
+      },
+      ...(account === null ? {} : { uid: account.uid, gid: account.gid }),
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe']
+    })
+    this.#renewals = (this.#child.stdio[RENEWALS_FD] as Writable).on('error', () => {}) // Its exit follows.
+    setChildPriority(this.#child.pid, limits)
+    this.#output = new Output((stream, line) => log.info({ role, stream }, line))
+    this.#output.read('stdout', this.#child.stdout as Readable)
+    this.#output.read('stderr', this.#child.stderr as Readable)
+    const stream = this.#child.stdio[3] as unknown as Duplex
+    stream.on('drain', () => needs.drained?.())
+    this.#lines = new NdjsonStream({
+      stream,
+      lineMax: ROLE_LINE_MAX,
+      read: value => this.#read(value),
+      broken: reason => this.kill(`it sent an invalid message: ${reason}`)
+    })
+    this.#child.on('error', error => this.#exit(`it could not be started: ${error.message}`))
+    this.#child.on('exit', (code, signal) => this.#exit(this.#exitReason(code, signal)))
+    this.#timer = setInterval(() => this.#checkHealth(), ROLE_TIMES.pingMs).unref()
+  }
+
+  get pid (): number { return this.#child.pid ?? 0 }
+  /** How long its `reconcile` had been running at the last health check; 0 for none. */
+  get reconcilingMs (): number { return this.#reconcilingMs }
+  /** Its last lines of output, oldest first. */
+  get lastLines (): readonly string[] { return this.#output.last }
+  /** Whether it reads what it is sent. While it lags, nothing more is sent. */
+  get keepsUp (): boolean { return this.#lines.waiting < ROLE_LINE_MAX }
+
+  send (message: FromAgent): void {
+    const isServed = (message.type === 'answer' || message.type === 'reply') && message.refusal === null
+    if (isServed) this.#messages-- // That work goes no faster than the agent does it.
+    this.#lines.write(message)
+  }
+
+  /** Tell it how long it may work, by `bootMs`; `Infinity` for a role without a lease. */
+  renewLease (untilMs: number): void {
+    if (untilMs === this.#leaseMs) return
+    if (this.#leaseMs <= bootMs()) this.#lateRenewalMs = bootMs()
+    this.#leaseMs = untilMs
+    if (untilMs !== Infinity) this.#renewals.write(`${untilMs}\n`)
+    this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs, renewals: RENEWALS_FD })
+  }
+
+  /** Why it had to stop its work last. */
+  get revokedFor (): ReleaseReason | null { return this.#revokedFor }
+
+  /** Whether it does something when it is revoked. */
+  get cleansUp (): boolean { return this.#releaseMs > 0 }
+
+  /**
+   * Tell it to stop its work and clean up. It is killed if it does not answer `revoked` in time.
+   *
+   * @param after - the fence of an earlier process that did not clean up
+   */
+  revoke (reason: ReleaseReason, after?: number): void {
+    this.#revokedFor = reason
+    this.send({ type: 'revoke', reason, ...after === undefined ? {} : { after } })
+    const timeoutMs = ROLE_TIMES.revokeMs + this.#releaseMs
+    this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
+  }
+
+  /** Whether its lease has expired: then it ended itself, and that is no crash. */
+  get hasLapsed (): boolean { return this.#leaseMs <= bootMs() || bootMs() - this.#lateRenewalMs < ROLE_TIMES.pingMs }
+
+  /** Kill it at once. @param reason - reported as the reason of its exit */
+  kill (reason: string): void {
+    this.#killReason ??= reason
+    this.#child.kill('SIGKILL')
+  }
+
+  /** Resident memory in bytes; 0 when the process is gone. */
+  rssBytes (): number {
+    try {
+      const pages = Number(readFileSync(`/proc/${this.pid}/statm`, 'utf8').split(' ')[1] ?? 0)
+      return pages * 4_096
+    } catch { return 0 }
+  }
+
+  #read (value: unknown): void {
+    if (this.#exited) return
+    const now = this.#time.ms
+    this.#hangs.heard(now)
+    if (this.#isFlooding(now)) return this.kill(`it sent more than ${MESSAGES_PER_SECOND} messages in a second`)
+    const message = readFromRole(value)
+    if (message === null) return this.kill(`it sent an invalid message: ${JSON.stringify(value)?.slice(0, 120)}`)
+    if (message.type === 'answered') this.#messages-- // There are no more than the agent asked for.
+    if (message.type === 'hello') this.#releaseMs = message.releaseMs ?? 0
+    if (message.type === 'revoked') clearTimeout(this.#revokeTimer)
+    if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
+    if (message.type !== 'pong') return this.#needs.received(message)
+    this.#reconcilingMs = message.reconcilingMs ?? 0
+  }
+
+  /** Count a message. Those that piled up while the agent was busy arrive together, and count for that time. */
+  #isFlooding (now: number): boolean {
+    if (now - this.#secondAt >= 1_000) [this.#secondAt, this.#messages] = [now, 0]
+    const { active } = performance.eventLoopUtilization()
+    const stalledSeconds = Math.floor((active - this.#agentBusyMs) / 1_000)
+    this.#agentBusyMs = active
+    this.#messages += 1 - stalledSeconds * MESSAGES_PER_SECOND
+    return this.#messages > MESSAGES_PER_SECOND
+  }
+
+  #exitReason (code: number | null, signal: string | null): string {
+    if (signal === null) return `it exited with code ${code}`
+    if (signal !== 'SIGKILL') return `it was ended by ${signal}`
+    return this.hasLapsed
+      ? 'its lease expired: the agent did not confirm it with a quorum in time, since it is cut off or overloaded'
+      : 'it was ended by SIGKILL, and not by the agent; the kernel does that when memory runs out'
+  }
+
+  #checkHealth (): void {
+    const rss = this.rssBytes()
+    if (rss > this.#memoryMiB * MIB)
+      return this.kill(`it used ${Math.round(rss / MIB)} MiB of memory, at most ${this.#memoryMiB} are allowed`)
+    const hang = this.#hangs.check(this.#time.ms, threadStateOf(this.pid))
+    if (hang !== null) return this.kill(hang)
+    this.send({ type: 'ping', id: ++this.#nextPing })
+  }
+
+  #exit (reason: string): void {
+    if (this.#exited) return
+    this.#exited = true
+    clearInterval(this.#timer)
+    clearTimeout(this.#revokeTimer)
+    this.#renewals.destroy()
+    this.#needs.exited(this.#killReason ?? reason)
+  }
+}
+
+const LINE_MAX = 1_000
+const LINES_PER_SECOND = 100
+/** Lines that are kept for `hivemind role show`. */
+const LINES_KEPT = 20
+
+export class Output {
+  readonly last: string[] = []
+  readonly #write: (stream: string, line: string) => void
+  #secondAt = 0
+  #count = 0
+
+  constructor (write: (stream: string, line: string) => void) { this.#write = write }
+
+  read (name: string, stream: Readable): void {
+    const decoder = new StringDecoder('utf8')
+    let rest = ''
+    stream.on('data', (chunk: Buffer) => {
+      const lines = (rest + decoder.write(chunk)).split('\n')
+      rest = (lines.pop() ?? '').slice(0, LINE_MAX)
+      for (const line of lines) this.#line(name, line)
+    })
+    stream.on('end', () => { if (rest !== '') this.#line(name, rest) })
+    stream.on('error', () => {}) // The process exited, which is handled elsewhere.
+  }
+
+  #line (name: string, line: string): void {
+    const now = performance.now()
+    if (now - this.#secondAt >= 1_000) {
+      const over = this.#count - LINES_PER_SECOND
+      if (over > 0) this.#write(name, `(${over} more lines were dropped in this second)`)
+      ;[this.#secondAt, this.#count] = [now, 0]
+    }
+    const text = line.slice(0, LINE_MAX)
+    this.last.push(text)
+    if (this.last.length > LINES_KEPT) this.last.shift()
+    if (++this.#count <= LINES_PER_SECOND) this.#write(name, text)
+  }
+}
+
+export function logMessage (
+  log: Pick<Logger, 'info' | 'warn'>, role: string, { level, message, fields }: FromRole & { readonly type: 'log' }
+): void {
+  const write = level === 'warn' || level === 'error' ? log.warn : log.info
+  write.call(log, { ...fields, role }, message)
+}

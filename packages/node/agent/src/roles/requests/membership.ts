@@ -1,0 +1,165 @@
+/**
+ * The agent's side of `context.membership` in the SDK: creates join tokens, removes dead nodes, fetches the status of a
+ * node's roles, and works out the packages and ports that a new node needs.
+ */
+import { randomBytes } from 'node:crypto'
+import { HivemindError, type NodeId, nodeId, type WallMs, wallMs } from '@hivemind/base'
+import {
+  type Control, type Draft, type EntryBodies, errorFromCode, fenceOf, mayRunOn, type Role
+} from '@hivemind/control'
+import type { Answer, Request } from '@hivemind/kernel'
+import {
+  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NeedsOfRoles, needsRequest, type NewJoinToken,
+  type NodeNeeds, type RoleOnNode
+} from '@hivemind/role/protocol'
+import type { PeerCalls } from '../../calls/peer-calls.ts'
+import { newJoinToken } from '../../membership/new-join-token.ts'
+import { expectNoData } from '../../membership/node-data.ts'
+import { actorFor } from '../../audit/actors.ts'
+import type { LocalRoleStatus } from '../process/local-status.ts'
+import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
+
+export interface MembershipNeeds {
+  readonly self: { readonly id: NodeId, readonly name: string }
+  readonly control: () => Readonly<Control>
+  readonly now: () => WallMs
+  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
+  readonly calls: Pick<PeerCalls, 'call'>
+  readonly localStatus: (role: string) => LocalRoleStatus | null
+}
+
+const WRITE_MS = 10_000
+const STATUS_MS = 3_000
+
+export const membershipRequests = (needs: MembershipNeeds): Readonly<Record<string, RoleRequestHandler>> => ({
+  async [MEMBERSHIP_REQUEST] (caller, input) {
+    const request = membershipRequest.parse(input)
+    if (request.event === null) return await rolesOf(needs, nodeId(request.member))
+    const { event, cause } = request
+    checkCaller(caller, event, needs)
+    if (event === 'token-created') return await createToken(needs, caller, request.ttlMs, request.tags, cause)
+    return await removeNode(needs, caller, nodeId(request.member), request.reason, cause)
+  }
+})
+
+/** These entries have no fence that the log could check, so this agent does. Both are harmless if it is behind. */
+function checkCaller (
+  { role: { id: role, proposes }, fence }: RoleCaller, event: string, { control, self }: MembershipNeeds
+): void {
+  if (fenceOf(control(), role, self.id) !== fence)
+    throw new HivemindError(errorFromCode('HIVE_ROLE_FENCED', `${self.name} does not hold role ${role} any more`))
+  if (proposes.events.includes(event)) return
+  const message = `role ${role} writes event ${event}, and declares ${proposes.events.join(', ') || 'none'}`
+  throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
+}
+
+async function createToken (
+  needs: MembershipNeeds, caller: RoleCaller, ttlMs: number, tags: Readonly<Record<string, string>>, cause: string
+): Promise<NewJoinToken> {
+  const expiresAt = wallMs(needs.now() + ttlMs)
+  const { fact, text } = newJoinToken(needs.control(), { role: '', uses: 1, voter: false, expiresAt, tags })
+  await write(needs, caller, { type: 'token-created', body: fact, reason: '', cause })
+  const control = needs.control()
+  const peers = control.voters.flatMap(id => control.members.get(id)?.addresses ?? [])
+  return { token: text(control), peers, expiresAt }
+}
+
+/** It is removed only if it is unreachable since the failure that is known here, so never while it works. */
+async function removeNode (
+  needs: MembershipNeeds, caller: RoleCaller, member: NodeId, reason: string, cause: string
+): Promise<void> {
+  const { members, failures } = needs.control()
+  const known = members.get(member)
+  if (known === undefined) return
+  const failure = failures.get(member)
+  if (failure?.returned !== null)
+    throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
+  expectNoData(needs.control(), known)
+  const body = { member, failed: failure.index }
+  await write(needs, caller, { type: 'member-removed', body, reason, cause }).catch((error: unknown) => {
+    if (!(error instanceof HivemindError) || error.code !== 'HIVE_MEMBER_UNKNOWN') throw error
+  })
+}
+
+/** Every role that the log gives to a node, as its agent describes it. */
+async function rolesOf (
+  { self, control, calls, localStatus }: MembershipNeeds, node: NodeId
+): Promise<readonly RoleOnNode[]> {
+  const state = control()
+  const held = [...state.roles.keys()].filter(role => fenceOf(state, role, node) !== null)
+  const rowOf = (role: string, status: LocalRoleStatus | null): RoleOnNode =>
+    ({ role, state: status?.state ?? 'waiting', problem: status?.problem ?? '' })
+  if (node === self.id) return held.map(role => rowOf(role, localStatus(role)))
+  return await Promise.all(held.map(async (role): Promise<RoleOnNode> => {
+    try {
+      for await (const status of calls.call(node, 'role-status', { role }, AbortSignal.timeout(STATUS_MS)))
+        return rowOf(role, status as LocalRoleStatus | null)
+      return { role, state: null, problem: 'its agent gave no answer' }
+    } catch (error) {
+      return { role, state: null, problem: (error as Error).message }
+    }
+  }))
+}
+
+type Write = {
+  [Type in 'token-created' | 'member-removed']: Pick<Draft, 'reason' | 'cause'> &
+    { readonly type: Type, readonly body: EntryBodies[Type] }
+}['token-created' | 'member-removed']
+
+/** @throws {HivemindError} when the leader refuses it */
+async function write (
+  { self, request }: MembershipNeeds, { role, author, reason = '' }: RoleCaller, entry: Write
+): Promise<void> {
+  const draft: Draft = {
+    ...entry, version: 1, txid: randomBytes(16).toString('hex'), reason: entry.reason || reason,
+    actor: actorFor(author, `role:${role.id}@${self.name}`), trace: '', session: '', sequence: 0
+  }
+  const answer = await request({ type: 'propose', drafts: [draft] }, WRITE_MS)
+  const [result] = answer.type === 'proposed' ? answer.results : []
+  const error = answer.type === 'refused' ? answer.error : result?.type === 'refused' ? result.error : null
+  if (error !== null) throw new HivemindError(error)
+}
+
+/** After that time, a role whose code could not be read is tried again. */
+const RETRY_MS = 60_000
+/** The new node is no member, so no role names it. */
+const NEW_NODE = '' as NodeId
+
+interface Known { readonly needs: Promise<NeedsOfRoles>, retryAtMs: number }
+
+/** @param read - starts a process of the role, so its result is kept until the role changes */
+export function needsRequests (
+  control: () => Pick<Control, 'roles'>, read: (role: Role) => Promise<NodeNeeds>
+): Readonly<Record<string, RoleRequestHandler>> {
+  const known = new Map<string, Known & Pick<Role, 'changedIndex'>>()
+  function needsOf (role: Role): Promise<NeedsOfRoles> {
+    const { id, changedIndex } = role
+    const last = known.get(id)
+    if (last?.changedIndex === changedIndex && performance.now() < last.retryAtMs) return last.needs
+    const needs = read(role).then(found => usable(found, role), (error: Error) => {
+      entry.retryAtMs = performance.now() + RETRY_MS
+      return { packages: [], ports: [], problems: [`role ${id}: ${error.message}`.slice(0, 400)] }
+    })
+    const entry = { changedIndex, needs, retryAtMs: Infinity }
+    known.set(id, entry)
+    return needs
+  }
+  return {
+    async [NEEDS_REQUEST] ({ role: caller }, input): Promise<NeedsOfRoles> {
+      if (!caller.proposes.events.includes('token-created'))
+        throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', `role ${caller.id} lets no nodes join`))
+      const node = { id: NEW_NODE, tags: needsRequest.parse(input) }
+      const all = await Promise.all([...control().roles.values()].filter(role => mayRunOn(role, node)).map(needsOf))
+      return {
+        packages: [...new Set(all.flatMap(({ packages }) => packages))].sort(),
+        ports: all.flatMap(({ ports }) => ports), problems: all.flatMap(({ problems }) => problems)
+      }
+    }
+  }
+}
+
+/** A role with a number of holders may never be given to the node. */
+const usable = ({ packages, ports }: NodeNeeds, { holders }: Role): NeedsOfRoles => ({
+  packages, problems: [],
+  ports: ports.filter(({ port }) => port !== 0).map(port => ({ ...port, onDemand: port.onDemand || holders !== 0 }))
+})

@@ -1,0 +1,157 @@
+/**
+ * Writes of a role, sent to the leader under the fence that the role believes it has.
+ *
+ * The answer to a write is held back until the role's process was sent the state that contains it.
+ */
+import { randomBytes } from 'node:crypto'
+import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
+import { type Control, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
+import type { Answer, Request } from '@hivemind/kernel'
+import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
+import { actorFor } from '../../audit/actors.ts'
+import { explainError } from '../code/manifest-changes.ts'
+import type { MembershipNeeds } from './membership.ts'
+import type { RoleRequestHandler } from './role-requests.ts'
+
+export interface ProposalsNeeds {
+  readonly self: { readonly id: NodeId, readonly name: string }
+  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
+}
+
+/** Unanswered writes of one role. */
+const PROPOSALS_MAX = 64
+const BATCHES_MAX = 4
+const PROPOSAL_MS = 10_000
+const REFRESH_MS = 5_000
+/** A node that is further behind than that is overloaded or cut off. */
+const VIEW_MS = 10_000
+
+type Proposal = FromRole & { readonly type: 'propose' }
+type RoleRequest = FromRole & { readonly type: 'request' }
+interface Unseen { readonly index: number, readonly end: (problem: string | null) => void }
+
+export class Proposals {
+  readonly #needs: ProposalsNeeds
+  #pending = 0
+  #pendingBatches = 0
+  /** The process was sent the state of this index; `Infinity` while it is sent none, so that no write waits for it. */
+  #sentIndex = Infinity
+  readonly #unseen = new Set<Unseen>()
+
+  constructor (needs: ProposalsNeeds) { this.#needs = needs }
+
+  async propose (role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
+    const { id } = proposal
+    const refuse = (code: string, message: string, changed?: ErrorDetails['changed']): void =>
+      send({ type: 'answer', id, place: null, refusal: { code, message: message.slice(0, 4_000), changed } })
+    if (this.#pending >= PROPOSALS_MAX)
+      return refuse('HIVE_BUSY', `the role has ${PROPOSALS_MAX} unanswered writes already`)
+    this.#pending++
+    const draft = draftOf(this.#needs.self, role, proposal)
+    const answer = await this.#needs.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
+    const [result] = answer.type === 'proposed' ? answer.results : []
+    const problem = result?.type === 'applied' ? await this.#untilSent(result.index) : null
+    this.#pending--
+    if (problem !== null) return refuse('HIVE_ROLE_BEHIND', problem)
+    if (result?.type === 'applied') {
+      const { index, term, epoch, txid } = result
+      return send({ type: 'answer', id, place: { index, term, epoch, txid }, refusal: null })
+    }
+    const error = result?.error ?? (answer.type === 'refused' ? answer.error : null)
+    refuse(
+      error?.code ?? 'HIVE_ROLE_PROTOCOL',
+      error?.message ?? 'the leader gave no answer',
+      error?.changed ?? 'unknown'
+    )
+  }
+
+  /** Write several facts in one request to the leader. The answer has the position or the error of each. */
+  async proposeAll (role: string, request: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
+    const { id, input } = request
+    const refuse = ({ code, message, changed }: Pick<ErrorDetails, 'code' | 'message' | 'changed'>): void =>
+      send({ type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } })
+    const { data } = batchInput.safeParse(input)
+    if (data === undefined)
+      return refuse(errorFromCode('HIVE_ROLE_PROTOCOL', `expected up to ${BATCH_MAX} facts and their cause`))
+    if (this.#pendingBatches === BATCHES_MAX)
+      return refuse(errorFromCode('HIVE_BUSY', `the role has ${BATCHES_MAX} unanswered batches of writes already`))
+    this.#pendingBatches++
+    const drafts = data.facts.map(({ cause = data.cause, reason, ...fact }) =>
+      draftOf(this.#needs.self, role, { ...request, fact, cause, reason: request.reason || reason }))
+    const answer = await this.#needs.request({ type: 'propose', drafts }, PROPOSAL_MS)
+    const results = answer.type === 'proposed' ? answer.results : []
+    const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
+    const problem = await this.#untilSent(last)
+    this.#pendingBatches--
+    if (answer.type === 'refused') return refuse(answer.error)
+    if (problem !== null) return refuse({ code: 'HIVE_ROLE_BEHIND', message: problem, changed: 'unknown' })
+    const value: BatchAnswer = results.map(result => result.type === 'applied'
+      ? { index: result.index, term: result.term, epoch: result.epoch, txid: result.txid }
+      : { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed })
+    send({ type: 'reply', id, value, refusal: null })
+  }
+
+  /** Answer when the process was sent everything that is committed now. */
+  async refresh ({ id }: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
+    const answer = await this.#needs.request({ type: 'read-index' }, REFRESH_MS)
+    const problem = answer.type === 'read-index' ? await this.#untilSent(answer.index) : null
+    const error = answer.type === 'refused'
+      ? { code: answer.error.code, message: answer.error.message }
+      : problem === null ? null : { code: 'HIVE_ROLE_BEHIND', message: problem }
+    send({ type: 'reply', id, value: null, refusal: error })
+  }
+
+  /**
+   * The process was sent the state of that index; `Infinity` when it stopped its work.
+   *
+   * @param degraded - whether there is no quorum, so that this node may never get later entries
+   */
+  sent (index: number, degraded = false): void {
+    this.#sentIndex = index
+    for (const one of this.#unseen) {
+      if (one.index <= index) one.end(null)
+      else if (degraded) one.end(`it is entry ${one.index}, and this node lost the quorum at entry ${index}`)
+    }
+  }
+
+  /** @returns why the process was not sent the state with that entry, or null */
+  #untilSent (index: number): Promise<string | null> | null {
+    if (index <= this.#sentIndex) return null
+    return new Promise(resolve => {
+      const end = (problem: string | null): void => {
+        this.#unseen.delete(one)
+        clearTimeout(timer)
+        resolve(problem)
+      }
+      const one = { index, end }
+      const timer = setTimeout(() =>
+        end(`it is entry ${index}, and the role has only seen entry ${this.#sentIndex}`), VIEW_MS).unref()
+      this.#unseen.add(one)
+    })
+  }
+}
+
+function draftOf (
+  self: ProposalsNeeds['self'], role: string,
+  { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>
+): Draft {
+  return {
+    type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), cause, reason,
+    actor: actorFor(author, `role:${role}@${self.name}`), trace: '', session: '', sequence: 0,
+    body: { role, member: self.id, fence, fact }
+  }
+}
+
+/** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
+export const checkWrites = (
+  { self, control, now }: Pick<ProposalsNeeds, 'self'> & Pick<MembershipNeeds, 'now'> & { control: () => Control }
+): RoleRequestHandler => ({ role, fence }, input): BatchAnswer => {
+  const { facts, cause } = batchInput.parse(input)
+  return facts.map(({ type, body }) => {
+    const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
+    const error = precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now() as WallMs)
+    if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
+    const { code, message } = explainError(control(), draft, error)
+    return { code, message: message.slice(0, 1_000) }
+  })
+}

@@ -1,0 +1,167 @@
+/**
+ * Dispatches the requests of role processes by name, and answers those that leave the cluster unchanged. Each handler
+ * is the agent's side of a member of `context` in the SDK.
+ */
+import { HivemindError, type Index, index as toIndex, type NodeId, nodeId } from '@hivemind/base'
+import { claimsOf, type Control, errorFromCode, eventIn, nameKey, type Role } from '@hivemind/control'
+import {
+  ADDRESSES_REQUEST, BACKUP_REQUESTS, type ClusterProblems, EVENTS_REQUEST, eventsRequest, type FromAgent,
+  type FromRole, type Origin, PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, type RoleEvent, SILENCE_REQUEST,
+  silenceRequest
+} from '@hivemind/role/protocol'
+import type { RoleLeasesNeeds } from '../supervision/role-leases.ts'
+import { resourceRow } from '../process/state-updates.ts'
+import type { Db } from '@hivemind/db'
+import type { Wal } from '@hivemind/wal'
+import { decodeEnvelope } from '@hivemind/wire'
+import { writeFile } from 'node:fs/promises'
+import { errorOf } from '../../errors.ts'
+
+/** Who sends a request, and for whom. */
+export interface RoleCaller extends Origin { readonly role: Role, readonly fence: number }
+
+/** Answers a request with JSON. It checks the input itself. @throws {HivemindError} the error for the role */
+export type RoleRequestHandler = (caller: RoleCaller, input: unknown) => unknown
+
+/** Unanswered requests of one role. */
+const PENDING_MAX = 64
+
+export class RoleRequests {
+  readonly #handlers: Readonly<Record<string, RoleRequestHandler>>
+  readonly #pending = new Map<string, number>()
+
+  constructor (handlers: Readonly<Record<string, RoleRequestHandler>>) { this.#handlers = handlers }
+
+  readonly answer = async (
+    caller: RoleCaller, { id, name, input, author, reason }: FromRole & { readonly type: 'request' }
+  ): Promise<FromAgent> => {
+    const role = caller.role.id
+    const pending = this.#pending.get(role) ?? 0
+    this.#pending.set(role, pending + 1)
+    try {
+      if (pending >= PENDING_MAX)
+        throw new HivemindError(errorFromCode('HIVE_BUSY', `the role has ${PENDING_MAX} unanswered requests already`))
+      const handler = Object.hasOwn(this.#handlers, name) ? this.#handlers[name] : undefined
+      if (handler === undefined)
+        throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', `this agent knows no request ${name}`))
+      return { type: 'reply', id, value: await handler({ ...caller, author, reason }, input) ?? null, refusal: null }
+    } catch (error) {
+      const { code, message, changed } = error instanceof HivemindError
+        ? error.details
+        : { code: 'HIVE_ROLE_PROTOCOL', message: String((error as Error).message), changed: 'unknown' as const }
+      return { type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } }
+    } finally {
+      const left = (this.#pending.get(role) ?? 1) - 1
+      if (left === 0) this.#pending.delete(role)
+      else this.#pending.set(role, left)
+    }
+  }
+}
+
+interface NodeRequestsNeeds {
+  readonly self: { readonly id: NodeId }
+  readonly control: () => Pick<Control, 'members'>
+  readonly problems: () => Promise<ClusterProblems>
+}
+
+export const nodeRequests = (
+  { self, control, problems }: NodeRequestsNeeds
+): Readonly<Record<string, RoleRequestHandler>> => ({
+  [ADDRESSES_REQUEST]: () => control().members.get(self.id)?.addresses ?? [],
+  [PROBLEMS_REQUEST]: async () => await problems()
+})
+
+const SILENCE_TIMEOUT_MS = 2_000
+
+export const silenceRequests = (
+  { silentMs }: Pick<RoleLeasesNeeds, 'silentMs'>
+): Readonly<Record<string, RoleRequestHandler>> => ({
+  [SILENCE_REQUEST]: async (_caller, input) => await silentMs(nodeId(silenceRequest.parse(input).member), SILENCE_TIMEOUT_MS)
+})
+
+export interface ResourceRequestsNeeds {
+  readonly control: () => Pick<Control, 'resources' | 'keys' | 'spellings'>
+  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
+  readonly catchUp: (timeoutMs: number) => Promise<boolean>
+}
+
+const FRESH_MS = 5_000
+
+/** @returns the handler of `ResourceQuery`; it answers null when there is no such resource */
+export const resourceRequests = ({ control, catchUp }: ResourceRequestsNeeds): RoleRequestHandler =>
+  async ({ role: { id: role, watches, proposes } }, input): Promise<ResourceRow | null> => {
+    const { id, kind, name, fresh } = input as ResourceQuery
+    if (fresh === true && !await catchUp(FRESH_MS)) {
+      const message = `this node could not read from a quorum within ${FRESH_MS / 1_000} s`
+      throw new HivemindError(errorFromCode('HIVE_TIMEOUT', message))
+    }
+    const state = control()
+    const found = state.resources.get(id ?? claimsOf(state, nameKey(String(kind), String(name)))[0]?.resource ?? '')
+    const wanted = found?.kind ?? kind ?? ''
+    const readable = [...watches.resources, ...proposes.resources]
+    if (found === undefined && kind === undefined) return null
+    if (readable.includes('*') || readable.includes(wanted)) return found === undefined ? null : resourceRow(found)
+    const message = `role ${role} reads a resource of kind ${wanted}, and declares ${readable.join(', ') || 'none'}`
+    throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
+  }
+
+export interface EventHistoryNeeds {
+  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
+}
+
+/** Indexes that are read at once, to find the last ones. */
+const INDEXES_READ = 10_000
+const ENTRY_BYTES = 1
+
+export const eventRequests = (
+  { storage: { wal, db } }: EventHistoryNeeds
+): Readonly<Record<string, RoleRequestHandler>> => ({
+  async [EVENTS_REQUEST] ({ role: { id: role, proposes: { events } } }, input): Promise<readonly RoleEvent[]> {
+    const { event, limit } = eventsRequest.parse(input)
+    if (!events.includes(event) && !events.includes('*')) {
+      const message = `role ${role} reads event ${event}, and declares ${events.join(', ') || 'none'}`
+      throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
+    }
+    let last: readonly Index[] = []
+    for (let from = wal.first(); ;) {
+      const found = await db.eventsByType(event, from, INDEXES_READ)
+      last = [...last, ...found].slice(-limit)
+      if (found.length < INDEXES_READ) break
+      from = toIndex((found.at(-1) ?? from) + 1)
+    }
+    const read: RoleEvent[] = []
+    for (const at of last) {
+      const [entry] = await wal.read(at, at, ENTRY_BYTES)
+      const envelope = entry === undefined ? null : decodeEnvelope(entry.payload)
+      const written = envelope === null ? null : eventIn(envelope)
+      if (envelope !== null && written !== null)
+        read.push({ index: at, at: envelope.at, payload: written.payload })
+    }
+    return read
+  }
+})
+
+export interface BackupRequestsNeeds {
+  readonly self: { readonly id: NodeId }
+  readonly control: () => Pick<Control, 'voters'>
+  readonly backup: {
+    readonly create: (deadlineMs: number) => Promise<AsyncIterable<Uint8Array>>
+    readonly recoveryKeys: () => readonly string[]
+  }
+}
+
+/** For the applied state to reach the disk. */
+const DURABLE_MS = 30_000
+
+export function backupRequests ({ self, control, backup }: BackupRequestsNeeds): Record<string, RoleRequestHandler> {
+  const guarded = (answer: (input: unknown) => unknown): RoleRequestHandler => ({ role }, input) => {
+    if (role.user === undefined && control().voters.includes(self.id)) return answer(input)
+    const message = `role ${role.id} can back up the cluster only on a voter, and without --user`
+    throw new HivemindError(errorOf('HIVE_SECRET_DENIED', message))
+  }
+  return {
+    [BACKUP_REQUESTS.recoveryKeys]: guarded(backup.recoveryKeys),
+    [BACKUP_REQUESTS.save]: guarded(async file =>
+      await writeFile(String(file), await backup.create(DURABLE_MS), { flag: 'wx', mode: 0o600 }))
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Reports on the roles of this node for the monitor: the problems and metrics that each role returns, and the faults
+ * that the agent sees in the role itself.
+ */
+import { HivemindError } from '@hivemind/base'
+import type { Control, RoleSpec } from '@hivemind/control'
+import {
+  LIST_METRICS, LIST_PROBLEMS, oneLine, parseMetrics, parseProblems, type RoleMetrics
+} from '@hivemind/role/protocol'
+import type { LocalRoleStatus } from './process/local-status.ts'
+import type { Finding } from '../monitoring/finding.ts'
+import { shippedRoleOf } from '@hivemind/catalogue'
+import { changedParts } from './code/manifest-changes.ts'
+import { VERSION } from '../version.ts'
+
+export interface ReportingRole {
+  readonly manifest: RoleSpec | null
+  localStatus (): LocalRoleStatus
+  ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
+}
+
+const ANSWER_MS = 2_000
+/** A busy role answers late, so it takes longer until its silence is a problem. */
+const SILENT_MS = 60_000
+
+export class RoleReports {
+  readonly #node: string
+  readonly #roles: ReadonlyMap<string, ReportingRole>
+  readonly #control: () => Pick<Control, 'roles' | 'members'>
+  /** What each role reported last. It stays while the role does not answer: unknown is not repaired. */
+  readonly #reported = new WeakMap<ReportingRole, readonly Finding[]>()
+
+  /** @param roles - those that this node holds, by name */
+  constructor (node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>) {
+    this.#node = node
+    this.#roles = roles
+    this.#control = control
+  }
+
+  async findings (): Promise<readonly Finding[]> {
+    return (await Promise.all([...this.#roles].map(async ([name, role]) => {
+      const failure = await this.#refresh(name, role)
+      const own = roleFindings(name, this.#node, role.localStatus())
+      const upgrade = upgradeFindings(this.#control(), name, role.manifest)
+      return [...own.length > 0 ? own : failure, ...upgrade, ...this.#reported.get(role) ?? []]
+    }))).flat()
+  }
+
+  /** @returns why the role did not tell its problems */
+  async #refresh (name: string, role: ReportingRole): Promise<readonly Finding[]> {
+    try {
+      const answer = await role.ask(LIST_PROBLEMS, null, true, ANSWER_MS)
+      if (answer !== null) this.#reported.set(role, parseProblems(answer).map(problem => ({ ...problem, role: name })))
+      return []
+    } catch (error) {
+      const code = error instanceof HivemindError ? error.code : ''
+      return code === 'HIVE_ROLE_ELSEWHERE' || code === 'HIVE_ROLE_ENDED' ? [] : [{
+        role: '', type: 'problems-unknown', object: `role/${name}`, severity: 'warning',
+        cause: oneLine(`role ${name} does not tell its problems: ${(error as Error).message}`),
+        remedy: `See hivemind role logs ${name} --on ${this.#node}`,
+        ...code === 'HIVE_ROLE_DECLINED' ? {} : { afterMs: SILENT_MS }
+      }]
+    }
+  }
+
+  /** By role; null for one that does not work, does not answer in time, or fails. */
+  async metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>> {
+    return new Map(await Promise.all([...this.#roles].map(async ([name, role]) =>
+      [name, await role.ask(LIST_METRICS, null, true, ANSWER_MS).then(parseMetrics).catch(() => null)] as const)))
+  }
+}
+
+/** Some roles start programs or fetch files before they are ready. */
+const NOT_READY_MS = 120_000
+
+export function roleFindings (role: string, node: string, status: LocalRoleStatus): readonly Finding[] {
+  const { state, problem, crashes, lastEnd, report, missingPackages = [] } = status
+  const install = missingPackages.length === 0 ? '' : `Install ${missingPackages.join(' ')} on ${node}. `
+  const remedy = `${install}See hivemind role doctor ${role} and hivemind role logs ${role} --on ${node}`
+  const found = (type: string, severity: Finding['severity'], cause: string): Finding =>
+    ({ role: '', type, object: `role/${role}`, severity, cause: oneLine(`role ${role} ${cause}`), remedy })
+  if (state === 'refused') return [found('role-failing', 'critical', `cannot start: ${problem}`)]
+  if (crashes > 0 && (state === 'waiting' || state === 'starting'))
+    return [found('role-failing', 'critical', `keeps exiting: ${lastEnd}`)]
+  if (state === 'suspended' || state === 'stopping') return []
+  if (problem !== '') return [found('role-failing', 'warning', `fails: ${problem}`)]
+  if (state !== 'working' && state !== 'starting') return []
+  const notReady = found('role-not-ready', 'warning', `does not become ready${report === '' ? '' : `: ${report}`}`)
+  return [{ ...notReady, afterMs: NOT_READY_MS }]
+}
+
+/**
+ * A shipped role that the log still has from an earlier release, although every node runs this one. An operator may
+ * wait on purpose, to keep the way back.
+ *
+ * @param loaded - the manifest of its code; null while that is unknown
+ */
+export function upgradeFindings (
+  { roles, members }: Pick<Control, 'roles' | 'members'>, name: string, loaded: RoleSpec | null
+): readonly Finding[] {
+  const role = roles.get(name)
+  if (role === undefined || role.update !== undefined || loaded === null) return []
+  const isOld = shippedRoleOf(name, role.source) !== undefined &&
+    changedParts(loaded, role).some(part => part !== 'config')
+  return !isOld || [...members.values()].some(({ version }) => version !== VERSION) ? [] : [{
+    role: '', type: 'upgrade-unfinished', object: `role/${name}`, severity: 'info',
+    cause: `every node runs ${VERSION}, and role ${name} cannot use all that is new in it yet`,
+    remedy: 'When you no longer want to go back to the release before, run: hivemind upgrade finish'
+  }]
+}

@@ -1,0 +1,370 @@
+/**
+ * The role supervisor: while this node holds a role, keeps one process of it running and sends it the applied state;
+ * otherwise makes sure that none works. A role that sleeps has no process until it is needed (role-sleep.ts).
+ *
+ * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
+ */
+import type { Role, RoleSpec } from '@hivemind/control'
+import {
+  type ActionResult, type AskTerms, bootMs, type FromRole, LIST_METRICS, LIST_PROBLEMS, OFFER_SLEEP, type ReleaseReason
+} from '@hivemind/role/protocol'
+import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
+import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
+import { RoleMessages, type RoleSupervisorNeeds } from './role-messages.ts'
+import { LastGoodSettings, RememberedLimits } from './saved-settings.ts'
+import { LaunchPreparation } from '../code/role-sources.ts'
+import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
+import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
+import { RoleProcess } from '../process/role-process.ts'
+import { RoleRestarts } from './role-restarts.ts'
+import { RoleSleep } from './role-sleep.ts'
+import { type DesiredState, StateSender } from '../process/state-updates.ts'
+
+const NOT_NEEDED = 'it is no longer needed'
+const OFFER_MS = 5_000
+/** Takes the rows of a role that sleeps. */
+const NO_PROCESS = { keepsUp: true, send (): void {} }
+
+export class RoleSupervisor {
+  readonly #needs: RoleSupervisorNeeds
+  #desired: DesiredState
+  #process: RoleProcess | null = null
+  #phase: Phase = 'off'
+  #state = this.#newSender()
+  readonly #sleep: RoleSleep
+  #revision = 0
+  #lastLines: readonly string[] = []
+  #refused = ''
+  readonly #restarts = new RoleRestarts(() => this.#reconcile())
+  readonly #progress = new RoleProgress()
+  readonly #messages: RoleMessages
+  readonly #launch: LaunchPreparation
+  readonly settings: LastGoodSettings
+  readonly #limits: RememberedLimits
+  readonly #calls = new PendingCalls()
+  readonly #broadcasts: BroadcastDelivery
+  #onStopped: (() => void) | null = null
+  #stopReason: ReleaseReason | null = null
+  /** Why its process has cleaned up last; null since it works again. */
+  releasedFor: ReleaseReason | null = null
+  /** The manifest of the code that its process has loaded last. */
+  manifest: RoleSpec | null = null
+  readonly #actions = new RunningActions(message => this.#process?.send(message))
+
+  constructor (needs: RoleSupervisorNeeds, desired: DesiredState) {
+    this.#needs = needs
+    this.#sleep = new RoleSleep(needs.quietMs)
+    this.#messages = new RoleMessages(needs, this.#calls, this.#actions)
+    this.#launch = new LaunchPreparation({
+      locate: needs.locate, prepare: needs.prepare,
+      changed: () => this.#reconcile(), warn: message => this.#warn(message)
+    })
+    this.#broadcasts = new BroadcastDelivery(needs.broadcasts, needs.log, async (...ask) => await this.ask(...ask))
+    this.settings = new LastGoodSettings(needs.settingsFile)
+    this.#limits = new RememberedLimits(needs.limitsFile)
+    this.#desired = desired
+    this.#reconcile()
+  }
+
+  update (desired: DesiredState): void {
+    if (desired.role.revision !== this.#desired.role.revision) this.#forgetFailures()
+    this.#desired = desired
+    this.#reconcile()
+  }
+
+  #newSender (): StateSender { return new StateSender(rows => this.#sleep.notice(rows)) }
+
+  /** Null while it is not ready. */
+  get presentSettings (): Role['config'] | null { return this.#progress.ready ? this.settings.used : null }
+
+  get pid (): number { return this.#process?.pid ?? 0 }
+
+  /** The role was disabled. */
+  forget (): void { for (const remembered of [this.settings, this.#limits]) remembered.forget() }
+
+  /** The role's revision that the process runs, or the last one ran. */
+  get revision (): number { return this.#revision }
+
+  /** Failures of one revision say nothing about the next one. */
+  #forgetFailures (): void {
+    this.#refused = ''
+    this.#restarts.reset()
+    this.#launch.reset()
+    this.#progress.forgetRuns()
+  }
+
+  /** Whether its process works or cleans up. */
+  get isActive (): boolean { return this.#phase === 'working' || this.#phase === 'revoking' }
+
+  get isAsleep (): boolean { return this.#phase === 'asleep' && this.#process === null }
+
+  /** Whether it can run an action now. */
+  get canAct (): boolean { return this.#phase === 'working' && this.#process?.keepsUp === true }
+
+  /** Run an action. @param cancel - aborted when the result is no longer wanted. @returns its result; never rejects */
+  act (...given: Parameters<RunningActions['run']>): Promise<ActionResult> {
+    return this.#sleep.during(() => this.#actions.run(...given))
+  }
+
+  /** Reconcile again. A role that does not work now reconciles when it starts. */
+  again (): void {
+    this.wake()
+    if (this.#phase === 'working') this.#process?.send({ type: 'again' })
+  }
+
+  /** Start the process of a role that sleeps, or keep the role from falling asleep. */
+  wake (): void {
+    this.#sleep.disturb()
+    if (this.#phase === 'asleep') this.#reconcile()
+  }
+
+  /** Stop the role and its process. */
+  async stop (reason: ReleaseReason): Promise<void> {
+    this.#stopReason = reason
+    this.#desired = { ...this.#desired, fence: null }
+    const stopped = new Promise<void>(resolve => { this.#onStopped = resolve })
+    this.#reconcile()
+    if (this.#process === null) this.#onStopped?.()
+    await stopped
+  }
+
+  /**
+   * Send a request to the role.
+   *
+   * @throws {HivemindError} HIVE_ROLE_ELSEWHERE, HIVE_ROLE_ASK, HIVE_ROLE_DECLINED, HIVE_BUSY, HIVE_TIMEOUT
+   */
+  async ask (
+    ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
+  ): Promise<unknown> {
+    const send = async (): Promise<unknown> => await this.#call(ask, input, readsOnly, deadlineMs, terms)
+    const isDormant = this.#sleep.isDormant && this.#mayRun()
+    if (ask === LIST_PROBLEMS || ask === LIST_METRICS) return isDormant ? this.#sleep.lastAnswer(ask) : await send()
+    return await this.#sleep.during(async () => {
+      this.wake()
+      if (isDormant) await this.#sleep.awake(deadlineMs, readsOnly)
+      return await send()
+    })
+  }
+
+  async #call (
+    ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
+  ): Promise<unknown> {
+    const process = this.#process
+    const send = process === null || this.#phase !== 'working'
+      ? null
+      : (id: number): void => process.send({ type: 'ask', id, ask, input, ...terms, readsOnly })
+    return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs, !readsOnly && !terms.dryRun)
+  }
+
+  localStatus (): LocalRoleStatus {
+    const { reconciledIndex, report, problem, ready } = this.#progress
+    const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
+    const refused = this.#refused || this.#launch.problem
+    // A role that wakes answers requests, so it does not show as one that starts.
+    const phase = !this.#sleep.isDormant ? this.#phase : this.#mayRun() ? 'asleep' : 'idle'
+    return {
+      state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
+      ...this.isAsleep && { asleep: true },
+      pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
+      reconciledIndex, report, reconcilingMs, missingPackages,
+      revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
+      problem: refused || problem || this.settings.problem, rssBytes: this.#process?.rssBytes() ?? 0,
+      words: lastLines.length > 0 ? lastLines : this.#lastLines
+    }
+  }
+
+  /** Whether it should run: this node holds the role, and there is a quorum or the role works without one. */
+  #mayRun (): boolean {
+    const { fence, degraded, role } = this.#desired
+    return fence !== null && !(degraded && role.degraded === 'stop')
+  }
+
+  /** Whether it may work now. While the lease of another node lasts, the process only loads its code. */
+  #mayWork (): boolean {
+    const { leaseMs } = this.#desired
+    return this.#mayRun() && (leaseMs === Infinity || leaseMs > bootMs()) // Reading that clock takes system calls.
+  }
+
+  #reconcile (): void {
+    const { role, fence } = this.#desired
+    const isOutdated = this.#process !== null && this.#revision !== role.revision
+    const isUnwanted = fence === null || isOutdated
+    const isWaking = this.#sleep.isDormant && this.#phase !== 'asleep'
+    if (isWaking && (!this.#mayRun() || this.#sleep.isStuck)) this.#abandonSleep()
+    switch (this.#phase) {
+      case 'off': return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
+      case 'starting': return isUnwanted ? this.#process?.kill(NOT_NEEDED) : undefined
+      case 'idle':
+        // It kept what it needs for its return, and will not return.
+        if (this.#process?.revokedFor === 'degraded' && this.#stopReason === 'removed') return this.#revoke('removed')
+        if (isUnwanted) return this.#process?.kill(NOT_NEEDED)
+        return this.#mayWork() ? this.#sendUpdates() : undefined
+      case 'working':
+        if (this.#stopReason !== null) return this.#revoke(this.#stopReason)
+        if (isOutdated) return this.#revoke('updating')
+        if (!this.#mayWork()) return this.#revoke('degraded')
+        this.#sendUpdates()
+        return this.#offerSleep()
+      case 'revoking': return
+      case 'asleep': return this.#process === null ? this.#wakeIfNeeded() : undefined
+    }
+  }
+
+  #offerSleep (): void {
+    if (!this.#sleep.isQuiet || !this.#progress.ready || this.#progress.problem + this.settings.problem !== '') return
+    void this.#sleep.offer(async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS), () => {
+      this.#phase = 'asleep'
+      this.#process?.kill(NOT_NEEDED)
+    })
+  }
+
+  #wakeIfNeeded (): void {
+    const { role, fence } = this.#desired
+    if (fence !== this.#state.fence || role.revision !== this.#revision) {
+      this.#abandonSleep()
+    } else {
+      this.#state.sendRows(NO_PROCESS, this.#needs.topics, this.#desired)
+      if (!this.#mayRun() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
+      this.#sleep.beginWaking()
+    }
+    this.#phase = 'off'
+    this.#state = this.#newSender()
+    this.#reconcile()
+  }
+
+  /** The role cannot go on where it fell asleep, so requests stop waiting for it, and it shows as one that starts. */
+  #abandonSleep (): void {
+    this.#sleep.end()
+    this.#progress.ready = false
+  }
+
+  #start (): void {
+    if (this.#restarts.isWaiting || this.#onStopped !== null) return
+    const { main, directory, log, self } = this.#needs
+    const { role, control: { cluster } } = this.#desired
+    const launch = this.#launch.take(role)
+    if (launch === undefined) return
+    this.#phase = 'starting'
+    this.#restarts.started()
+    this.#revision = role.revision
+    const started = new RoleProcess({
+      role: role.id, main, directory, account: launch.account, log, limits: this.#limits.present,
+      drained: () => { if (this.#process === started) this.#reconcile() },
+      received: message => { if (this.#process === started) this.#receive(message) },
+      exited: reason => { if (this.#process === started) this.#handleExit(reason) }
+    })
+    this.#process = started
+    const { saved } = this.#sleep
+    started.send({ type: 'begin', path: launch.path, self, cluster, saved, ...this.settings.begin(role) })
+  }
+
+  /** Send what is new. While the process lags nothing is sent; it continues when the process has read the rest. */
+  #sendUpdates (): void {
+    const { role, fence, leaseMs, degraded, control } = this.#desired
+    const process = this.#process
+    if (process === null || fence === null) return
+    process.renewLease(leaseMs)
+    if (!this.#state.sendRows(process, this.#needs.topics, this.#desired)) return
+    if (!this.#state.wasTold(this.#desired)) this.#sleep.disturb()
+    if (this.#state.isNew(this.#desired)) {
+      if (this.#phase !== 'working' && process.cleansUp)
+        this.#needs.begins({ ...role, config: this.settings.used }, fence)
+      this.releasedFor = null
+      this.#state.sendNow(process, this.#desired)
+      this.#phase = 'working'
+    }
+    this.#messages.proposals.sent(control.appliedIndex, degraded)
+  }
+
+  #revoke (reason: ReleaseReason): void {
+    const process = this.#process
+    if (process === null) return
+    this.#phase = 'revoking'
+    this.#sleep.end()
+    const { fence } = this.#state
+    this.#state.forget()
+    this.#progress.ready = false
+    this.#messages.proposals.sent(Infinity)
+    process.revoke(reason, fence ?? undefined)
+  }
+
+  #receive (message: FromRole): void {
+    if (this.#phase === 'asleep') return
+    if (this.#sleep.isDormant && (message.type === 'reconciled' || message.type === 'failed')) this.#sleep.end()
+    switch (message.type) {
+      case 'hello': return this.#greet(message)
+      case 'unfit': return this.#refuse(`${message.refusal.code}: ${message.refusal.message}`)
+      case 'usable': return this.#replaceProcess() // The next one uses the new settings.
+      case 'reconciled':
+      case 'failed':
+      case 'health':
+      case 'ran':
+      case 'report': {
+        const warning = this.#progress.receive(message)
+        if (this.#progress.ready && this.#revision === this.#desired.role.revision)
+          this.settings.record(this.#desired.role)
+        return warning === null ? undefined : this.#warn(warning)
+      }
+      case 'revoked':
+        if (this.#phase === 'revoking') [this.#phase, this.releasedFor] = ['idle', this.#process?.revokedFor ?? null]
+        return this.#reconcile()
+      case 'pong': return
+      default: {
+        const process = this.#process
+        const caller = { ...this.#desired, isWorking: this.#phase === 'working' }
+        const violation = this.#messages.receive(message, caller, answer => process?.send(answer))
+        if (violation !== null) process?.kill(violation)
+      }
+    }
+  }
+
+  #replaceProcess (): void {
+    this.#revision = 0
+    this.#reconcile()
+  }
+
+  #greet (hello: FromRole & { type: 'hello' }): void {
+    const { unusable, limits, receives = [] } = hello
+    const { role } = this.#desired
+    if (this.#phase !== 'starting') return this.#process?.kill('it sent a second hello')
+    const problem = versionProblem(hello, role)
+    if (problem !== null) return this.#refuse(problem)
+    if (this.#limits.declare(limits)) return this.#replaceProcess()
+    if (unusable !== undefined) this.#warn(this.settings.refuse(unusable))
+    this.#phase = 'idle'
+    this.manifest = descriptionOf(hello)
+    this.#sleep.declare(hello.sleep)
+    this.#broadcasts.start(role.id, receives)
+    this.#reconcile()
+  }
+
+  /** Code that does not fit is not restarted; the next revision of the role is tried again. */
+  #refuse (reason: string): void {
+    this.#refused = reason
+    this.#warn(reason)
+    this.#process?.kill(reason)
+  }
+
+  #warn (message: string): void { this.#needs.log.warn({ role: this.#desired.role.id }, message) }
+
+  #handleExit (reason: string): void {
+    const { role } = this.#desired
+    const { hasLapsed = false, lastLines = [] } = this.#process ?? {}
+    ;[this.#process, this.#lastLines] = [null, lastLines]
+    this.#actions.interruptAll(reason)
+    this.#calls.failAll(reason)
+    this.#broadcasts.stop()
+    this.#messages.proposals.sent(Infinity)
+    this.#onStopped?.()
+    if (this.#phase === 'asleep') return this.#reconcile()
+    this.#phase = 'off'
+    this.#state = this.#newSender()
+    this.#progress.ready = false
+    this.#sleep.end()
+    const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
+    if (reason !== NOT_NEEDED || isCrash) this.#restarts.exited(reason, isCrash)
+    if (isCrash) return this.#refused === '' ? this.#warn(this.#restarts.schedule()) : undefined
+    if (reason !== NOT_NEEDED) this.#warn(`role process exited: ${reason}`)
+    this.#reconcile()
+  }
+}

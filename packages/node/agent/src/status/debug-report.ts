@@ -1,0 +1,13 @@
+/** What an agent tells about itself for a bug report: what a viewer may read, and its log without free text. */
+import type { DebugReport } from '@hivemind/api'
+import { readAgentLog } from '@hivemind/system/agent-log'
+import { debugStateOf, statusOf, type StatusSource } from './status.ts'
+import { agentExposition } from './metrics.ts'
+
+export async function reportOf (source: StatusSource): Promise<DebugReport> {
+  const { dataDirectory, peers } = source.node.agentStatus()
+  return {
+    status: statusOf(source), state: await debugStateOf(source), metrics: agentExposition(source),
+    peers: peers.map(({ id, connected, rttMs }) => ({ id, connected, rttMs })), log: await readAgentLog(dataDirectory)
+  }
+}

@@ -1,0 +1,140 @@
+/** The metrics of a node in the OpenMetrics 1.0 text format: those of its agent, its problems and its roles. */
+import type { ClusterProblem, Metric, RoleMetrics } from '@hivemind/role/protocol'
+import { quorumOf } from './quorum.ts'
+import type { StatusSource } from './status.ts'
+
+export async function exposition (source: StatusSource): Promise<string> {
+  const { monitor } = source.node
+  const [problems, roles] = await Promise.all([monitor.knownProblems(), monitor.roleMetrics()])
+  return expositionText([...ofNode(source), ...ofProcess(source), ...ofProblems(problems), ...ofRoles(roles)])
+}
+
+/** Without what roles name and report. */
+export const agentExposition = (source: StatusSource): string => expositionText([...ofNode(source), ...ofProcess(source)])
+
+function ofNode ({ node, tickMs }: StatusSource): readonly Family[] {
+  const view = node.view()
+  const members = Map.groupBy(view.members, ({ condition }) => condition === 'self' ? 'alive' : condition)
+  const conditions = ['alive', 'suspect', 'unreachable', 'unknown'] as const
+  const { voters, reachable } = quorumOf(view)
+  const waiting = view.requests.filter(({ status }) => status === 'waiting').length
+  return [
+    gauge('raft_term', 'Current Raft term.', view.term),
+    gauge('raft_commit_index', 'Highest committed index known.', view.commitIndex),
+    gauge('raft_applied_index', 'Highest applied index.', view.appliedIndex),
+    gauge('raft_last_index', 'Last index on this disk.', view.lastIndex),
+    gauge('raft_snapshot_index', 'Index of the newest snapshot.', view.snapshotIndex),
+    gauge('raft_is_leader', 'Whether this agent leads.', Number(view.source.standing === 'leader')),
+    gauge('epoch', 'Epoch of the cluster.', view.epoch),
+    gauge('degraded', 'Whether the control plane lacks a quorum.', Number(view.degraded)),
+    gauge(
+      'leader_age_seconds',
+      'Time since the last sign of a working leader.',
+      view.ageTicks * tickMs / 1_000,
+      'seconds'
+    ),
+    gauge('voters', 'Voters of the cluster.', voters),
+    gauge('voters_reachable', 'Voters that this agent reaches, with itself.', reachable),
+    gauge('joins_waiting', 'Join requests that wait for approval.', waiting),
+    {
+      name: 'members', type: 'gauge', about: 'Members by condition.',
+      samples: conditions.map(condition => [{ condition }, members.get(condition)?.length ?? 0])
+    },
+    {
+      name: 'refused_frames', type: 'counter', about: 'Frames of peers that were rejected.',
+      samples: Object.entries(view.refusedFrames).map(([reason, count]) => [{ reason }, count])
+    }
+  ]
+}
+
+function ofProcess ({ node }: StatusSource): readonly Family[] {
+  const { version, nodeVersion, logBytes, rssBytes, eventLoopDelayMs, factsHeld, followers, diskFull } =
+    node.agentStatus()
+  const delay = 'p99 of the delay of the event loop since the start.'
+  return [
+    {
+      name: 'build', type: 'info', about: 'Version of the agent and of Node.',
+      samples: [[{ version, node_version: nodeVersion }, 1]]
+    },
+    gauge('feed_origins', 'Nodes whose facts are held here.', factsHeld),
+    gauge('followers', 'Members that follow the log of this node.', followers),
+    gauge('disk_full', 'Whether the log waits for space on the disk.', Number(diskFull !== null)),
+    gauge('log_bytes', 'Bytes of the log on disk.', logBytes, 'bytes'),
+    gauge('eventloop_delay_seconds', delay, eventLoopDelayMs / 1_000, 'seconds'),
+    gauge('resident_memory_bytes', 'Resident memory of the agent.', rssBytes, 'bytes')
+  ]
+}
+
+const gauge = (name: string, about: string, value: number, unit?: 'seconds' | 'bytes'): Family =>
+  ({ name, type: 'gauge', about, samples: [[{}, value]], ...(unit && { unit }) })
+
+function ofProblems (problems: readonly ClusterProblem[]): readonly Family[] {
+  const about = 'on a voter those of the cluster, on another node its own'
+  return [{
+    name: 'problems', type: 'gauge', about: `Problems by severity: ${about}.`,
+    samples: ['critical', 'warning', 'info'].map(severity =>
+      [{ severity }, problems.filter(problem => problem.severity === severity).length])
+  }, {
+    name: 'problem', type: 'gauge', about: `1 for each problem: ${about}.`,
+    samples: problems.map(({ role, type, object, severity }) =>
+      [{ role, type, object: object.replace(/^(user|person)\/.*/, '$1'), severity }, 1])
+  }]
+}
+
+function ofRoles (roles: ReadonlyMap<string, RoleMetrics | null>): readonly Family[] {
+  const all = [...roles]
+  return [
+    {
+      name: 'role_up', type: 'gauge', about: 'Whether a role that this node holds works, and has told its metrics.',
+      samples: all.map(([role, told]) => [{ role }, Number(told !== null)])
+    },
+    {
+      name: 'role_dropped_samples', type: 'gauge', about: 'Samples of a role that exceed the limit, and are left out.',
+      samples: all.map(([role, told]) => [{ role }, told?.dropped ?? 0])
+    },
+    ...all.flatMap(([role, told]) => (told?.metrics ?? []).map(metric =>
+      ({ ...metric, name: `${role.replace(/^hivemind-/, '').replace(/\W/g, '_')}_${metric.name}` })))
+  ]
+}
+
+export interface Family extends Omit<Metric, 'type'> {
+  readonly type: Metric['type'] | 'info'
+  readonly unit?: 'seconds' | 'bytes'
+}
+
+const SUFFIXES = { gauge: '', histogram: '', counter: '_total', info: '_info' } as const
+
+/** Names get the prefix `hivemind_`. A name or a series that came before is left out: it would spoil the scrape. */
+export function expositionText (families: readonly Family[]): string {
+  const named = new Map(families.toReversed().map(family => [family.name, family]))
+  return `${families.filter(family => named.get(family.name) === family).map(familyText).join('')}# EOF\n`
+}
+
+function familyText ({ name, type, about, unit, samples }: Family): string {
+  const full = `hivemind_${name}`
+  const head = [`# TYPE ${full} ${type}`, ...unit ? [`# UNIT ${full} ${unit}`] : [], `# HELP ${full} ${escaped(about)}`]
+  const lines = new Map<string, string>()
+  for (const [labels, value, suffix] of samples) {
+    const series = `${full}${(type === 'histogram' && suffix) || SUFFIXES[type]}${labelText(labels)}`
+    if (!lines.has(series)) lines.set(series, `${series} ${value}`)
+  }
+  return `${[...head, ...lines.values()].join('\n')}\n`
+}
+
+function labelText (labels: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`)
+  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+}
+
+const escaped = (text: string): string =>
+  text.replaceAll('\0', '').replace(/[\\"\n]/g, found => found === '\n' ? '\\n' : `\\${found}`)
+
+/** The same in the older text format of Prometheus, 0.0.4, in which a family has the name of its samples. */
+export function olderText (text: string): string {
+  return text.replace(/^# (UNIT .*|EOF)\n/gm, '').replace(/^# TYPE (\w+) (\w+)\n# HELP \w+ (.*)$/gm,
+    (_all, name: string, type: Family['type'], about: string) => {
+      const full = name + SUFFIXES[type]
+      return `# HELP ${full} ${about.replace(/\\(.)/g, (both, one: string) => one === '"' ? one : both)}\n` +
+        `# TYPE ${full} ${type === 'info' ? 'gauge' : type}`
+    })
+}

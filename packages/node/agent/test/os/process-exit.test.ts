@@ -1,0 +1,23 @@
+/** The agent process ends in time, also when the disk never answers. */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import t from 'tap'
+import { newDirectory } from '../fixtures/disk.ts'
+
+const MODULE = new URL('../../src/os/process-exit.ts', import.meta.url).href
+
+function run (program: string): { readonly status: number | null, readonly signal: string | null } {
+  const code = `import { open } from 'node:fs'; import { endProcess } from '${MODULE}'; ${program}`
+  const words = ['--conditions=hivemind-src', '--input-type=module', '-e', code]
+  return spawnSync(process.execPath, words, { stdio: 'ignore', timeout: 20_000, killSignal: 'SIGTERM' })
+}
+
+t.test('it exits with its code', async t => {
+  t.match(run('await endProcess(79)'), { status: 79, signal: null })
+})
+
+t.test('it is killed while disk I/O hangs, for which process.exit would wait', async t => {
+  const pipe = join(newDirectory(t), 'pipe')
+  execFileSync('mkfifo', [pipe]) // Opening it hangs until somebody writes.
+  t.match(run(`open('${pipe}', 'r', () => {}); await endProcess(1)`), { status: null, signal: 'SIGKILL' })
+})

@@ -1,0 +1,44 @@
+/** A shipped role that the log has from an earlier release: its problem, and the error for a field that is new. */
+import { errorFromCode, type Role } from '@hivemind/control'
+import t from 'tap'
+import { upgradeFindings } from '../../../src/roles/role-reports.ts'
+import { explainError } from '../../../src/roles/code/manifest-changes.ts'
+import { forAllMembers } from '../../../src/compat.ts'
+import { VERSION } from '../../../src/version.ts'
+
+const OURS = { type: 'package', at: 'nginx' } as const
+const TEAMS = { type: 'path', at: '/opt/nginx' } as const
+const old = { id: 'nginx', performs: [], config: {} } as unknown as Role
+
+const cluster = (source: Role['source'], version = VERSION) => ({
+  roles: new Map([['nginx', { ...old, source }]]), resources: new Map([['R1', { kind: 'route' }]]),
+  kinds: new Map([['route', { schema: { properties: { host: {} } } }]]),
+  members: new Map([['a', { version: VERSION }], ['b', { version }]])
+}) as never
+
+t.test('an unfinished upgrade is a problem when every node runs the release, and the role is ours', async t => {
+  const loaded = { ...old, performs: ['more/1'] }
+  t.match(upgradeFindings(cluster(OURS), 'nginx', loaded), [{ type: 'upgrade-unfinished', remedy: /upgrade finish/ }])
+  t.same(upgradeFindings(cluster(OURS, '0.1.1'), 'nginx', loaded), [])
+  t.same(upgradeFindings(cluster(TEAMS), 'nginx', loaded), [])
+  t.same(upgradeFindings(cluster(OURS), 'nginx', { ...old, config: { later: 1 } }), [], 'defaults apply anyway')
+})
+
+t.test('only a field that our role has gained is blamed on the upgrade', async t => {
+  const error = errorFromCode('HIVE_RESOURCE_DEFINITION', 'unknown field')
+  const explained = (source: Role['source'], definition: object) =>
+    explainError(cluster(source), { type: 'resource-changed', body: { id: 'R1', name: 'x', definition } }, error)
+  t.match(explained(OURS, { host: 'x', allow: [] }), { code: 'HIVE_UPGRADE_PENDING', message: /^"allow" of route\/x/ })
+  t.equal(explained(OURS, { host: 7, alow: [] }), error)
+  t.equal(explained(TEAMS, { host: 'x', allow: [] }), error)
+})
+
+t.test('name servers are sent only records while a node of 0.1.1 is a member', async t => {
+  const spec = { watches: { members: true, resources: ['dns-record', 'machine'] } }
+  const watched = (name: string, source: Role['source'], version: string): readonly string[] =>
+    forAllMembers(cluster(OURS, version), name, source, spec).watches.resources
+  t.same(watched('dns', { ...OURS, at: 'dns' }, '0.1.1'), ['dns-record'])
+  t.same(watched('dns', { ...OURS, at: 'dns' }, VERSION), spec.watches.resources)
+  t.same(watched('dns', TEAMS, '0.1.1'), spec.watches.resources)
+  t.same(watched('nginx', OURS, '0.1.1'), spec.watches.resources)
+})

@@ -1,0 +1,29 @@
+/** A silent role process is killed when it hangs, and not when it works or waits for its turn. */
+import t from 'tap'
+import { HangDetector, type ThreadState, threadStateOf } from '../../../src/roles/process/hang-detector.ts'
+
+/** The first verdict about a process that never answers again. */
+function verdictOf (stateAt: (ms: number) => ThreadState): string {
+  const detector = new HangDetector()
+  detector.heard(0)
+  for (let ms = 2_000; ; ms += 2_000) {
+    const verdict = detector.check(ms, stateAt(ms))
+    if (verdict !== null) return verdict
+  }
+}
+
+t.test('the limit of a silence depends on what the process does', async t => {
+  t.match(verdictOf(() => ({ cpuMs: 500, isActive: false })), /for 12 s, and was blocked/)
+  t.match(verdictOf(ms => ({ cpuMs: ms / 200, isActive: false })), /for 12 s, and was blocked/, 'it polls')
+  t.match(verdictOf(ms => ({ cpuMs: ms, isActive: true })), /for 34 s, and computed/)
+  t.match(verdictOf(ms => ({ cpuMs: ms / 4, isActive: false })), /for 124 s, and computed/, 'between reads')
+  t.match(verdictOf(ms => ({ cpuMs: ms / 100, isActive: true })), /for 302 s, and waited for a processor/)
+  t.match(verdictOf(ms => ({ cpuMs: Math.min(ms, 20_000), isActive: ms <= 20_000 })), /for 32 s, and was blocked/)
+})
+
+t.test('the kernel tells that this process runs', async t => {
+  const { cpuMs, isActive } = threadStateOf(process.pid)
+  const { user, system } = process.cpuUsage()
+  t.ok(isActive)
+  t.ok(cpuMs > 0 && cpuMs <= (user + system) / 1_000 + 20)
+})

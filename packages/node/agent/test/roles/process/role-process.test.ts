@@ -1,0 +1,26 @@
+/** A role process is killed for its silence, not for a step of the clock or a pause of the agent. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { ROLE_TIMES, RoleProcess } from '../../../src/roles/process/role-process.ts'
+
+t.test('a role survives a step of the clock, and a pause of the agent', async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'hm-role-process-'))
+  t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+  let exitReason = ''
+  const exited = Promise.withResolvers<void>()
+  const main = fileURLToPath(import.meta.resolve('@hivemind/role/main'))
+  const role = new RoleProcess({
+    role: 'idle', main, directory, account: null, log: { info () {}, warn () {} } as never, received () {},
+    exited (reason) { exitReason = reason; exited.resolve() }
+  })
+  const [wallNow, now] = [Date.now.bind(Date), performance.now.bind(performance)]
+  t.intercept(Date, 'now', { value: () => wallNow() + 62_000 })
+  t.intercept(performance, 'now', { value: () => now() + 62_000 })
+  await Promise.race([exited.promise, new Promise(resolve => setTimeout(resolve, 2.5 * ROLE_TIMES.pingMs))])
+  t.equal(exitReason, '')
+  role.kill('the test is over')
+  await exited.promise
+})

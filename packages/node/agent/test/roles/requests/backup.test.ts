@@ -1,0 +1,17 @@
+/** Which roles get the recovery key and a backup of the cluster. */
+import type { NodeId } from '@hivemind/base'
+import t from 'tap'
+import { backupRequests, type RoleCaller } from '../../../src/roles/requests/role-requests.ts'
+
+const request = (name: string, node: string, user?: string): unknown => backupRequests({
+  self: { id: node as NodeId }, control: () => ({ voters: ['voter' as NodeId] }),
+  backup: { recoveryKeys: () => ['key'], create: async () => { throw new Error('it was not refused') } }
+})[name]?.({ role: { id: 'saver', user } } as RoleCaller, null)
+
+t.test('only a role under the account of the agent of a voter gets them', async t => {
+  t.same(request('recovery-keys', 'voter'), ['key'])
+  for (const name of ['recovery-keys', 'backup-save']) {
+    t.throws(() => request(name, 'member'), { code: 'HIVE_SECRET_DENIED' })
+    t.throws(() => request(name, 'voter', 'www-data'), { code: 'HIVE_SECRET_DENIED' })
+  }
+})

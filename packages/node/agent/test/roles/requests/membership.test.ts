@@ -1,0 +1,71 @@
+/** Goal: a role admits nodes and removes dead ones only while it holds its role, and never removes a live node. */
+import { decodeJoinToken, proofHash, tokenProof } from '@hivemind/api'
+import { index, nodeId, wallMs } from '@hivemind/base'
+import { type Draft, start } from '@hivemind/control'
+import t from 'tap'
+import { PeerCalls } from '../../../src/calls/peer-calls.ts'
+import { membershipRequests } from '../../../src/roles/requests/membership.ts'
+import { role } from '../../fixtures/role-node.ts'
+
+const SELF = nodeId('12D3KooWa')
+const GONE = nodeId('12D3KooWb')
+const TOKEN = { event: 'token-created', cause: '7', ttlMs: 60_000, tags: { zone: 'ams' } }
+const REMOVAL = { event: 'member-removed', cause: '', member: GONE, reason: 'deleted' }
+
+function makeNode (events = ['token-created', 'member-removed']) {
+  const control = start()
+  control.cluster = { id: 'C1' as never, name: 'prod', createdAt: wallMs(0) }
+  control.voters = [SELF]
+  for (const [id, name] of [[SELF, 'a'], [GONE, 'px-1']] as const) control.members.set(id, {
+    id, name, addresses: [`${name}:7400`], version: '1', wanted: 'member', role: '', joinedIndex: index(1),
+    joinedEpoch: 1 as never, joinedAt: wallMs(0)
+  })
+  const fleet = role('fleet', '/', { proposes: { events, resources: [], keys: [] } })
+  control.roles.set('fleet', fleet)
+  const id = `fleet/${SELF}`
+  control.grants.set(id, { id, role: 'fleet', member: SELF, fence: index(5), at: wallMs(0) })
+  const drafts: Draft[] = []
+  const { membership } = membershipRequests({
+    self: { id: SELF, name: 'a' }, control: () => control, now: () => wallMs(1_000), calls: new PeerCalls(),
+    localStatus: () => null,
+    async request (request) {
+      if (request.type === 'propose') drafts.push(...request.drafts)
+      return { type: 'proposed', results: [{ type: 'applied', index: index(9) } as never] }
+    }
+  })
+  const send = async (input: object, fence = 5): Promise<unknown> => await membership?.({ role: fleet, fence }, input)
+  return { control, drafts, send }
+}
+
+t.test('the token fits what the log contains', async t => {
+  const { drafts, send } = makeNode()
+  const { token, peers, expiresAt } = await send(TOKEN) as { token: string, peers: string[], expiresAt: number }
+  const { id, secret, voters, tags, cluster } = decodeJoinToken(token)
+  t.same({ peers, expiresAt, voters, tags, cluster },
+    { peers: ['a:7400'], expiresAt: 61_000, voters: [SELF], tags: { zone: 'ams' }, cluster: 'C1' })
+  t.match(drafts, [{
+    type: 'token-created', actor: 'role:fleet@a', cause: '7',
+    body: { id, secretHash: proofHash(tokenProof(secret)), uses: 1, voter: false, expiresAt: 61_000 }
+  }])
+})
+
+t.test('only an unreachable node is removed, once', async t => {
+  const { control, drafts, send } = makeNode()
+  await t.rejects(send(REMOVAL), { code: 'HIVE_MEMBER_REACHABLE' })
+  const failure = {
+    id: GONE, index: index(6), at: wallMs(0), incarnation: 1, observers: 1, accusers: [], returned: null
+  }
+  control.failures.set(GONE, { ...failure, returned: { index: index(7), at: wallMs(0) } as never })
+  await t.rejects(send(REMOVAL), { code: 'HIVE_MEMBER_REACHABLE' }, 'it has returned')
+  control.failures.set(GONE, failure)
+  await send(REMOVAL)
+  control.members.delete(GONE)
+  await send(REMOVAL)
+  t.match(drafts, [{ type: 'member-removed', body: { member: GONE, failed: 6 }, reason: 'deleted' }])
+  t.equal(drafts.length, 1)
+})
+
+t.test('a role without the grant or the declaration is refused', async t => {
+  await t.rejects(makeNode().send(TOKEN, 4), { code: 'HIVE_ROLE_FENCED' })
+  await t.rejects(makeNode(['*']).send(TOKEN), { code: 'HIVE_ROLE_UNDECLARED' })
+})
