@@ -33,15 +33,15 @@ const WRITES = [
   'node tag a zone=one', 'volume define spare --size 64M', 'dns set ftp.hive.internal A 10.0.0.6'
 ]
 
-const LISTED = `access-token app backup certificate context cron fleet image join-request join-token key kind member
-  network node person pool process resource role route secret service shadow task user vm volume`.split(/\s+/)
+const LISTED = `access-token app context cron fleet image join-request join-token key kind member
+  network node person pool process resource role route secret service shadow task vm volume`.split(/\s+/)
 
 const READS = [
   ...LISTED.map(noun => `${noun} list`),
   'app history shop', 'app jobs shop', 'app show shop', 'auth whoami', 'config get', 'cp peers', 'dns records',
   'dns zones', 'doctor', 'epoch history', 'epoch show', 'export', 'inventory', 'log show 1', 'network show lan',
   'node show a', 'node tree', 'pool show workers', 'resource show user/ada', 'role show nginx', 'route show shop.test',
-  'status', 'upgrade status', 'user show ada', 'version', 'vm disks', 'vm nodes', 'volume show spare',
+  'status', 'upgrade status', 'version', 'vm disks', 'vm nodes', 'volume show spare',
   'app show unknown', 'node show unknown'
 ]
 
@@ -54,8 +54,8 @@ export async function commandOutputs (program: string): Promise<string> {
     const file = join(directory, 'hivemind.yaml')
     mkdirSync(join(directory, 'machines'))
     writeFileSync(file, configuration(join(directory, 'machines')))
-    const shop = `-f ${new Shop(directory).write('v1')} --builder buildah`
-    const applies = [`apply ${shop} --yes`, `plan ${shop}`, `plan -f ${file}`, `apply -f ${file}`]
+    const shop = `-f ${new Shop(directory).write('v1')}`
+    const applies = [`apply ${shop} --builder buildah --yes`, `plan ${shop}`, `plan -f ${file}`, `apply -f ${file}`]
     await cluster.fleet.init('a')
     let text = ''
     for (const line of [...applies, ...WRITES, ...READS])

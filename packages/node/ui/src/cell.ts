@@ -14,7 +14,7 @@ export class Cell<Value> {
     for (const listener of [...this.#listeners]) listener()
   }
 
-  /** @returns a function that ends it */
+  /** @returns a function that ends the subscription */
   watch (listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => { this.#listeners.delete(listener) }

@@ -1,4 +1,4 @@
-/** Light or dark: as the system is, until somebody chooses the other one. */
+/** The light or dark theme. It follows the system's setting until the user chooses a theme. */
 import { Cell } from './cell.ts'
 
 type Theme = 'light' | 'dark'

@@ -6,14 +6,14 @@ import { call } from './calls.ts'
 import { BACKUP, DEPLOYER, type Right } from './queries.ts'
 
 export interface Action {
-  /** Of its button, and of the one that confirms it. */
+  /** The label of the action's button, and of the button that confirms it. */
   readonly label: string
   readonly question: string
   readonly consequence: string
   /** The words after `hivemind`. */
   readonly command: readonly string[]
   readonly right: Right
-  /** Whether it has the option `--reason`. */
+  /** Whether the action's command has the option `--reason`. */
   readonly reason?: 'optional' | 'required'
   readonly choice?: Choice
   readonly isDisruptive?: boolean
@@ -183,7 +183,7 @@ export const unmute = ({ role, type, object }: ClusterProblem): Action => ({
   done: 'The problem is no longer muted.', run: () => call('problem-unmute', { body: { role, type, object } })
 })
 
-/** The actions on the object of a problem whose commands its remedy names. */
+/** The actions that repair a problem: those on its object whose commands its remedy names. */
 export function repairsOf ({ object, remedy }: Pick<ClusterProblem, 'object' | 'remedy'>): readonly Action[] {
   const [kind = '', name = '', service] = object.split('/')
   const ofService = service === undefined ? [restart(name)] : [restart(name, service), runJob(name, service)]

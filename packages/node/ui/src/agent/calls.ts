@@ -5,7 +5,10 @@ import type { Answer } from './query-cache.ts'
 import { agentFetch } from './session.ts'
 
 const DEADLINE_MS = 10_000
-/** For a node that is named, and may be dead: the wait holds one of the six connections that all tabs share. */
+/**
+ * The deadline for asking a named node. That node may be dead, and the wait holds one of the six connections that all
+ * tabs share.
+ */
 const NODE_DEADLINE_MS = 3_000
 /** After the deadline, the agent still has to say that it has passed. */
 const GRACE_MS = 10_000

@@ -26,7 +26,7 @@ type News = { readonly topics: readonly string[] | 'all', readonly meta: Meta } 
 /** A new tab asks for the latest news. */
 type Message = News | 'hello'
 
-/** @returns a function that ends it */
+/** @returns a function that stops listening */
 export function watchChanges (listener: ChangeListener): () => void {
   const tab = new Tab(listener)
   return () => tab.close()

@@ -48,7 +48,7 @@ export function useQuery<Value> (query: Query<Value> | false): Result<Value> {
   return query === false ? {} : cache.resultOf(query)
 }
 
-/** False also while that is not known. */
+/** Also false while the list of roles is still loading. */
 export const useIsEnabled = (role: string): boolean =>
   useQuery(queries.roles).value?.some(({ name }) => name === role) === true
 

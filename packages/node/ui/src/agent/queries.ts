@@ -131,7 +131,7 @@ export const guestUsage = (node: string, input: { readonly name?: string } = {})
   query(['guest-usage', node, input], [], MEASURED_MS, () =>
     ask<readonly answers.GuestUsage[]>('hypervisor', 'usage', input, node))
 
-/** Not a stream, which would hold a connection for each tab. */
+/** The output is polled, because a stream would hold a connection for each tab. */
 export const output = (name: string) => query(['output', name], [], MEASURED_MS / 2, async () => {
   const { value: { on, vm } } = await ask<{ on: string, vm: string }>('placement', 'vm-logs', { name })
   return await ask<readonly answers.OutputLine[]>('hypervisor', 'logs', { vm, tail: OUTPUT_LINES }, on)

@@ -7,23 +7,23 @@
 
 export interface Answer<Value> {
   readonly value: Value
-  /** Why it may be incomplete or old. */
+  /** Why the answer may be incomplete or old. */
   readonly caveat?: string
 }
 
 export interface Query<Value> {
   /** Equal for queries that read the same. */
   readonly key: string
-  /** Topics of the stream of changes after which it is read again. */
+  /** The query is repeated when the stream of changes reports one of these topics. */
   readonly topics: readonly string[]
-  /** It is also read so often, since the stream does not tell what roles measure. */
+  /** The query is also repeated at this interval, because the stream does not report what roles measure. */
   readonly everyMs: number
   readonly read: () => Promise<Answer<Value>>
 }
 
 export interface Failure { readonly status?: number, readonly message: string, readonly hint?: string }
 
-/** After a failure it keeps the last answer, unless the object is gone. */
+/** After a failed request, the last answer is kept, unless the object is gone. */
 export interface Result<Value> extends Partial<Answer<Value>> {
   readonly failure?: Failure
   /** When the value was read. */
@@ -41,10 +41,10 @@ interface Entry {
 }
 
 const REST_FACTOR = 3
-/** Before it reads what is known to have changed. */
+/** The pause before a query is repeated whose answer is known to have changed. */
 const REST_MS_MAX = 1_000
 const RETRY_MS = 2_000
-/** Answers that nothing shows, which make the way back to a page instant. */
+/** How many answers are kept that no page shows. They make going back to a page instant. */
 const UNWATCHED_MAX = 30
 const NOTHING: Result<never> = {}
 
@@ -58,7 +58,7 @@ export class QueryCache {
     return (this.#entries.get(key)?.result ?? NOTHING) as Result<Value>
   }
 
-  /** @returns a function that ends it */
+  /** @returns a function that ends the subscription */
   watch (query: Query<unknown>, listener: () => void): () => void {
     const entry = this.#entries.get(query.key) ??
       { query, listeners: new Set(), result: NOTHING, isReading: false, isOutdated: true, restsUntil: 0, dueAt: 0 }

@@ -12,7 +12,7 @@ export const BASE = location.pathname.replace(/\/ui\/[^/]*$/, '')
 const KEY = `hivemind-session${BASE}`
 /** In the storage of a tab: the view that it showed when its session ended. */
 const VIEW = `hivemind-view${BASE}`
-/** Of a session that began with a login link, as for single sign-on. */
+/** The lifetime of a session that began with a login link. It is the same as with single sign-on. */
 const SESSION_MS = 12 * 3_600_000
 const LOGIN = /hml_([a-z0-9.-]{1,63})_[A-Za-z0-9_-]{43}/
 const ACCESS_TOKEN = /^hma_[a-z0-9.-]{1,63}_[A-Za-z0-9_-]{43}$/

@@ -19,10 +19,10 @@ import { Command } from './values.tsx'
 const DONE_MS = 6_000
 const REASON_MAX = 200
 
-/** It is kept as it was clicked, while the page below goes on changing. */
+/** The action that awaits confirmation. It stays as it was when clicked, while the page below keeps updating. */
 const asked = new Cell<Action | null>(null)
 
-/** Nothing for a person who may not do it. */
+/** Renders nothing for a person who lacks the permission for the action. */
 export function ActionButton ({ action }: { readonly action: Action }): JSX.Element | null {
   const obstacle = obstacleOf(noticeOf(useCell(connection), useQuery(queries.status).value))
   if (useQuery(queries.decision(action.right)).value?.allowed !== true) return null
@@ -32,7 +32,7 @@ export function ActionButton ({ action }: { readonly action: Action }): JSX.Elem
   </button>
 }
 
-/** The console has one of these. */
+/** The dialog that confirms an action. The console renders it once, for all pages. */
 export function Confirmations (): JSX.Element {
   const action = useCell(asked)
   const [done, setDone] = useState('')

@@ -11,7 +11,7 @@ import { Card } from './layout.tsx'
 import { Empty, Loaded } from './results.tsx'
 import { Age, Command, ObjectLink } from './values.tsx'
 
-/** The deepest come first, and the others follow from them. */
+/** The root causes come first, followed by their consequences. */
 const CAUSES_SHOWN = 3
 
 export function useEvents (entries: readonly Entry[] | undefined): readonly LogEvent[] {

@@ -38,7 +38,7 @@ const END_PX = 8
 const lineText = ({ time, replica, text }: OutputLine): string =>
   [time && clockText(Date.parse(time)), replica, text].filter(Boolean).join('  ')
 
-/** It follows the end, and pauses when somebody scrolls up or begins to select text. */
+/** The view follows the end of the output, and pauses when the user scrolls up or begins to select text. */
 function Lines ({ latest }: { readonly latest: readonly OutputLine[] }): JSX.Element {
   const box = useRef<HTMLPreElement>(null)
   const [paused, setPaused] = useState<readonly OutputLine[] | null>(null)

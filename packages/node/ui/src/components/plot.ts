@@ -2,7 +2,7 @@
 import uPlot from 'uplot'
 import { minuteText } from '../model/format.ts'
 
-/** Each is a class in displays.css, and a variable in base.css. */
+/** Each colour is a class in displays.css, and a variable in base.css. */
 export type Colour = 'honey' | 'blue' | 'red' | 'grey'
 
 export interface Line {
@@ -28,7 +28,7 @@ export interface PlotSettings {
 const TICKS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map(minutes => minutes * 60_000)
 const STEPS = Array.from({ length: 8 }, (_, power) => [1, 2, 5].map(step => step * 10 ** power)).flat()
 
-/** A canvas knows no variables of CSS. */
+/** Looks up the value of a CSS variable, because a canvas cannot use variables. */
 function resolve (colour: Colour | 'muted' | 'border'): string {
   const probe = document.body.appendChild(document.createElement('span'))
   probe.style.color = `var(--${colour})`

@@ -20,7 +20,7 @@ const NODES_SHOWN = 3
 
 interface ProblemProps { readonly problem: ClusterProblem }
 
-/** The same word as in `hivemind status`. An old one is not shown. */
+/** Shows the same verdict as `hivemind status`, and none while the data is out of date. */
 export function Verdict (): JSX.Element {
   const { value: status, failure } = useQuery(queries.status)
   if (useCell(connection).state === 'lost') return <State state='offline' tone='warning' />
@@ -45,7 +45,7 @@ export function ClusterProblems ({ aside }: { readonly aside?: JSX.Element }): J
 
 const keyOf = ({ role, type, object }: ClusterProblem): string => `${role} ${type} ${object}`
 
-/** The worst first, and more on request. */
+/** Lists the worst problems first, and the others on request. */
 export function Problems ({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
   const [count, setCount] = useState(PROBLEMS_STEP)
   const groups = underCauses(problems)
@@ -97,11 +97,11 @@ function MuteButton ({ problem }: ProblemProps): JSX.Element | null {
 
 interface ProblemsOfProps {
   readonly object: string
-  /** Chooses the problems of its parts. */
+  /** Selects the problems of the object's parts, which are shown as well. */
   readonly also?: (problem: ClusterProblem) => boolean
 }
 
-/** Nothing while the object has none. */
+/** Renders nothing while the object has no problem. */
 export function ProblemsOf ({ object, also }: ProblemsOfProps): JSX.Element | null {
   const problems = useQuery(queries.problems).value?.filter(one => one.object === object || also?.(one)) ?? []
   return problems.length === 0 ? null : <Card title='Problems'><Problems problems={problems} /></Card>

@@ -1,4 +1,4 @@
-/** What stands in place of data that is not there: not yet, not any more, or not in this cluster. */
+/** Placeholders for data that is still loading, has been removed, or needs a role that is not enabled. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
@@ -10,7 +10,7 @@ import { Command } from './values.tsx'
 export const FailureText = ({ failure: { message, hint } }: { readonly failure: Failure }): JSX.Element =>
   <p class='note bad'>{message}{hint && <><br />{hint}</>}</p>
 
-/** Why an answer is missing, old or incomplete. The banner says it for all if the agent is lost. */
+/** Says why an answer is missing, old or incomplete. If the agent is unreachable, the banner says so instead. */
 export function Caveat ({ of: result }: { readonly of: Result<unknown> }): JSX.Element | null {
   const { value, failure, caveat, at = 0 } = result
   if (failure === undefined) return caveat === undefined ? null : <p class='note warning'>{caveat}</p>

@@ -8,11 +8,11 @@ import { Icon } from './icon.tsx'
 
 export interface Column<Row> {
   readonly title: string
-  /** What it is sorted and filtered by. */
+  /** The value by which the column is sorted and filtered. */
   readonly value: (row: Row) => CellValue
-  /** What it shows; by default the value. */
+  /** What a cell shows; by default its value. */
   readonly cell?: (row: Row) => ComponentChildren
-  /** Its share of the width; 2 by default. */
+  /** The column's share of the table's width; 2 by default. */
   readonly weight?: number
   readonly isNumber?: boolean
   /** Left out on a phone. */
@@ -22,7 +22,7 @@ export interface Column<Row> {
 interface TableProps<Row> {
   /** What a row is, in the singular. */
   readonly noun: string
-  /** The value of the first one identifies a row, unless there is `keyOf`. */
+  /** The value of the first column identifies a row, unless `keyOf` is given. */
   readonly columns: ReadonlyArray<Column<Row>>
   readonly rows: readonly Row[]
   readonly keyOf?: (row: Row) => string

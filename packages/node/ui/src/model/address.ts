@@ -7,9 +7,9 @@ export type Section = typeof SECTIONS[number]
 export type Parameters = Readonly<Record<string, string>>
 
 export interface Address {
-  /** Null for one that the console does not have. */
+  /** Null if the address names a section that the console does not have. */
   readonly section: Section | null
-  /** Of one object; empty for the list. */
+  /** The name of one object; empty for the section's list. */
   readonly name: string
   readonly parameters: Parameters
 }
@@ -39,7 +39,7 @@ const SECTION_OF_KIND: ReadonlyMap<string, Section> = new Map([
 export function hrefOfObject (object: string): string {
   const [, kind = '', name = ''] = /^([^/]+)\/(.+)$/.exec(object) ?? []
   const section = SECTION_OF_KIND.get(kind)
-  // A volume has the kind of a guest, but is none.
+  // A volume is stored with the same kind as a guest, but has no page among the guests.
   if (section === undefined || object.startsWith('vm/volume.')) return hrefOf('problems', object)
   // A service, such as `app/shop/web`, is on the page of its application.
   return hrefOf(section, section === 'applications' ? name.split('/')[0] : name)

@@ -132,7 +132,7 @@ function applicationPhrase (definition: unknown): Phrase {
 const BOOKKEEPING =
   /^(access-token|network-address|ssh-usage|role-schedule|hivemind-load|hivemind-(revision|notice))\/|^image\/app-/
 
-/** What only carries out something larger, as a rollout changes its replicas and routes. */
+/** Whether an entry is only a step of a larger change, such as the writes of replicas and routes in a rollout. */
 function isDetail ({ entry, object, text, actor }: LogEvent): boolean {
   const isByRole = entry.actor?.startsWith('role:') === true
   if (entry.kind === 'noop' || BOOKKEEPING.test(object) || text === KEEPS_SIZE) return true

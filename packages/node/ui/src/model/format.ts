@@ -18,7 +18,7 @@ export const numberText = (value: Measure): string =>
 export const countText = (count: number, noun: string): string =>
   `${numberText(count)} ${noun}${count === 1 ? '' : 's'}`
 
-/** A few errors among many requests are not 0%. */
+/** Formats a share so that a few errors among many requests do not appear as 0%. */
 export const percentText = (share: Measure): string =>
   share == null ? UNKNOWN : share > 0 && share < 0.0001 ? '<0.01%' : `${numberText(share * 100)}%`
 
@@ -48,7 +48,7 @@ export function durationText (ms: number): string {
   return `${Math.floor(ms / size)} ${unit}`
 }
 
-/** The clocks of a browser and a cluster differ a little, so near times are all alike. */
+/** The clocks of a browser and a cluster differ a little, so all times near the present get the same text. */
 export function ageText (time: number, now: number): string {
   if (Math.abs(now - time) < 10_000) return 'just now'
   return time < now ? `${durationText(now - time)} ago` : `in ${durationText(time - now)}`
@@ -73,7 +73,7 @@ export const capitalised = (text: string): string => text.charAt(0).toUpperCase(
 export const commandText = (words: readonly string[]): string => ['hivemind', ...words]
   .map(word => /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ')
 
-/** As a word of its own, a reason with a first dash would be an option. */
+/** The reason is joined to its option, because a separate word that begins with a dash would be read as an option. */
 export const reasonWords = (reason: string): readonly string[] =>
   reason === '' ? [] : reason.startsWith('-') ? [`--reason=${reason}`] : ['--reason', reason]
 

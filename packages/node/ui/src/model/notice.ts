@@ -9,7 +9,7 @@ export type Connection =
 
 export interface Notice { readonly tone: 'bad' | 'warning', readonly title: string, readonly text: string }
 
-/** Why no action can be done now; null if one can. */
+/** Why the console must disable all actions now; null if they are possible. */
 export const obstacleOf = (notice: Notice | null): string | null => notice?.tone === 'bad' ? notice.title : null
 
 export function noticeOf (

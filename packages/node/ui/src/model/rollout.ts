@@ -27,7 +27,7 @@ export function rolloutText ({ state, serving, wanted, releases, shadow }: Progr
 
 export const canRestart = (app: Progress): boolean => app.serving > 0 && !isUnderway(app) && app.state !== 'removing'
 
-/** After a failed release, the one before serves already. */
+/** After a failed release, the previous release is already serving. */
 export const canRollBack = (app: Progress): boolean => app.serving > 0 &&
   (isUnderway(app) || (app.wanted === app.serving && app.releases.some(({ state }) => state === 'retired')))
 

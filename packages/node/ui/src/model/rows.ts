@@ -2,7 +2,7 @@
 
 export type CellValue = string | number | null | undefined
 
-/** Those that have each word in one of their cells. */
+/** The rows that have each word of the filter in one of their cells. */
 export function filterRows<Row> (
   rows: readonly Row[], text: string, cellsOf: (row: Row) => readonly CellValue[]
 ): readonly Row[] {

@@ -14,12 +14,15 @@ export interface Timeline<Slot> {
 export const RECENT_SLOT_MS = 10_000
 
 export type Span = { readonly lastHours: number } | { readonly lastSeconds: number }
-/** What the console means by "now". */
+/** How far back the figures reach that the console labels "now". */
 export const NOW: Span = { lastSeconds: 20 }
 export const spanOf = (hours: number): Span => hours === 1 ? { lastSeconds: 3_600 } : { lastHours: hours }
 export const slotMsOf = (hours: number): number => hours === 1 ? RECENT_SLOT_MS : HISTORY_SLOT_MS
 
-/** Every slot from the first to the last, of one day at most: a wrong clock may have left one of another year. */
+/**
+ * Fills in every slot from the first to the last. It covers one day at most, because a wrong clock may have left a slot
+ * in another year.
+ */
 export function timelineOf<Slot extends { readonly at: string }> (
   rows: readonly Slot[], slotMs = HISTORY_SLOT_MS
 ): Timeline<Slot> {
@@ -37,7 +40,7 @@ export const errorShare = ({ requests, errors }: Counts): number | null => reque
 export const toneOfErrors = (share: number | null): Tone =>
   share === null || share < 0.01 ? 'idle' : share < 0.05 ? 'warning' : 'bad'
 
-/** How many baselines the median is; null if one of them is not known. */
+/** The median response time as a multiple of the baseline; null if either is unknown. */
 export const slowness = ({ medianMs, baselineMs }: Pick<RouteHistoryRow, 'medianMs' | 'baselineMs'>): number | null =>
   medianMs === null || !baselineMs ? null : medianMs / baselineMs
 

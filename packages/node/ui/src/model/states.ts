@@ -1,4 +1,4 @@
-/** How good the state of something is. Pure. */
+/** Rates the states of nodes and other objects, which gives them their colours. Pure. */
 import type { ClusterProblem, Member } from '@hivemind/api'
 
 export type Tone = 'good' | 'busy' | 'warning' | 'bad' | 'idle'

@@ -16,7 +16,7 @@ import { toneOfShare } from '../model/states.ts'
 
 interface PoolProps { readonly pool: PoolRow }
 
-/** Each chart is a request; the others are on the pages of their pools. */
+/** Each chart costs a request, so the list has only this many. The other pools have theirs on their own pages. */
 const CHARTS_MAX = 4
 const ENABLE = ['role', 'enable', 'fleet', '--set', 'providers.hetzner.url=https://api.hetzner.cloud/v1']
 

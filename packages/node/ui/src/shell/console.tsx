@@ -26,7 +26,7 @@ import { TrafficPage } from '../pages/traffic/traffic.tsx'
 import { UserPage, UsersPage } from '../pages/users.tsx'
 import { Sidebar } from './sidebar.tsx'
 
-/** Of each section: the page of all objects, and that of one. */
+/** Each section has a page that lists its objects, and a page for a single object. */
 const PAGES: Readonly<Record<Section, readonly [FunctionComponent, FunctionComponent<{ name: string }>?]>> = {
   '': [OverviewPage],
   'problems': [ProblemsPage, ObjectPage],

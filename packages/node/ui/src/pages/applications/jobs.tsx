@@ -33,7 +33,7 @@ const columnsOf = (app: string): ReadonlyArray<Column<RunStatus>> => [
   }
 ]
 
-/** Nothing for an application that has neither. */
+/** Renders nothing for an application without jobs and runs. */
 export function Jobs ({ app }: { readonly app: string }): JSX.Element | null {
   const { value: jobs = [] } = useQuery(queries.jobs(app))
   const { value: runs = [] } = useQuery(queries.runs(app))

@@ -22,7 +22,9 @@ const COLUMNS: ReadonlyArray<Column<VolumeRow>> = [
   { title: 'Standby', value: row => row.copy ?? '', cell: Standby, weight: 3 }
 ]
 
-/** Nothing for an application without volumes. An external one is known by the replicas that mount it. */
+/**
+ * Renders nothing for an application without volumes. External volumes are found through the replicas that mount them.
+ */
 export function Volumes ({ app: { app, replicas } }: { readonly app: AppStatus }): JSX.Element | null {
   const result = useQueryOf('placement', queries.volumes)
   const rows = result.value?.filter(({ application, containers }) =>

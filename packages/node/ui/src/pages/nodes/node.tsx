@@ -98,7 +98,7 @@ function Machine ({ node: { facts } }: NodeProps): JSX.Element {
 const holds = ({ holding }: Role, node: MemberShown): boolean => holding.some(({ id }) => id === node.id)
 
 function Roles ({ node }: NodeProps): JSX.Element {
-  // A role names only its first holders. Of a larger one, the node itself says whether it runs it.
+  // A role lists only its first holders. If it has more, the node's own report says whether it runs the role.
   const mayHold = (role: Role): boolean => holds(role, node) || role.holdingCount > role.holding.length
   return <Card title='Roles'>
     <Loaded result={useQuery(queries.roles)}>

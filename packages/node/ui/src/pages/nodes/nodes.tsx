@@ -21,7 +21,7 @@ interface NodeRow extends Member {
   readonly usage: UsageSample | undefined
 }
 
-/** The agent asks no more nodes at once. In a larger cluster, only the page of a node has its usage. */
+/** The agent asks at most this many nodes at once. In a larger cluster, only the page of a node has its usage. */
 const MEASURED_MAX = 100
 
 const reservedShare = ({ host }: NodeRow): number | null =>

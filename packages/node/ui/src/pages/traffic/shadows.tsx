@@ -23,7 +23,7 @@ const PATH_COLUMNS: ReadonlyArray<Column<PathTally>> = [
   { title: 'Compared', value: row => row.compared, isNumber: true, weight: 2.5 }
 ]
 
-/** Nothing while these routes have none. */
+/** Renders nothing while these routes have no shadow. */
 export function Shadows ({ routes }: { readonly routes: readonly string[] }): JSX.Element {
   const { value: shadows = [] } = useQuery(routes.length > 0 && queries.shadows)
   return <>{shadows.filter(({ route }) => routes.includes(route)).map(one => <Shadow key={one.name} shadow={one} />)}</>

@@ -17,7 +17,7 @@ import { RouteChart, TrafficStats } from './route.tsx'
 
 interface Row extends RouteRow { readonly sums: RouteHistoryRow | undefined }
 
-/** With so many baselines, a pool grows by default. */
+/** By default, a pool grows when the response time reaches this multiple of the baseline. */
 const SLOW = 2
 
 const measure = (
