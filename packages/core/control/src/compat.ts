@@ -13,12 +13,21 @@ import { changesSetting } from './settings.ts'
 import { errorOf } from './errors.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
 import { hasSelector } from './roles/placement.ts'
-import { declaresSize, namesArchive } from './roles/source.ts'
 import type { Control } from './state.ts'
 import { put } from './state-hash.ts'
-import type { Draft } from './entries/envelope.ts'
+import type { Draft, RoleSource, RoleSpec } from './entries/envelope.ts'
 
 type Content = Pick<Draft, 'type' | 'body'>
+
+/** Whether an entry names an archive, which members of 0.1.0 do not understand. */
+function namesArchive ({ type, body }: Content): boolean {
+  if (type !== 'role-enabled' && type !== 'role-update-begun') return false
+  return (body as { readonly source?: Partial<RoleSource> }).source?.type === 'archive'
+}
+
+/** Whether an entry declares the size of a feed, which members of 0.1.0 do not understand. */
+const declaresSize = ({ body }: Content): boolean =>
+  (body as Partial<RoleSpec> | null)?.feedKiB !== undefined
 
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */

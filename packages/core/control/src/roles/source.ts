@@ -4,7 +4,7 @@
  * Pure. Code in an archive is the same on every node, and is kept while the state names it. Code at a path is whatever
  * its author has left there, so a rollback never returns to a path by itself.
  */
-import type { Draft, RoleSource, RoleSpec } from '../entries/envelope.ts'
+import type { RoleSource } from '../entries/envelope.ts'
 import * as shape from '../entries/shape.ts'
 import { type Check, either, exactly, oneOf, shaped } from '../entries/shape.ts'
 import type { Control, PreviousVersion, Role } from '../state.ts'
@@ -18,16 +18,6 @@ export const source: Check = either(
 /** Copy a source without unknown fields. */
 export const copySource = ({ type, at, packedFrom }: RoleSource): RoleSource =>
   type === 'archive' && packedFrom !== undefined ? { type, at, packedFrom } : { type, at }
-
-/** Whether an entry names an archive, which members of 0.1.0 do not understand. */
-export function namesArchive ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean {
-  if (type !== 'role-enabled' && type !== 'role-update-begun') return false
-  return (body as { readonly source?: Partial<RoleSource> }).source?.type === 'archive'
-}
-
-/** Whether an entry declares the size of a feed, which members of 0.1.0 do not understand. */
-export const declaresSize = ({ body }: Pick<Draft, 'type' | 'body'>): boolean =>
-  (body as Partial<RoleSpec> | null)?.feedKiB !== undefined
 
 /** The `previous` of a role whose code comes from `next` from now on. */
 export function previousVersion (before: Role | undefined, next: RoleSource): { readonly previous?: PreviousVersion } {
