@@ -1,4 +1,7 @@
-/** Makes the interfaces of this node match the log: takes, renews, hands over and removes addresses. */
+/**
+ * Makes the interfaces of this node match the log: takes, renews, hands over and removes addresses. `decisions.ts`
+ * explains the lease that keeps two nodes from having an address at once.
+ */
 import { uptime } from 'node:os'
 import { ANYBODY } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
@@ -16,18 +19,18 @@ import type { AddressView, View } from './view.ts'
 
 type KeeperContext = Context<Config, View>
 
-/** Neighbours may miss the first announcement, so it is repeated so long after the address was added. */
+/** Neighbours may miss the first announcement, so it is repeated at these times after the address was added. */
 const ANNOUNCE_MS = [100, 1_000, 3_000]
 const FOREIGN_MS = 10_000
 /** Shorter than `RENEW_MS`, so that a new holder need not wait for a read. */
 const CONFIRM_MS = 300
-/** Nodes that watch a holder, so that they notice its silence. */
+/** How many of the next candidates watch the holder for silence. */
 const WATCHERS = 2
 
 /** Time since the system started, suspension included. */
 const bootMs = (): number => Math.round(uptime() * 1_000)
 
-/** What a new holder knows about the former one, since a version of the resource. */
+/** What a new holder knows about the former holder's lease. It is valid for one version of the resource. */
 interface Takeover extends FormerLease {
   readonly version: number
   answer: FormerLease['answer']
@@ -41,7 +44,7 @@ interface LocalState {
   readMs: number
   /** Start of the last read, answered or not. */
   askedMs: number
-  /** Where it is, while this process renews it. */
+  /** The interface of the address, while this process renews it. */
   binding: Binding | null
   renewedMs: number
   addedMs: number
@@ -51,7 +54,7 @@ interface LocalState {
   takeover: Takeover | null
   /** The present holder, and since when this node knows it. */
   holder: { readonly id: string, readonly sinceMs: number } | null
-  /** Since when no node that is present holds it. */
+  /** Since when the address has had no holder that is present. */
   unheldSinceMs: number | null
   /** Until then, an address that this role did not add is not looked at again. */
   foreignUntilMs: number
@@ -84,7 +87,7 @@ export class AddressKeeper {
 
   /** This node stops its work: let others have its addresses at once. */
   async release (context: KeeperContext, reason: string): Promise<void> {
-    await this.#running?.catch(() => {}) // It may be adding an address.
+    await this.#running?.catch(() => {}) // A run in progress may be adding an address.
     await Promise.allSettled(context.view.addresses.map(async entry => {
       if (entry.address.holder !== context.self.id) return await removeAddress(entry.address.ip)
       const next = this.#readyFor(entry, context).find(id => id !== context.self.id) ?? ''
@@ -166,7 +169,7 @@ export class AddressKeeper {
     const unheldMs = now - (state.unheldSinceMs ?? now)
     const problem = this.#readiness.of(address.ip)?.problem ?? ''
     if (state.holder?.id !== address.holder) state.holder = { id: address.holder, sinceMs: now }
-    // A new holder may have been silent before: it had nothing to confirm.
+    // Count the silence only since the node became the holder. Before that, it had no lease to confirm.
     const silentMs = isWatcher
       ? silenceSince(this.#holders.silentMs(address.holder, context), now - state.holder.sinceMs)
       : null
@@ -208,7 +211,7 @@ export class AddressKeeper {
     if (nowMs + COMMAND_MS > untilMs) return false
     const [isRenewed] = await Promise.all([
       renewAddress(address.ip, binding, untilMs),
-      // It is repeated, so a failure is no reason to give up the address.
+      // The announcement is repeated later, so its failure is no reason to give up the address.
       isNew ? announce(address.ip, binding, untilMs).catch(() => {}) : null
     ])
     if (!isRenewed) return false

@@ -5,14 +5,14 @@ import { backoffMs } from '@hivemind/system'
 import type { Address } from './address.ts'
 import type { Config } from './config.ts'
 
-/** An assignment is checked so often: a node that was frozen may have sent an old request since. */
+/** The interval for checking an assignment again. A frozen node may wake up and send an outdated request. */
 const CHECK_MS = 30_000
 const RETRY_MS = 1_000
 
 interface Schedule {
   /** When the provider is asked next; `Infinity` while it is asked. */
   dueMs: number
-  /** In a row. */
+  /** The number of consecutive failures. */
   failures: number
 }
 
@@ -28,16 +28,17 @@ export class Assignments {
     this.#now = now
   }
 
-  /** This node does not have an address any more. */
+  /** Stop assigning an address that this node no longer has. */
   forget (ip: string): void {
     this.#schedules.delete(ip)
     this.#refusals.delete(ip)
   }
 
   /**
-   * This node has an address. Never rejects; the caller need not wait for the provider, which may take seconds.
+   * Assign an address to this node, if a request is due. It never rejects, so the caller need not wait for the
+   * provider.
    *
-   * @param confirm - throws if it does not have the address any more
+   * @param confirm - throws if this node has lost the address in the meantime
    */
   async keep ({ ip, provider }: Address, context: Context<Config>, confirm: () => void): Promise<void> {
     const schedule = this.#schedules.get(ip) ?? { dueMs: 0, failures: 0 }

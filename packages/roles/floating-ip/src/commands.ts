@@ -40,7 +40,7 @@ function stateOf ({ address: { holder, former }, isHolderPresent }: AddressView)
 async function describe (one: AddressView, context: ViewContext) {
   const { address: { name, ip, prefix, reason, since }, holderName } = one
   const state = stateOf(one)
-  // In place of a holder, the reports of the nodes may be missing.
+  // A process that only answers in place of the role may lack the nodes' reports, and would see false problems.
   const problem = context.isHolder ? problemOf(one, false)?.cause ?? '' : ''
   return {
     name, address: `${ip}/${prefix}`, node: holderName, state, 'expires-ms': await expiryMs(one, context),

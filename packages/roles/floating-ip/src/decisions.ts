@@ -1,20 +1,18 @@
 /**
- * When a node may have an address, and when it moves. Pure.
+ * Decides when a node may have an address, and when the address moves. Pure.
  *
- * The log names the holder. It has the address only while a read from a quorum shows that it still is the holder, and
- * for `LEASE_MS` after the start of that read. The kernel removes the address by itself when nobody renews it. The next
- * holder waits until the lease of the former one has ended, unless that one has removed the address.
+ * The log names the holder. Each read from a quorum that confirms the holder gives it a lease, which lasts `LEASE_MS`
+ * from the start of that read. The kernel removes the address by itself unless the holder renews it. The next holder
+ * waits until that lease has ended, or until the former holder has removed the address and cleared the field `former`.
  *
- * All times are milliseconds since the system started, suspension included, so no clock that is set matters.
- *
- * What has led to a change of an address, for `hivemind why`. Pure.
+ * All times are milliseconds since the system started, suspension included, so setting the clock has no effect.
  */
 import { ANYBODY } from '@hivemind/contracts'
 import type { WriteOptions } from '@hivemind/role'
 import type { Address, AddressDefinition } from './address.ts'
 import type { AddressView } from './view.ts'
 
-/** After the start of the last read that confirmed a holder, no node has the address on account of it. */
+/** A holder has lost the address at the latest this long after the start of the last read that confirmed it. */
 export const LEASE_MS = 4_100
 /** How often a holder confirms its lease, and renews the address in the kernel. */
 export const RENEW_MS = 500
@@ -26,9 +24,9 @@ export const COMMAND_MS = 500
 const EXPIRY_DELAY_MS = 1_100
 /** For clocks that run at different rates. */
 const MARGIN_MS = 100
-/** A holder that was silent for so long is given up. */
+/** Another node takes the address once its holder has been silent for this long. */
 const SILENCE_MS = 2_500
-/** The next node in the order waits so much longer, so that not all take the address at once. */
+/** Each candidate waits this much longer than the one before it, so that they do not all compete for the address. */
 const TURN_MS = 500
 
 /** Until when the kernel may be told to keep the address, after a read that began at that time. */
@@ -61,18 +59,18 @@ export interface Observation {
   readonly problem: string
   /** For how long the holder has been silent, at least; null when that is unknown. */
   readonly silentMs: number | null
-  /** For how long this node has seen that no node holds the address that is present. */
+  /** For how long this node has seen the address without a holder that is present. */
   readonly unheldMs: number
 }
 
 export type Decision =
-  /** Have it on the interface, as soon as no other node can. */
+  /** Put the address on the interface, as soon as no other node can have it. */
   | { readonly type: 'hold' }
   /** Remove it from the interface, and make another node the holder; null for none. */
   | { readonly type: 'hand-over', readonly to: string | null, readonly reason: string }
   /** Become the holder. */
   | { readonly type: 'take', readonly reason: string }
-  /** Do not have it. */
+  /** Keep the address off this node. */
   | { readonly type: 'leave' }
 
 export function decide (observation: Observation): Decision {
@@ -87,7 +85,7 @@ function decideAsHolder (observation: Observation): Decision {
   if (ready.includes(self)) return { type: 'hold' }
   const [next = null] = ready
   if (!isHolderPresent) return { type: 'hand-over', to: next, reason: `${holderName} may not have it any more` }
-  // An address without the service is no worse than none.
+  // No other node is ready, and an address with a failing service is no worse than no address.
   if (next === null) return { type: 'hold' }
   return { type: 'hand-over', to: next, reason: `${holderName} was not ready: ${problem || 'it is drained'}` }
 }
@@ -109,7 +107,9 @@ function decideAsOther (observation: Observation): Decision {
 export const formerAfterTake = ({ holder, former }: Pick<Address, 'holder' | 'former'>): string =>
   former === '' ? holder : ANYBODY
 
-/** A move has no cause if it follows from what the nodes have seen of each other. */
+/**
+ * The reason and the causing log entry of a change, for `hivemind why`. Silence or a failed check has no such entry.
+ */
 export function explainChange (
   { address, row, candidates, departure }: AddressView, { holder, reason }: Partial<AddressDefinition>
 ): WriteOptions {

@@ -1,4 +1,7 @@
-/** For how long other nodes that have addresses have been silent. */
+/**
+ * Failure detection for the holders of addresses. A holder counts as silent while the leader does not hear from its
+ * agent, and also while its process of this role does not run.
+ */
 import type { Context } from '@hivemind/role'
 import { RENEW_MS } from './decisions.ts'
 
@@ -22,7 +25,7 @@ export class HolderWatch {
 
   constructor (now: () => number) { this.#now = now }
 
-  /** @returns what is known now, and asks again when that is due; null for unknown */
+  /** The last known silence of a node; null if it is unknown. It is refreshed in the background when that is due. */
   silentMs (id: string, context: Context<unknown>): number | null {
     const now = this.#now()
     const watched = this.#watched.get(id) ??
@@ -40,7 +43,7 @@ export class HolderWatch {
   }
 
   async #askRole (id: string, watched: Watched, { membership }: Context<unknown>): Promise<void> {
-    watched.roleAskedMs = Infinity // Until it has answered.
+    watched.roleAskedMs = Infinity // Send no further request until this one is answered.
     const roles = await membership.rolesOf({ id }).catch(() => [])
     const state = roles.find(({ role }) => role === ROLE)?.state ?? null
     const isStopped = state !== null && !RUNNING.includes(state)

@@ -46,7 +46,7 @@ const interfaceList = z.array(z.looseObject({
 }))
 type Interface = z.output<typeof interfaceList>[number]
 
-/** Where an address is, or is to be. */
+/** The interface that an address is put on, and its prefix length there. */
 export interface Binding {
   readonly interface: string
   readonly index: number
@@ -94,7 +94,8 @@ export async function bindingOf ({ ip, prefix, interface: name }: Wanted): Promi
   const found = all.find(one => name === '' ? hasNeighbour(one) : one.ifname === name)
   if (found === undefined) throw new Error(interfaceProblem({ ip, prefix, interface: name }))
   const longest = ipFamily(ip) === 4 ? 32 : 128
-  // With its own network it could become the primary address, and take those that are added later with it.
+  // If the interface is in that network already, use a host prefix. The address could otherwise become the primary one
+  // of the network, and its removal would also remove the addresses that were added after it.
   return {
     interface: found.ifname, index: found.ifindex, mac: found.address, prefix: hasNeighbour(found) ? longest : prefix
   }

@@ -1,4 +1,4 @@
-/** Whether this node is ready for each address, as it publishes it for the others. */
+/** Checks whether this node has an interface and a healthy service for each address, and publishes the result. */
 import type { Context } from '@hivemind/role'
 import { parseProbe, runProbe } from '@hivemind/system'
 import { interfaceProblem } from './interfaces.ts'
@@ -12,7 +12,7 @@ const STANDBY_ROUNDS = 5
 /** A node that could not add an address is not ready for it for so long. */
 const REJECTED_MS = 5_000
 
-/** Errors of the client, such as 404, are answers: a web server without a page for the check works. */
+/** A status such as 404 passes, because it shows that the web server works. */
 const PROBE = { timeoutMs: 500, accepts: (status: number): boolean => status < 500 }
 
 export class ReadinessReports {

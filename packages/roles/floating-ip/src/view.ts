@@ -29,7 +29,7 @@ export interface AddressView {
   readonly holderName: string
   /** Whether the holder may have the address, and can be reached and runs the role, as far as others know. */
   readonly isHolderPresent: boolean
-  /** The entry by which the holder is unreachable, drained, or a machine that is deleted. */
+  /** The log index at which the holder failed, was drained, or began to be deleted by the role `fleet`. */
   readonly departure?: number
 }
 
@@ -85,7 +85,9 @@ function candidateOf ({ id, name, isDraining }: MemberRow, fact: unknown): Candi
   return isDraining === true ? { ...node, ready: false, problem: 'it is drained' } : { ...node, ready, problem }
 }
 
-/** As the address lists them; otherwise each address has an order of its own, so that they are spread. */
+/**
+ * Order the nodes as the address lists them. Without a list, rendezvous hashing spreads the addresses over the nodes.
+ */
 function byPreference ({ id: address, nodes }: Address): (one: MemberRow, other: MemberRow) => number {
   const place = ({ id, name }: MemberRow): string => {
     const listed = nodes.findIndex(node => node === name || node === id)
@@ -94,9 +96,9 @@ function byPreference ({ id: address, nodes }: Address): (one: MemberRow, other:
   return (one, other) => place(one) < place(other) ? -1 : 1
 }
 
-/** Fields that only the role may change: on them depends that no two nodes have an address. */
+/** Only the role may change these fields, because they keep two nodes from having an address at once. */
 const HELD = ['holder', 'former'] as const
-/** Each node publishes whether it is ready for each of them. */
+/** The number is limited, because every node publishes a report for each address. */
 const ADDRESSES_MAX = 100
 const NEW = { holder: '', former: ANYBODY }
 
@@ -105,7 +107,7 @@ export function writeProblem (row: Parameters<typeof readAddress>[0], { addresse
   const address = readAddress(row)
   if (typeof address === 'string') return address
   const present = addresses.find(({ row: { id } }) => id === row.id)?.address ?? { ...NEW, ip: address.ip }
-  // A node may still have the other one, from a resource that was removed.
+  // A node may still have the new IP from a removed resource, and only a new resource waits for that lease to end.
   if (address.ip !== present.ip) return 'ip cannot be changed; remove this address, and add the other one'
   if (addresses.length >= ADDRESSES_MAX && !addresses.some(({ row: { id } }) => id === row.id))
     return `there are ${ADDRESSES_MAX} addresses already, the most that there can be`

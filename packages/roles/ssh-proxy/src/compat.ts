@@ -1,4 +1,4 @@
-/** X */
+/** Code that exists only for nodes of earlier releases. Pure. */
 import { namesFirstDay } from './shared/quota.ts'
 import type { User } from './shared/user.ts'
 

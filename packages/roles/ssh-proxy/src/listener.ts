@@ -19,7 +19,7 @@ import {
 class Listener {
   readonly gate = new Gate(() => this.#save())
   #server: Server | null = null
-  /** Those of the server. They differ from the wanted ones while there is a problem. */
+  /** The settings with which the server listens. They differ from the wanted ones while there is a problem. */
   #served: ListenerSettings | null = null
   #applied = ''
   #problem = ''
@@ -38,11 +38,11 @@ class Listener {
   }
 
   /**
-   * The present server goes on until the new one listens. On the same port it may have to end first, if one of them has
-   * all addresses; it returns if the new one fails nevertheless.
+   * Move to another address or port. The old server runs until the new one listens. If the two conflict on the same
+   * port, the old one is closed first, and is opened again if the new one still fails.
    *
-   * @param before - where to listen if that fails
-   * @param problem - why this is not where the settings say
+   * @param before - where to listen if this attempt fails
+   * @param problem - set if this is such a fallback: why the wanted settings have failed
    */
   #listen (settings: ListenerSettings, before: ListenerSettings | null = null, problem = ''): void {
     const { port, address } = settings

@@ -1,4 +1,4 @@
-/** Accounts at the providers of the list: their settings, their tokens, and what roles do with them. */
+/** Opens the accounts at the shipped providers, from a role's settings and the secrets with the API tokens. */
 import * as z from 'zod'
 import type { Cloud, Power, Provider } from './cloud.ts'
 import { HttpClient } from './http-client.ts'
@@ -11,7 +11,7 @@ export const CLOUD_NAMES = Object.keys(clouds).sort() as [CloudName, ...CloudNam
 /** Base URL of the public API of a provider. */
 export const publicUrl = (name: CloudName): string => clouds[name].url
 
-/** Tokens are secrets: settings are in the log, where everybody reads them. */
+/** A token is kept in a secret, because every node can read the settings in the log. */
 const tokenSecret = (name: CloudName): string => `${name}-token`
 export const TOKEN_SECRETS: readonly string[] = CLOUD_NAMES.map(tokenSecret)
 /** The token that powers servers off. The cluster gives a secret with such a name only to voters. */

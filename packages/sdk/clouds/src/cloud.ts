@@ -1,4 +1,4 @@
-/** What the file of a provider implements, and the labels by which machines are found again. */
+/** The interfaces that each file in `providers/` implements, and the labels by which a cluster finds its machines. */
 import type { Action, HttpClient } from './http-client.ts'
 
 export interface Cloud {
@@ -12,7 +12,7 @@ export interface Cloud {
 }
 
 export interface ServerState {
-  /** False while it is on its way there. */
+  /** False while the server is still powering off. */
   readonly isOff: boolean
   /** Its public and private IPv4 addresses. */
   readonly addresses: readonly string[]
@@ -54,13 +54,13 @@ export interface Order {
   readonly size: string
   readonly image: string
   readonly userData: string
-  /** Ids of what the account has. */
+  /** The ids of the attachments that the machine gets. */
   readonly sshKeys?: readonly string[]
   readonly firewall?: string
   readonly network?: string
 }
 
-/** What an account has, and a machine can be ordered with. */
+/** The kinds of objects in an account that can be attached to a new machine. */
 export type Attachment = 'ssh key' | 'firewall' | 'network'
 export interface Named { readonly id: string, readonly name: string }
 
@@ -88,7 +88,7 @@ export interface Size {
   readonly priceIn: (region: string) => number | null
 }
 
-/** Rounded up, but not for the error of a binary fraction: 1.1 * 100 is above 110. */
+/** Convert to cents, rounding up. Floating-point noise is removed first, because 1.1 * 100 is slightly above 110. */
 export const centsOf = (amount: number): number => Math.ceil(Number((amount * 100).toFixed(6)))
 
 /** What the fleet needs from a provider of machines. */

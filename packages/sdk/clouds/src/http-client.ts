@@ -40,7 +40,7 @@ export interface HttpClientOptions {
 const RETRY_MS = 10_000
 const RETRY_MS_MAX = 3_600_000
 const PAGES_MAX = 200
-/** An action is looked at less and less often, for about a minute. */
+/** An action is polled at growing intervals, for about a minute. */
 const POLL = { stepMs: 250, times: 20 } as const
 
 /** Work that a provider does after it has answered. */

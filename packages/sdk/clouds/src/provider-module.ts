@@ -11,7 +11,7 @@ import type { Provider } from './cloud.ts'
 import { ProviderError } from './http-client.ts'
 
 const SECRET_PREFIX = 'fleet-provider-'
-/** The secret of a module has the name of its provider after that beginning. */
+/** The secret of a module is named with this prefix and the name of its provider. */
 export const MODULE_SECRETS = `${SECRET_PREFIX}*`
 const TIMEOUT_MS = 30_000
 

@@ -1,4 +1,4 @@
-/** Settings of the role. */
+/** Settings of the role `accounts`. */
 import * as z from 'zod'
 import { MEGABITS_MAX } from './report-limit.ts'
 

@@ -1,4 +1,7 @@
-/** Suspends users beyond their quota or expiry, and keeps what they have moved in the log. */
+/**
+ * The periodic work of the role `accounts`: it suspends users who have expired or used up their quota, lifts those
+ * suspensions, and saves their usage in the log. `suspension.ts` and `usage-log.ts` make the decisions.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { RoleFact } from '@hivemind/role'
 import { quotaOf } from '../shared/admission.ts'
@@ -9,10 +12,10 @@ import { announceWithdrawn } from '../shared/withdrawals.ts'
 import { suspensionChange } from './suspension.ts'
 import type { AccountsContext, AccountsView } from './view.ts'
 
-/** Writes at the same time. */
+/** The number of concurrent writes. */
 const WRITES_MAX = 16
 
-/** Users that are compared with their quotas before messages of the agent are read: it must not wait for thousands. */
+/** The loop yields after this many users, so that the agent's messages do not wait for thousands of checks. */
 const CHECKED_AT_ONCE = 200
 
 export async function checkAll (context: AccountsContext): Promise<void> {
@@ -20,7 +23,7 @@ export async function checkAll (context: AccountsContext): Promise<void> {
   await checkUsers(context.view.users, context)
 }
 
-/** A change of one user must not cost adding up what thousands have moved. */
+/** Check only the users that have changed since the last view. Adding up the usage of all would take too long. */
 export async function checkChanged ({ users }: AccountsView, context: AccountsContext): Promise<void> {
   const known = new Set(context.before?.users)
   await checkUsers(users.filter(user => !known.has(user)), context, Boolean(context.before))
@@ -44,7 +47,7 @@ export async function checkReported (context: AccountsContext): Promise<void> {
     .catch((error: Error) => context.log('debug', `proxies get no allowances: ${error.message}`))
 }
 
-/** @param areChanged - whether somebody has just changed them, which is then the cause of what follows */
+/** @param areChanged - whether the users were just edited, in which case that edit is recorded as the cause */
 async function checkUsers (users: readonly User[], context: AccountsContext, areChanged = false): Promise<void> {
   const { view } = context
   const isComplete = view.present.missing().length === 0
@@ -61,11 +64,11 @@ async function checkUsers (users: readonly User[], context: AccountsContext, are
   context.report(`${suspended} of ${view.users.length} users suspended`)
 }
 
-/** Thousands of users may have no quota. */
+/** Adding up usage is costly, so it is skipped for users without a quota. */
 const usageFor = (user: User, { present }: AccountsView): DailyBytes =>
   user.quota === '' ? {} : present.usageOf(user)
 
-/** Write it, and tell the nodes. Unless the user was just changed, the usage or the time has led to it. */
+/** Suspend a user or lift the suspension. A new suspension is also broadcast, so that the sessions end at once. */
 async function change (
   known: User,
   { isComplete, isChanged }: Readonly<Record<'isComplete' | 'isChanged', boolean>>,
@@ -84,7 +87,7 @@ async function change (
   }
   const row = await resources.change({ id }, present => {
     const fields = fieldsFor(userOf(present))
-    // The opposite change has another reason, and follows with the next check.
+    // After a concurrent edit, the opposite change may be due. It needs another reason, so the next check makes it.
     const isExpected = fields !== null && (fields.suspended === '') === (expected.suspended === '')
     return isExpected ? { definition: { ...present.definition, ...fields } } : null
   }, explanation)
@@ -93,7 +96,7 @@ async function change (
   if (suspended !== '') await announceWithdrawn([row], context)
 }
 
-/** Keep in the log what nodes have counted, before they are gone. */
+/** Save the usage that the proxies have reported in the log, so that it outlives them. */
 export async function saveUsage (context: AccountsContext): Promise<void> {
   let failure: unknown = null
   for (const facts of context.view.present.unsaved(Date.now())) {
@@ -103,7 +106,7 @@ export async function saveUsage (context: AccountsContext): Promise<void> {
   if (failure !== null) throw failure
 }
 
-/** What was moved under these names until now no longer counts. */
+/** Set the usage under these names to zero. New users get this too, so that they inherit none from a namesake. */
 export async function resetUsage (
   names: readonly string[],
   context: AccountsContext & { readonly dryRun: boolean }
@@ -120,7 +123,11 @@ export async function compactUsage (context: AccountsContext): Promise<void> {
   for (const facts of [sums, removals]) await writeAll(facts, context, 'old counts are summed up')
 }
 
-/** @throws the first error; all others are written */
+/**
+ * Attempt all writes.
+ *
+ * @throws the error of the first write that has failed
+ */
 async function writeAll (facts: readonly RoleFact[], { proposeAll }: AccountsContext, reason?: string): Promise<void> {
   if (facts.length === 0) return
   const failed = (await proposeAll(facts, { reason })).find(({ error }) => error !== undefined)

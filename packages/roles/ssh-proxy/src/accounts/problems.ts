@@ -4,7 +4,7 @@ import type { Problem } from '@hivemind/role'
 export interface ReportHealth {
   /** Names of nodes whose usage is unknown, if anybody has a quota. */
   readonly missing: readonly string[]
-  /** Names of nodes that report more than they can have moved. */
+  /** Names of nodes that report more traffic than they can have carried. */
   readonly exaggerating: readonly string[]
   readonly megabits: number
 }

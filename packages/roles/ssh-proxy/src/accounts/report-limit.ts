@@ -24,14 +24,14 @@ export class ReportLimit {
   get held (): ReadonlySet<string> { return this.#held }
 
   /**
-   * Whether a report counts now.
+   * Whether a report counts now, or is held back.
    *
-   * @param bytes - what it adds to the last one that counted
-   * @param savedAt - when the log got what the first report of a node is compared with; null if it has nothing
+   * @param bytes - what the report adds to the last one that counted
+   * @param savedAt - for a node's first report, when its usage was last saved in the log; null for never
    */
   admits (node: string, bytes: number, savedAt: number | null, now: number): boolean {
     const known = this.#usedUntil.get(node)
-    // An idle node saves nothing up.
+    // An idle node accumulates no more credit than one burst.
     const from = known === undefined ? Math.min(savedAt ?? now, now) - BURST_MS
       : this.#held.has(node) ? known : Math.max(known, now - BURST_MS)
     const until = from + bytes / this.#bytesPerMs

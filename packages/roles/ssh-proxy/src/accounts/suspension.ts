@@ -1,7 +1,8 @@
 /**
- * Decides which users to suspend, and whom to let in again, from what they have moved on all nodes.
+ * Decides when to suspend a user and when to lift a suspension, from the expiry date and the traffic on all nodes.
  *
- * Pure. A suspension is apart from what a person decided: it never lets in somebody whom a person disabled.
+ * Pure. A suspension is separate from the field `enabled`, so lifting it never admits a user whom a person has
+ * disabled.
  */
 import type { UserDefinition } from '@hivemind/contracts'
 import { formatDecimalSize } from '@hivemind/system'
@@ -11,13 +12,14 @@ import { type DailyBytes, parseQuota, type Period } from '../shared/quota.ts'
 import type { User } from '../shared/user.ts'
 import type { Reporter } from './view.ts'
 
-/** Nodes that a suspension names, and the length of its text. */
+/** Limits for the text of a suspension: the number of nodes that it names, and its length. */
 const REPORTERS_MAX = 3
 const REASON_MAX = 256
 
 /**
- * @param isComplete - whether the usage of all nodes is known: half of it is enough to suspend, but not to admit
- * @param reportersIn - the nodes that the usage is from: one of them may lie
+ * @param isComplete - whether all nodes have reported. Partial usage can justify a suspension, but not its end
+ * @param reportersIn - the nodes that have reported the usage. The text names them, because one may have lied
+ * @returns the fields to write, or null if nothing changes
  */
 export function suspensionChange (
   user: User, usage: DailyBytes, isComplete: boolean, now: number,
@@ -27,7 +29,7 @@ export function suspensionChange (
   const isSuspended = user.suspended !== ''
   const hasEnded = expiryTime(user.suspendedUntil) <= now
   if (!admission.admitted) {
-    // What a person decides needs no entry of ours, and a suspension goes on as it is.
+    // A disabled user needs no suspension, and a suspension that is in force is not written again.
     if (admission.cause === 'person' || (isSuspended && !hasEnded)) return null
     const { cause, reason, until } = admission
     if (until === Infinity) return { suspended: reason, suspendedUntil: '' }
@@ -36,7 +38,8 @@ export function suspensionChange (
     const suspended = reporters === '' ? reason : `${reason}, reported by ${reporters}`.slice(0, REASON_MAX)
     return { suspended, suspendedUntil: new Date(until).toISOString() }
   }
-  // One for a period lasts as long: the usage of a deleted node is gone. A person who changes the quota ends it.
+  // A suspension for a quota lasts until the period ends, or a person changes the quota. Lower usage does not lift it,
+  // because the usage of a deleted node may just be missing.
   const mayEnd = hasEnded || (user.suspendedUntil === '' && isComplete)
   return isSuspended && mayEnd ? { suspended: '', suspendedUntil: '' } : null
 }

@@ -1,15 +1,12 @@
 /**
- * Usage in the log, so that it outlives the nodes that counted it.
+ * Plans the writes that keep the users' traffic in the log, so that it outlives the nodes that counted it. Pure.
  *
- * Nodes publish their usage, and those facts end with the node. So the role `accounts` also writes them to the log:
- * seldom while a node works, and at once when it is gone. When many nodes are gone, their usage is added up.
- * Each further 80 users on a node lengthen the time between its saves by one interval. Unknown usage never lifts a
- * suspension, and a new user does not inherit the usage of an earlier one with the same name.
- *
- * Pure.
- *
- * Resets of usage. The counts of nodes only grow, so a reset is a resource with what a user had moved until then, which
- * is subtracted. It is of the kind of saved usage; releases that do not know it skip it. Pure.
+ * Resources of the kind `ssh-usage` have three forms:
+ * - Saved usage copies what one node has published. It is written rarely while the node works, and at once when the
+ *   node is gone. Each further 80 users lengthen the time between two saves by one interval.
+ * - A sum replaces the saved usage of many nodes that are gone (`planCompaction`).
+ * - A reset records a user's traffic up to some time. The counters of nodes only grow, so this is subtracted from them.
+ *   Releases that do not know resets skip them.
  */
 import { createHash } from 'node:crypto'
 import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
@@ -20,35 +17,35 @@ import type { DailyBytes, OwnPeriods, Period } from '../shared/quota.ts'
 /** Resources that each have the usage of up to 80 users, so that a definition stays below 16 KiB. */
 export const USAGE_KIND = 'ssh-usage'
 const USERS_MAX = 80
-/** How often a resource of a node is written: one that may be gone soon, and others. */
+/** The interval between saves. It is shorter for a node that is drained or unreachable, and so may be gone soon. */
 const SAVE_MS = { leaving: 5 * 60_000, staying: 60 * 60_000 } as const
-/** With more resources of nodes that are gone, they are added up. */
+/** Compaction begins when nodes that are gone have more resources than this. */
 const GONE_MAX = 64
 
 const amount = z.number().min(0)
 const definition = z.object({
   /** The node that counted it; empty for a sum of nodes that are gone. */
   node: z.string(),
-  /** Nodes of which the sum contains everything, also while they have resources of their own. */
+  /** For a sum: the nodes that it includes. Their own resources are ignored from then on, until they are removed. */
   added: z.array(z.string()).default([]),
   /** When it was written, in milliseconds. */
   at: z.number(),
-  /** Name, bytes since the node counts, and the sums of days. A list, because any name may be in it. */
+  /** For each user: the name, the total bytes, and bytes by day. It is a list, because not every name is a safe key. */
   users: z.array(z.tuple([z.string(), amount, z.record(z.string(), amount)]))
 })
 type UsageDefinition = z.output<typeof definition>
 
-/** What a user has moved: all bytes, and those of days. */
+/** The traffic of a user: the total, and the bytes by day. */
 export interface UserBytes { readonly bytes: number, readonly days: DailyBytes }
 export type NodeUsage = ReadonlyMap<string, UserBytes>
 
-/** A resource of the kind. */
+/** The saved usage of a node, or a sum. */
 export interface SavedUsage extends Pick<UsageDefinition, 'node' | 'added' | 'at'> {
   readonly row: ResourceRow
   readonly users: NodeUsage
 }
 
-/** @returns null for one that somebody else wrote */
+/** @returns null for a resource of another form, such as a reset */
 export function readUsage (row: ResourceRow): SavedUsage | null {
   const { data } = definition.safeParse(row.definition)
   if (data === undefined) return null
@@ -64,8 +61,9 @@ export interface CountingNode {
 }
 
 /**
- * @param saved - the resources of this node
- * @returns what to write about it now
+ * The writes that are due to save the usage of one node.
+ *
+ * @param saved - the existing resources of that node
  */
 export function planSave (
   { id: node, state, usage }: CountingNode, saved: readonly SavedUsage[], now: number, periods?: OwnPeriods
@@ -73,7 +71,7 @@ export function planSave (
   const last = Math.max(...saved.map(({ at }) => at), -Infinity)
   if (state !== 'gone' && now - last < SAVE_MS[state] * saved.length) return []
   const recent = new Map([...usage()].filter(([name, { days }]) => isRecent(days, now, periods?.get(name))))
-  // A user stays in the resource that he is in, so that none is missing when only some of them are written.
+  // Users never change their resource, so that nobody is missing if only some of the writes succeed.
   const parts = saved.map(one => ({ before: one as SavedUsage | null, names: [...one.users.keys()] }))
   const placed = new Set(parts.flatMap(({ names }) => names))
   for (const name of recent.keys()) {
@@ -98,14 +96,14 @@ function freeName (node: string, taken: Set<string>): string {
   return `${node}.${part}`
 }
 
-/** Whether a quota may still ask for some of it. */
+/** Whether any of these days is in a current quota period. */
 const isRecent = (days: DailyBytes, now: number, own: Period | undefined): boolean =>
   Object.keys(sumsByPeriod(days, now, own)).length > 0
 
 /**
- * What a user has moved on each node, by its id; the empty one stands for nodes that are gone, and were added up.
+ * The traffic of a user by the id of the node. The empty id stands for the sum of nodes that are gone.
  *
- * @param saved - resources that contain the user
+ * @param saved - the resources that contain the user
  * @param published - what nodes have published about the user
  */
 export function usageByNode (
@@ -127,7 +125,7 @@ const larger = (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes
   one.bytes >= other.bytes ? one : other
 const NOTHING: UserBytes = { bytes: 0, days: {} }
 
-/** The sum that a user belongs to. */
+/** The name of the sum that has a user. Users are spread over up to 256 sums by their hash. */
 const sumNameOf = (user: string): string => `gone.${createHash('sha256').update(user).digest('hex').slice(0, 2)}`
 
 /** What to do about the usage of nodes that are gone: first write sums, then remove what they contain. */
@@ -196,7 +194,7 @@ function writeOf (
     : { type: 'resource-changed', body: { id: before.row.id, from: before.row.version, ...fields } }
 }
 
-/** Nodes whose shares are kept, so that a definition stays below 16 KiB. They only serve to name reporters. */
+/** A reset keeps the shares of only so many nodes, to stay below 16 KiB. The shares serve only to name reporters. */
 const NODES_MAX = 64
 
 const days = z.record(z.string(), z.number().min(0))
@@ -234,7 +232,7 @@ export function planReset (
     : { type: 'resource-changed', body: { id: before.row.id, from: before.row.version, ...fields } }]
 }
 
-/** What was moved after a reset. If one side has sums of several days and the other has not, the result has sums. */
+/** Subtract a reset from the usage. If only one of them has summed up several days, the result is summed up too. */
 export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now: number, own?: Period): DailyBytes {
   if (before === undefined) return all
   const negated = Object.fromEntries(Object.entries(before).map(([day, bytes]) => [day, -bytes]))
@@ -243,7 +241,7 @@ export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now
   return Object.fromEntries(Object.entries(exact).filter(([, bytes]) => bytes > 0))
 }
 
-/** Remove the resets of which no quota asks for anything any more. */
+/** The removals of resets that are too old to affect any quota period. */
 export const expiredResets = (resets: Iterable<Reset>, now: number): readonly RoleFact[] => [...resets]
   .filter(({ days }) => !mayCount(days, now))
   .map(({ row: { id, version: from } }) => ({ type: 'resource-removed', body: { id, from } }))

@@ -1,4 +1,4 @@
-/** What the role `accounts` needs from the state of the cluster: users, and what they have moved on all nodes. Pure. */
+/** What the role `accounts` tracks of the cluster: the users, and their traffic on all nodes. Pure. */
 import { USER } from '@hivemind/contracts'
 import {
   type Context, type FeedRow, type MemberRow, missing, type MissingFacts, type ResourceRow, type RoleFact,
@@ -24,7 +24,7 @@ export interface AccountsView {
   readonly users: readonly User[]
   /** The present resources of the users by id, to change them. */
   readonly rows: ReadonlyMap<string, ResourceRow>
-  /** The present state, which is no part of the view: usage comes every few seconds, and is looked at then. */
+  /** The latest usage. It changes every few seconds, so it is queried on demand, and does not produce a new view. */
   readonly present: LiveUsage
   readonly allowances: AllowanceQueue
   /** @throws if a node of the previous release would misread one of these users */
@@ -36,13 +36,13 @@ export type AccountsContext = Context<unknown, AccountsView>
 export interface Reporter { readonly node: string, readonly bytes: number }
 
 export interface LiveUsage {
-  /** Settings in which the same users have targets as in those of the proxies. */
+  /** A stand-in for the proxies' settings, which is only good for telling which users have any target. */
   readonly targets: () => TargetSettings
-  /** What a user has moved on all nodes since the last reset, by day. */
+  /** The traffic of a user on all nodes since the last reset, by day. */
   readonly usageOf: (user: Pick<User, 'name'>) => DailyBytes
-  /** The nodes that have reported it in a period, and their bytes; the one with most first. */
+  /** The nodes that have reported traffic of a user in a period, the largest share first. */
   readonly reportersOf: (user: Pick<User, 'name'>, period: Period, now: number) => readonly Reporter[]
-  /** What to write so that what was moved under a name until now no longer counts. */
+  /** The writes that set the usage under a name to zero. */
   readonly reset: (name: string, now: number) => readonly RoleFact[]
   /** The users with a quota about whom a node has reported something since the last call. */
   readonly takeReported: () => readonly User[]
@@ -52,7 +52,7 @@ export interface LiveUsage {
   readonly reportHealth: () => ReportHealth
   /** Nodes whose usage is unknown or may be out of date. */
   readonly missing: () => readonly MissingFacts[]
-  /** What to write to the log now, so that usage outlives its node: one node after the other, since each takes time. */
+  /** The writes that are due to save usage in the log. They are planned lazily, node by node, since that takes time. */
   readonly unsaved: (now: number) => Iterable<readonly RoleFact[]>
   readonly compaction: (now: number) => Compaction
 }
@@ -100,7 +100,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
   }
 }
 
-/** Nodes publish it, also those that are easier to break into, so it is checked. */
+/** A proxy is exposed to the internet and may be compromised, so its reports are validated. */
 const userBytes = z.object({ bytes: z.number().min(0), days: z.record(z.string(), z.number().min(0)) })
 const groupsWithTargets = z.array(z.string()).nullable()
 const ANY_TARGET = ['*:*']
@@ -111,11 +111,11 @@ class UsageTable implements LiveUsage {
   readonly #published = new Map<string, FeedRow>()
   /** The last usage that each node has published. It stays when a node withdraws it, until the log has it. */
   readonly #last = new Map<string, FeedRow>()
-  /** Those of which the log has everything. Thousands of users are not compared with it again. */
+  /** The reports that are completely saved in the log, and need not be compared with it again. */
   readonly #compared = new WeakSet<FeedRow>()
   /** What the log has, by the id of the resource. */
   readonly #saved = new Map<string, SavedUsage>()
-  /** The same by the name of the user; null when it has changed. */
+  /** An index of `#saved` by the name of the user; null until it is rebuilt after a change. */
   #savedByUser: ReadonlyMap<string, readonly SavedUsage[]> | null = null
   /** By the name of the user. */
   readonly #resets = new Map<string, Reset>()

@@ -31,7 +31,7 @@ export interface TargetSettings {
 
 const NAME = /^[a-z0-9_][a-z0-9._-]{0,62}$/
 
-/** @returns for each user, by name, what the proxies allow at that time */
+/** @returns what the proxies allow each user at that time, sorted by name */
 export function decideAccess (
   users: readonly User[], settings: TargetSettings, now: number
 ): readonly Access[] {
@@ -56,12 +56,16 @@ function decideOne (user: User, own: ReadKeys, settings: TargetSettings, now: nu
   return access
 }
 
-/** The last result for some settings, since mostly one user of thousands has changed. */
+/** The last result for each settings object. Usually only one of thousands of users has changed since. */
 const lastResults = new WeakMap<TargetSettings, {
   readonly users: readonly User[], readonly access: readonly Access[], readonly from: number, readonly until: number
 }>()
 
-/** @returns null when more changed than single users, whose keys are the same */
+/**
+ * The fast path: decide again only about changed users.
+ *
+ * @returns null if users were added or removed, a name or key has changed, or the last result has expired
+ */
 function updateLastResult (users: readonly User[], settings: TargetSettings, now: number): readonly Access[] | null {
   const last = lastResults.get(settings)
   if (last === undefined || last.users.length !== users.length || now < last.from || now >= last.until) return null
@@ -89,7 +93,7 @@ interface Decision {
   readonly access: Access
 }
 
-/** A change of one user must not cost reading and deciding about thousands. */
+/** Caches by user, so that a change of one user does not parse the keys of thousands again. */
 const parsedKeys = new WeakMap<User, ReadKeys>()
 const decisions = new WeakMap<User, Decision>()
 
@@ -110,9 +114,10 @@ export function keysOf (user: User): ReadKeys {
 }
 
 /**
- * The keys of a user that are not those of another one. A key belongs to one user, since it tells who logs in.
+ * The keys of a user, without those that another user has claimed first. The key identifies who logs in, so it can have
+ * only one owner.
  *
- * @param owners - names by key; those of the user are added
+ * @param owners - the owner of each key so far; the keys of this user are added
  */
 export function ownKeys (user: User, owners: Map<string, string>): ReadKeys {
   const { keys, problems } = keysOf(user)
@@ -147,7 +152,7 @@ function refusalOf (
 export const problemOfName = ({ name }: Pick<User, 'name'>): string | null =>
   NAME.test(name) ? null : `the name "${name}" is invalid; expected lower-case letters, digits, ".", "_" and "-"`
 
-/** Infinity for one that does not end by itself. */
+/** When a suspension ends; Infinity if it does not end by itself. */
 const suspensionEnd = ({ suspendedUntil }: User): number => expiryTime(suspendedUntil)
 
 /** Whether the role `accounts` refuses the user now. */

@@ -13,17 +13,17 @@ import { type DailyBytes, type OwnPeriods, type Period, periodAt } from './quota
 export const USAGE = 'ssh-usage'
 const TOTAL = 'node/bytes'
 
-/** Name of the fact about a user. A fact must not begin with a sign. */
+/** The name of the fact about a user. It gets a prefix where needed, because a fact cannot begin with an underscore. */
 export const usageFact = (user: string): string => user.startsWith('_') ? `user/${user}` : user
 
-/** What a user has moved through a node, in both directions, as the client's connections carried it. */
+/** The traffic of a user through one node, in both directions, as measured on the client's connections. */
 export interface UserUsage {
   /**
-   * Bytes by UTC day (YYYY-MM-DD) of the last 35 days. Days without traffic are absent. A node with thousands of users
-   * publishes sums of several days by the first of them, so that the sums of today, this week and this month are right.
+   * Bytes by UTC day (YYYY-MM-DD) for the last 35 days, without days that had no traffic. A node with thousands of
+   * users publishes `sumsByPeriod` instead.
    */
   readonly days: DailyBytes
-  /** Number of sessions, and bytes, since the node counts. */
+  /** The totals of sessions and bytes since the node began to count. */
   readonly sessions: number
   readonly bytes: number
 }
@@ -92,7 +92,7 @@ export const usageFacts = (
 export const totalOf = (users: Ledger['users']): number =>
   Object.values(users).reduce((sum, { bytes }) => sum + bytes, 0)
 
-/** All days if they fit. */
+/** The usage to publish: day by day if that fits into the topic, and otherwise as `sumsByPeriod`. */
 export function publishedUsage (
   users: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX, periods?: OwnPeriods
 ): Ledger['users'] {
@@ -102,8 +102,8 @@ export function publishedUsage (
 }
 
 /**
- * Sums of several days by the first of them, which are all that the quotas of this day and of later ones need. Days
- * before the present month, week and period of the user are absent.
+ * Compress daily usage without changing the total of any current period. Each day is added to the latest of
+ * `periodStarts` that is not after it. Days before all of them are dropped.
  */
 export function sumsByPeriod (days: DailyBytes, now: number, own?: Period): DailyBytes {
   const starts = periodStarts(now, own)

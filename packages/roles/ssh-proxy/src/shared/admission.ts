@@ -1,7 +1,7 @@
 /**
- * Decides whether a user has access now, or a person, the expiry or the quota is against it.
+ * Decides whether a user has access now, or is disabled, expired or over the quota.
  *
- * Pure: a node and the holder of the role `accounts` decide alike.
+ * Pure, so a proxy and the role `accounts` decide alike.
  */
 import { formatDecimalSize } from '@hivemind/system'
 import { expiryTime } from './expiry.ts'
@@ -9,7 +9,7 @@ import { bytesIn, type DailyBytes, namesFirstDay, type OwnPeriods, parseQuota, p
 import type { User } from './user.ts'
 
 
-/** `until`: when that ends by itself, in milliseconds; Infinity for never. */
+/** `until` is when the refusal ends by itself, in milliseconds since 1970; Infinity for never. */
 export type Admission =
   | { readonly admitted: true }
   | { readonly admitted: false, readonly cause: 'person' | 'expiry' | 'quota', readonly reason: string,
@@ -17,7 +17,7 @@ export type Admission =
 
 type Limits = Pick<User, 'enabled' | 'reason' | 'expires' | 'quota'>
 
-/** @param usage - what the user has moved on all nodes; null where that is not known, so that no quota is checked */
+/** @param usage - the user's traffic on all nodes; null to skip the check of the quota */
 export function isAdmitted (
   { enabled, reason, expires, quota }: Limits, usage: DailyBytes | null, now: number
 ): Admission {
@@ -35,7 +35,7 @@ export function isAdmitted (
   return refuse('quota', `quota of ${quota} used up: ${formatDecimalSize(used)}`, periodAt(limit.period, now).end)
 }
 
-/** Somebody may have written it without the commands. */
+/** Parse a stored quota, which may be invalid if somebody has written the resource directly. */
 export function quotaOf (text: string): ReturnType<typeof parseQuota> | 'invalid' {
   try {
     return parseQuota(text)

@@ -1,11 +1,10 @@
 /**
- * Allowances: how much a user with a quota may move through one proxy before that must report it.
+ * Allowances: how much traffic a user with a quota may cause on one proxy before the proxy must report it. Pure.
  *
- * A report is costly for the cluster, so proxies make one every few seconds. The role `accounts` broadcasts a share of
- * what is left of each quota, and a proxy reports at once when a user has moved that much. So reports get frequent just
- * when a quota is nearly used up. Without an allowance every byte is reported at once, so a lost broadcast is harmless.
- *
- * Pure.
+ * A report is costly for the cluster, so proxies normally make one only every few seconds. The role `accounts`
+ * broadcasts a share of what is left of each quota, and a proxy reports at once when a user has used that share. So
+ * reports become frequent just when a quota is nearly used up. Without an allowance every byte is reported at once, so
+ * a lost broadcast is harmless.
  */
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -14,12 +13,12 @@ import * as z from 'zod'
 export const ALLOWANCES = 'ssh-user-allowances'
 /** Users in one broadcast: it has at most 16 KiB. */
 const USERS_MAX = 200
-/** A node may send ten broadcasts a second, and withdrawals must find room. */
+/** The pause between broadcasts. A node may send only ten a second, and some must be left for withdrawals. */
 const PAUSE_MS = 400
-/** An allowance that still holds is repeated so seldom, for proxies that have missed it. */
+/** An allowance that is still valid is repeated after this time, for proxies that have missed it. */
 const REPEAT_MS = 30_000
 
-/** `version` is that of the user: another one may have another quota. */
+/** An allowance holds for one `version` of the user's resource, because the next version may have another quota. */
 const schema = z.array(z.object({ id: z.string().max(64), version: z.int().min(1), bytes: z.number().min(0) }))
   .max(USERS_MAX)
 export type Allowance = z.output<typeof schema>[number]
@@ -55,7 +54,7 @@ export class AllowanceQueue {
   }
 }
 
-/** What a proxy has heard. */
+/** The allowances that a proxy has received. */
 export class Allowances {
   readonly #heard = new Map<string, Allowance>()
 

@@ -62,7 +62,7 @@ function partsOf (date: string): Parts {
   return [larger, MONTHS.indexOf(words[named]?.slice(0, 3) ?? '') + 1, Math.min(first, second)]
 }
 
-/** Countries differ in what they write first. */
+/** Countries differ in whether the day or the month comes first. So accept a date only if it has a single reading. */
 function whichFirst (text: string, first: number, second: number, year: number): Parts {
   const [asDay, asMonth]: readonly Parts[] = [[year, second, first], [year, first, second]]
   if (asDay === undefined || asMonth === undefined || first === second || !isDay(...asMonth)) return asDay ?? [0, 0, 0]

@@ -24,7 +24,7 @@ const COMMENT_MAX = 128
 
 type FieldCheck = (fields: readonly Buffer[]) => string | null
 
-/** Number of fields by type, with the type itself, and what is wrong with them; null for nothing. */
+/** For each key type: its number of fields, including the type itself, and a check that returns a problem or null. */
 const TYPES: Readonly<Record<string, readonly [fields: number, problem: FieldCheck]>> = {
   'ssh-ed25519': [2, ([, point]) => point?.length === 32 ? null : 'it has an invalid length'],
   'ssh-rsa': [3, ([, , modulus]) => {
@@ -61,7 +61,7 @@ export const withoutRfc4716 = (text: string): string => text.replace(RFC_4716, (
   return `${blob} ${comment}${'\n'.repeat(block.split(/\r\n?|\n/).length - 1)}`
 })
 
-/** As it is stored. */
+/** A key as the line that is stored in the log. */
 export const lineOf = ({ from, type, blob, comment }: PublicKey): string =>
   `${from === undefined ? '' : `from="${from}"`} ${type} ${blob} ${comment}`.trim()
 
@@ -151,7 +151,7 @@ function takeBlob (words: string[], lines: string[]): Buffer {
 
 const lengthOf = (fields: readonly Buffer[]): number => fields.reduce((sum, { length }) => sum + 4 + length, 0)
 
-/** The complete fields at the beginning, each after its length. */
+/** Split a key into its length-prefixed fields. An incomplete last field is left out. */
 function fieldsOf (bytes: Buffer): readonly Buffer[] {
   const fields: Buffer[] = []
   let at = 0

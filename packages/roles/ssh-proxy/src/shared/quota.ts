@@ -1,8 +1,4 @@
-/**
- * Quotas: how many bytes a user may move in a day, week or month. All periods begin at midnight UTC.
- *
- * Pure.
- */
+/** Quotas: how many bytes a user may transfer in a day, week or month. All periods begin at midnight UTC. Pure. */
 import { parseSize } from '@hivemind/role'
 import { formatExactSize } from '@hivemind/system'
 

@@ -11,7 +11,7 @@ import type { User } from './user.ts'
 export const WITHDRAWN = 'ssh-user-withdrawn'
 /** Users in one broadcast: it has at most 16 KiB. */
 const USERS_MAX = 200
-/** The log is never so late, unless there is no quorum. */
+/** A broadcast that the log has not confirmed expires after this time, unless there is no quorum. */
 const HINT_MS = 60_000
 
 const hints = z.array(z.object({ id: z.string().max(64), version: z.int().min(1) })).max(USERS_MAX)

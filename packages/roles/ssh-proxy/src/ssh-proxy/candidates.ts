@@ -38,7 +38,7 @@ const RANKS: Readonly<Record<Config['order'], (node: Candidate) => readonly [num
   'newest-first': ({ joinedIndex }) => [-joinedIndex, 0],
   // In tenths, so that a single client does not change DNS.
   'least-used': ({ used, capacity }) => [Math.floor(used / capacity * 10), 0],
-  // The oldest of equal ones, so that the newest become empty and can be deleted.
+  // Among equally full nodes the oldest comes first, so that the newest become empty and can be deleted.
   'fill-first': ({ used, capacity, joinedIndex }) => [-used / capacity, joinedIndex]
 }
 
@@ -47,8 +47,8 @@ const OVERLOAD = 1.3
 const headroomOf = ({ used, capacity }: Candidate): number => Math.floor(capacity * OVERLOAD) - used
 
 /**
- * Name servers send each node in DNS the same number of clients. So leave out those that their share of a burst would
- * overfill, unless the others could take even fewer without them.
+ * DNS spreads a burst of clients evenly over the chosen nodes. So leave out the nodes that their share would overload,
+ * unless the remaining nodes could then take even fewer clients.
  */
 function withRoomForShare (nodes: readonly Candidate[], room: number): readonly Candidate[] {
   const headrooms = nodes.map(headroomOf).sort((one, other) => other - one)

@@ -14,7 +14,7 @@ import type { View } from './view.ts'
 const accessIn = ({ config, view }: Context<Config, View>): readonly Access[] =>
   decideAccess(view.users, config, Date.now())
 
-/** State of one node compared with what this one knows. */
+/** For each proxy, whether it has applied the same access as this node computes. */
 function syncRows (context: Context<Config, View>) {
   const digest = digestOfAccess(accessIn(context))
   return context.view.nodes().map(({ name, reachable, facts }) => ({

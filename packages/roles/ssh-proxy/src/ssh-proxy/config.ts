@@ -1,4 +1,4 @@
-/** Settings of the role. */
+/** Settings of the role `ssh-proxy`, and their values for one node. */
 import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
 import { GROUP } from '../shared/access.ts'
@@ -20,9 +20,9 @@ const OWN_ADDRESS = 'node'
 const address = z.string().refine(
   text => text === OWN_ADDRESS || ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address, or "node"'
 )
-/** Sessions of a node without a number of its own. */
+/** The default number of sessions with which a node is full. */
 const CAPACITY = 50
-/** As in release 0.1.1, since it cannot be set until an upgrade is finished. */
+/** The default is the fixed value of release 0.1.1, because the setting cannot be changed during an upgrade. */
 export const LOGIN_SECONDS = 30
 const connections = z.int().min(1).max(100_000)
 const megabits = z.number().min(0.001).max(1_000_000)
@@ -89,9 +89,9 @@ export const guardsAll = ({ deny = [], forwardLogDays }: Config): boolean =>
 const GROUPS_PUBLISHED_MAX = 100
 
 /**
- * Who has targets, for nodes that do not run the role.
+ * What a proxy publishes so that the role `accounts` can tell who has a target.
  *
- * @returns groups whose users have some; null for all users
+ * @returns the groups that have targets, or null if all users have some
  */
 export function groupsWithTargets ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] | null {
   const found = Object.keys(groups).filter(group => groups[group]?.length !== 0)
@@ -107,7 +107,11 @@ export const capacityOf = ({ capacity }: Pick<Config, 'capacity'>, node: string,
   (typeof capacity === 'object' ? valueFor(capacity, node) : capacity) ?? pool ?? CAPACITY
 export const bandwidthOf = ({ bandwidth }: Pick<Config, 'bandwidth'>, node: string): number =>
   (typeof bandwidth === 'object' ? valueFor(bandwidth, node) : bandwidth) ?? Infinity
-/** @param own - what to return for the address of the node */
+/**
+ * The address to listen on; undefined for all addresses.
+ *
+ * @param own - what to return if the setting is `node`
+ */
 export const addressOf = <Own>(
   { address }: Pick<Config, 'address'>, node: string, own: Own
 ): string | undefined | Own => {

@@ -71,5 +71,5 @@ export const role = defineRole({
   commands: reportCommands
 })
 
-/** For the catalogue: what is wanted in vain while no node holds this role. */
+/** For the catalogue: the resources that go unserved while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'user', noun: 'user', list: 'user list' }] }

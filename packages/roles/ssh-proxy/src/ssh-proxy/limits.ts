@@ -1,4 +1,4 @@
-/** Limits that keep one host or one key from taking a proxy away from the others. Pure. */
+/** Connection and session limits, so that one host or one key cannot exhaust a proxy. Pure. */
 import { siteOf } from '../shared/address-ranges.ts'
 
 export interface Limits {
@@ -9,8 +9,8 @@ export interface Limits {
 }
 
 /**
- * Those for a source are high, because an office behind NAT is one. A user has none: release 0.1.1 had none, and it
- * cannot be raised until an upgrade is finished.
+ * The limits for a source are high, because a whole office behind NAT is one source. Users are unlimited as in release
+ * 0.1.1, because an admin could not raise a limit until the upgrade is finished.
  */
 export const DEFAULT_LIMITS = { pendingPerSource: 50, sessionsPerSource: 250, sessionsPerUser: Infinity } as const
 
@@ -23,11 +23,11 @@ export interface Client { readonly source: string, readonly user: string }
 export type Entry<One> = { readonly refusal: string } | { readonly displaces: One | null }
 
 /**
- * Decide about a new connection. When there is no room, it displaces the oldest one of the site that has most
- * without a login. So hosts that only hold connections open cannot keep out another one.
- * A site is an IPv4 address or an IPv6 /48.
+ * Decide whether a new connection is accepted. On a full proxy, it displaces the oldest pending connection of the site
+ * that has most of them. So hosts that only hold connections open cannot lock others out. A site is an IPv4 address or
+ * an IPv6 /48.
  *
- * @param clients - the oldest first
+ * @param clients - all connections, the oldest first
  */
 export function decideEntry<One extends Client> (source: string, clients: readonly One[], limits: Limits): Entry<One> {
   const pending = clients.filter(({ user }) => user === '')
@@ -40,7 +40,7 @@ export function decideEntry<One extends Client> (source: string, clients: readon
   return { refusal: `the proxy has ${clients.length} connections, ${pending.length} of them without a login` }
 }
 
-/** @returns why a user gets no further session; null if he does */
+/** @returns why a user gets no further session, or null if the limits allow one */
 export function sessionRefusal ({ source, user }: Client, clients: readonly Client[], limits: Limits): string | null {
   const sessions = clients.filter(client => client.user !== '')
   if (sessions.filter(client => client.user === user).length >= limits.sessionsPerUser)

@@ -1,4 +1,7 @@
-/** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
+/**
+ * The reconcile loop of the role `ssh-proxy`. It turns users and settings into the files of sshd, has the listener
+ * reload them, and publishes what this node has applied. Access is always withdrawn before new access is granted.
+ */
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -94,18 +97,18 @@ export class SshProxy {
   }
 
   /**
-   * Somebody was disabled: end the sessions before the log says so. Other proxies could send this too, and keep users
-   * out; so only a voter is believed.
+   * Handle the broadcast that users were disabled, by ending their sessions before the log arrives. Only a voter is
+   * trusted, because a compromised proxy could otherwise lock users out.
    */
   withdraw (value: unknown, from: Self, { view, again }: ProxyContext): void {
     if (!view.isVoter(from.id)) return
     const names = this.#withdrawals.receive(value, view.rows, Date.now())
     if (names.size === 0) return
     for (const connection of readState()?.connections ?? []) if (names.has(connection.user)) endSession(connection)
-    again(Date.now()) // So that they cannot come back.
+    again(Date.now()) // Remove their keys too, so that they cannot log in again.
   }
 
-  /** Another proxy could send this too, to delay reports. */
+  /** Handle a broadcast of allowances. Only a voter is trusted, because a compromised proxy could delay reports. */
   allow (value: unknown, from: Self, { view }: ProxyContext): void {
     if (view.isVoter(from.id)) this.#statistics.allowances.receive(value, view.rows)
   }
@@ -198,7 +201,9 @@ export class SshProxy {
   }
 }
 
-/** A listener that is asked to stop ends its sessions. One that is killed leaves them to the next. */
+/**
+ * Replace a listener of another version. SIGTERM would end its sessions, while SIGKILL leaves them to its successor.
+ */
 async function replaceOldListener ({ process, signal }: ProxyContext): Promise<void> {
   const state = readState()
   if (state === null || state.version === LISTENER_VERSION) return

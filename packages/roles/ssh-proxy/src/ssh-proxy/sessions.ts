@@ -1,4 +1,7 @@
-/** Connections of this node, which the listener saves in a file and the role reads. */
+/**
+ * The files through which the role and its listener process communicate. The role writes keys and settings, and the
+ * listener writes its state, with all open connections.
+ */
 import { createHash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import type { AdminNetwork } from '@hivemind/contracts'
@@ -64,7 +67,7 @@ export interface ListenerSettings extends Partial<Limits> {
   readonly forwardLogDays?: number | undefined
 }
 
-/** sshd needs it when it runs as root. systemd removes it whenever the machine's own sshd stops. */
+/** sshd needs /run/sshd when it runs as root. systemd removes that whenever the machine's own sshd stops. */
 export function makeRuntimeDirectory (): void {
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
 }

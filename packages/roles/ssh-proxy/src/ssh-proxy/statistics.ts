@@ -1,4 +1,4 @@
-/** Publishes how full this node is, and what its users have moved. */
+/** Publishes the load of this node, which decides whether DNS offers it, and the traffic of its users for quotas. */
 import { CONNECTIONS, publishFacts } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { totalOf, USAGE, usageFacts } from '../shared/accounting.ts'
@@ -10,7 +10,7 @@ import { addressOf, bandwidthOf, capacityOf, type Config, isAccepting } from './
 import { readState } from './sessions.ts'
 import type { View } from './view.ts'
 
-/** The program in `processes`. */
+/** The name of the listener among the role's `processes`. */
 export const PROGRAM = 'sshd'
 
 /** The bandwidth is measured over about this time, so that a short transfer does not make a node full. */
@@ -25,7 +25,9 @@ const USAGE_MS = 5_000
 
 type ProxyContext = Context<Config, View>
 
-/** Only logins are load: anybody can open connections, and would have the role `fleet` order machines. */
+/**
+ * Only logged-in sessions count as load. Otherwise anybody could make `fleet` order machines by opening connections.
+ */
 const countSessions = (): number | undefined => readState()?.connections.filter(({ user }) => user !== '').length
 
 export class Statistics {
@@ -46,7 +48,7 @@ export class Statistics {
 
   /** How full the node was last; null before it has served. */
   get load (): Load | null { return this.#load }
-  /** What all users have moved; null before it is counted. */
+  /** The total traffic of all users; null before the first count. */
   get bytes (): number | null { return this.#totals.at(-1)?.bytes ?? null }
 
   /** Publish everything again: facts are withdrawn when the role stops. */
@@ -98,7 +100,7 @@ export class Statistics {
     })
   }
 
-  /** Count what the users have moved, and publish it for quotas. */
+  /** Count and publish the users' traffic: at an interval, and at once when a user has exceeded the allowance. */
   async publishUsage (context: ProxyContext): Promise<void> {
     if (performance.now() - this.#countedMs < USAGE_MS && !await this.#isAllowanceUsed(context)) return
     this.#countedMs = performance.now()
@@ -125,7 +127,7 @@ export class Statistics {
     this.#totals = [...this.#totals.filter(total => total.ms > ms - BANDWIDTH_MS), { ms, bytes }]
   }
 
-  /** In both directions together. Users who were removed may have taken their bytes with them. */
+  /** The recent megabits a second, in both directions together. The total can drop when users are removed. */
   #megabits (): number {
     const [first, last] = [this.#totals[0], this.#totals.at(-1)]
     if (first === undefined || last === undefined || first === last) return 0

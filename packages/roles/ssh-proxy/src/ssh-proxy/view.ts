@@ -33,11 +33,11 @@ export interface View {
   readonly users: readonly User[]
   /** The present resources of the users by id, to change them. */
   readonly rows: ReadonlyMap<string, ResourceRow>
-  /** The present rows. They are no part of the view: what other nodes publish must not make this one reconcile. */
+  /** What each proxy has applied. It is a function, so that the reports of other nodes do not produce a new view. */
   readonly nodes: () => readonly NodeRow[]
   /** Part of the view, so that the users are applied as soon as a quorum has confirmed them. */
   readonly degraded: boolean
-  /** Nodes with room for new clients; no part of the view either. */
+  /** The nodes with room for new clients. It is a function for the same reason as `nodes`. */
   readonly candidates: (own: Load) => readonly Candidate[]
   readonly isVoter: (node: string) => boolean
   readonly capabilities: () => readonly string[]
@@ -54,7 +54,9 @@ export interface View {
   readonly adminNetworks: readonly AdminNetwork[]
 }
 
-/** Each change costs what it touches: users that did not change stay the same objects. */
+/**
+ * The view is updated incrementally. Unchanged users stay the same objects, on which the caches of `access.ts` rely.
+ */
 export const trackView = (): StateTracker<View> => new ViewTracker()
 
 class ViewTracker implements StateTracker<View> {

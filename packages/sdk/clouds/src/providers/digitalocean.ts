@@ -69,7 +69,9 @@ function servers (http: HttpClient): Provider {
 
 const numberOrName = (text: string): number | string => /^\d+$/.test(text) ? Number(text) : text
 
-/** An order cannot name a firewall. One that has a tag of the droplet protects it from its start. */
+/**
+ * A request for a droplet cannot name a firewall. So both get the same tag, which protects the droplet from its start.
+ */
 async function tagOfFirewall (http: HttpClient, id: string): Promise<string> {
   const tag = `hivemind-firewall:${id}`
   const path = `/firewalls/${encodeURIComponent(id)}`

@@ -48,7 +48,7 @@ const floating = z.object({
 /** The name of each list, in its path and in its answer. */
 const ATTACHMENTS = { 'ssh key': 'ssh_keys', firewall: 'firewalls', network: 'networks' } as const
 
-/** Budgets take an hour to cost this part of a month. Hetzner reaches its monthly price in fewer hours. */
+/** Budgets divide a monthly price by this many hours. Hetzner reaches its monthly price in fewer hours. */
 const HOURS = 672
 
 export const hetzner: Cloud = { title: 'Hetzner Cloud', url: 'https://api.hetzner.cloud/v1', servers, addresses, power }

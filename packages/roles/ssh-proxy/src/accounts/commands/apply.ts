@@ -20,7 +20,7 @@ const input = z.strictObject({
   tags: z.record(z.string(), z.string()).default({}).describe('Tags of new users.')
 })
 
-/** An order, and the user that it is about. */
+/** A requested change, with the existing user of that name, if any. */
 type Step = z.output<typeof order> & { readonly user: User | undefined, readonly row: ResourceRow | undefined }
 
 export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (given, context) => {
@@ -49,7 +49,10 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (give
   return { refused, isWritten: true } satisfies UserBatchAnswer
 }, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ users }) => `${users.length} users` })
 
-/** As the commands for single users check them, but against all as they will be: so a key can change hands. */
+/**
+ * Run the checks of the single-user commands on a whole batch. Keys are checked against the state after the batch, so
+ * that a key can pass from one user to another.
+ */
 export function problemsOf (steps: readonly Step[], users: readonly User[]): UserBatchAnswer['refused'] {
   const named = new Set(steps.map(({ name }) => name))
   const owners = new Map<string, string>()
@@ -76,7 +79,7 @@ function factOf ({ name, settings, user, row }: Step, newTags: Readonly<Record<s
   }
   const { id, version: from, tags, parent, keys } = row
   if (settings === null) return { type: 'resource-removed', body: { id, from } }
-  // Only a new limit ends a suspension.
+  // Only a changed limit ends a suspension, so `changeOf` gets only the fields that differ.
   const limits = Object.entries(settings).filter(([field, value]) => value !== user[field as keyof User])
   const definition = { ...row.definition, ...changeOf(Object.fromEntries(limits), user), ...settings }
   return { type: 'resource-changed', body: { id, from, name, definition, tags, parent, keys } }

@@ -10,7 +10,7 @@ import { type FileProblem, readUserFile } from '../import/user-file.ts'
 import type { AccountsView } from '../view.ts'
 
 
-/** Refused lines that the answer lists, and notes. */
+/** The answer lists at most this many refused lines, and as many notes. */
 const LISTED_MAX = 1_000
 
 export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
@@ -23,7 +23,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   const dryRun = isTrial || context.dryRun
   const { users, rows } = context.view
   const read = readUserFile(file, name, ignore)
-  await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
+  await nextTurn() // Parsing thousands of keys takes long, so let the agent's messages through in between.
   const plan = planImport(read, users)
   context.view.requireUnderstood(plan.steps.map(({ fields }) => fields))
   const refused: FileProblem[] = [...plan.refused]
@@ -45,7 +45,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   }
 }, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name })
 
-/** A user that somebody else changes at the same time is refused, and taken by the next import. */
+/** The write for one user. The log refuses it after a concurrent change, and repeating the import then applies it. */
 function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {
   const row = rows.get(user?.id ?? '')
   if (row === undefined) {

@@ -1,7 +1,6 @@
 /**
- * Commands of `hivemind user` that change the users of the proxies. Only the role `accounts` may do that.
- *
- * `hivemind user usage`: what users have moved.
+ * The commands of `hivemind user` that the role `accounts` answers: `user usage`, and all that change users. The
+ * proxies cannot write users, and answer the other commands (`ssh-proxy/commands.ts`).
  */
 import { USER, type UserDefinition } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound } from '@hivemind/role'
@@ -21,7 +20,7 @@ import type { AccountsContext, AccountsView } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
 
-/** What a user has moved, and how much is left. */
+/** The traffic of a user in the current period, and how much of the quota is left. */
 function usageRow (user: User, { present }: AccountsView, now: number) {
   const days = present.usageOf(user)
   const quota = user.quota === '' ? null : parseQuota(user.quota)
@@ -66,7 +65,7 @@ async function findUser (name: string, { resources }: AccountsContext) {
   return row
 }
 
-/** The proxies have the targets in their settings; here it is only known who has any. */
+/** Describe a user without targets. Those are settings of the proxies, and this role only knows who has any. */
 function answerFor (user: User, context: AccountsContext) {
   const { users, present } = context.view
   const { targets: _targets, ...answer } = describeUser(user, users, present.targets(), Date.now())
@@ -154,7 +153,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     async ({ name }, context) => {
       await findUser(name, context)
       await resetUsage([name], context)
-      // Only the suspension of a quota has an end.
+      // A reset lifts only a suspension for a used-up quota, which is the only kind that has an end date.
       return await change(name, context, user =>
         user.suspendedUntil === '' ? {} : { suspended: '', suspendedUntil: '' }
       )

@@ -70,11 +70,15 @@ export function planImport (file: UserFile, present: readonly User[]): ImportPla
 
 const commentsOf = (user: User): readonly string[] => [...new Set(keysOf(user).keys.map(({ comment }) => comment))]
 
-/** Comments that name a person, and not one of his computers: a mail address, or several words. */
+/** The key comments that identify a person rather than a computer: a mail address, or several words. */
 const personsOf = (user: User): readonly string[] => [...new Set(commentsOf(user).flatMap(comment =>
   /^\S+@\S+\.(?!(?:local|localdomain|lan|home)\b)[a-z]+(?!\S)|^[^@\s]+ .+/.exec(comment.toLowerCase())?.[0] ?? []))]
 
-/** @returns why comments that begin alike must not make one user; null if they may */
+/**
+ * Comments such as `ada@a.com` and `ada@b.com` give the same user name.
+ *
+ * @returns why they must not be joined, or null
+ */
 function mergeProblem (next: User, present: User | null): string | null {
   const persons = personsOf(next)
   if (persons.length <= Math.max(1, present === null ? 0 : personsOf(present).length)) return null
@@ -91,7 +95,7 @@ function keyNotes ({ name, user, fields }: ImportStep, isByComment: boolean): re
     .map(({ fingerprint }) => `removes a key of ${name}: ${fingerprint}`)
 }
 
-/** The keys of a user, and those of the file that he does not have yet, or has with another from=. */
+/** Add the keys of a file to those of a user. A known key with another `from=` replaces its old line. */
 function allKeys (user: User, added: readonly string[] = []): string[] {
   const present = new Map(keysOf(user).keys.map(key => [key.blob, key]))
   const news = added.flatMap(line => parsePublicKeys(line))
@@ -101,9 +105,9 @@ function allKeys (user: User, added: readonly string[] = []): string[] {
 }
 
 /**
- * Names by the keys that their users have before and after the import. Other keys may move to another user of the file.
+ * The owner of each key that stays with its user. All other keys are free to pass to another user of the file.
  *
- * @param imported - users as their rows want them, by name
+ * @param imported - the users as the file describes them, by name
  */
 function ownersOfKept (present: readonly User[], imported: ReadonlyMap<string, User>): Map<string, string> {
   const owners = new Map<string, string>()
@@ -119,8 +123,8 @@ const changedFields = (user: User, fields: Partial<UserDefinition>): Partial<Use
     !isDeepStrictEqual(user[field as keyof User], value)))
 
 /**
- * Fields that go with others: a person who sets a limit decides anew about its suspension, and about a reason. Only the
- * suspension of a quota has an end, and a new expiry leaves it as it is.
+ * Complete a change with the fields that it implies. Enabling a user clears the reason for disabling. A new quota lifts
+ * any suspension. A new expiry lifts one too, unless it is for a used-up quota, which shows in `suspendedUntil`.
  */
 export const changeOf = (
   fields: Partial<UserDefinition>, { suspendedUntil }: Pick<User, 'suspendedUntil'>

@@ -18,7 +18,9 @@ export interface FileProblem { readonly line: number, readonly name: string, rea
 export interface UserFile {
   readonly users: readonly FileUser[]
   readonly problems: readonly FileProblem[]
-  /** Whether users keep their other keys: one authorized_keys of many does not have all. */
+  /**
+   * Whether users keep their other keys. This holds for authorized_keys, which may be only one of several such files.
+   */
   readonly addsKeys: boolean
   /** Whether the comments of keys have named the users. */
   readonly isByComment: boolean
@@ -59,7 +61,7 @@ export function readUserFile (text: string, name?: string, ignored: readonly str
 
 type Collected = Pick<UserFile, 'users' | 'problems'>
 
-/** Otherwise a key that two rows share by mistake would go to the user whose row can be read. */
+/** Refuse a user whose key is also in another user's invalid row. The key would otherwise go to the wrong person. */
 function withoutKeysOfBadRows ({ users, problems }: Collected, rows: readonly UserRow[]): Collected {
   const bad = new Map(problems.map(problem => [problem.line, problem]))
   const held = new Map(rows.flatMap(({ line, fields: { key } }) => blobsIn(key).map(blob => [blob, line] as const))
@@ -75,7 +77,7 @@ function withoutKeysOfBadRows ({ users, problems }: Collected, rows: readonly Us
 
 const blobsIn = (text: string): string[] => text.match(/AAAA\S+/g) ?? []
 
-/** Without its bad row, a user would lose the key or miss the limit that is in it. */
+/** Skip all rows of a user who has an invalid row. A partial import would drop the key or the limit in that row. */
 function wholeUsers ({ users, problems }: Collected): Collected {
   const bad = new Map(problems.map(({ name, line }) => [name, line]))
   const held = users.filter(({ name }) => bad.has(name)).map(({ line, name }) =>
@@ -158,7 +160,7 @@ function isEnabled (text: string, column: 'enabled' | 'disabled'): boolean {
   throw new Error(`expected yes or no for "${column}"; found "${text.slice(0, 40)}"`)
 }
 
-/** Errors of parsers say what they expect. */
+/** Run a parser whose error messages continue the word "expected", and complete them. */
 export function expected<Value> (parse: () => Value): Value {
   try {
     return parse()

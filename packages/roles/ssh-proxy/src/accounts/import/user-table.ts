@@ -1,4 +1,7 @@
-/** Reads the columns of a table of users, and finds those that it would lose. Pure. */
+/**
+ * Recognises the columns of a table of users. An unknown column may restrict access, and skipping it could admit
+ * somebody by mistake. So the import fails if a column looks like that, until it is renamed or ignored. Pure.
+ */
 import { parseTable, type Table, type TableRow } from '@hivemind/role'
 
 const PERIOD = 'daily|weekly|monthly|(?:per|a|/) ?(?:day|week|month)'
@@ -25,7 +28,7 @@ const PLAIN_WIDTH = 6
 const IMPORTANT = new RegExp(String.raw`expir|valid|until|\bends?\b|quota|limit|abled|activ|status|block|lock|suspend|` +
   'banned|revok|cancel|delet|key|group|offboard|terminat', 'i')
 
-/** A column that is a tick or its absence may be about access whatever its heading says, and in any language. */
+/** A column of yes and no, in any language, may be about access whatever its heading says. */
 const FLAG = /^(?:|yes|no|y|n|true|false|x|ja|nein|nee|wahr|falsch|oui|non|vrai|faux|s[ií]|verdadero|falso)$/i
 
 /** Dates and amounts may be an end or a quota under any heading: `31.01.2027`, `Jan 31, 2027`, `50`, `1,5 GB/month`. */
@@ -73,7 +76,7 @@ export function readUserTable (text: string, ignored: readonly string[]): UserTa
 const shown = (at: number, heading: string): string =>
   heading === '' ? `${at + 1}` : JSON.stringify(heading.slice(0, 60))
 
-/** A header that was not recognised must not have its columns read by their places. */
+/** A table without a header is read by position. Refuse one that seems to have an unrecognised header, or no keys. */
 function checkPlain ({ rows }: Table<Column>): void {
   const header = rows.find(({ cells }) => cells.some(cell => COLUMNS.key.test(cell)))
   if (header !== undefined && !header.fields.key.includes('AAAA'))

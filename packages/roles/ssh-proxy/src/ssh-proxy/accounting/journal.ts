@@ -1,8 +1,8 @@
 /**
- * The journal of the accounting, in the role's directory: a file for each session, and the ledger.
+ * Counts the traffic of sessions, with a journal in the role's directory: a file for each session, and the ledger.
  *
- * The listener writes the user of a session when he logs in, and the session's shell its bytes when it has ended. The
- * role counts both, and deletes a file only after the ledger with its last bytes is on disk.
+ * The listener appends the user to a session's file at the login, and the session's shell appends the bytes at its end.
+ * The role adds these to the ledger, and deletes a file only after the ledger with its last bytes is on disk.
  */
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
@@ -66,10 +66,10 @@ export class Accounting {
   /** Sessions that had ended when they were counted last. */
   #complete: ReadonlySet<string> = new Set()
 
-  /** Count what all sessions have moved until now. */
+  /** Add the traffic of all sessions up to now to the ledger. */
   async count (users: ReadonlySet<string>, now: number, log: Context<unknown>['log']): Promise<Ledger> {
     this.#ledger ??= readLedger()
-    // In this order: a session that has a file and is not open any more has written everything.
+    // List the files before the connections: a session that has a file, and is not open afterwards, is complete.
     const ids = await readdir(DIRECTORY).catch(() => [])
     const connections = new Map((readState()?.connections ?? []).map(one => [one.id, one]))
     const ended = ids.filter(id => !connections.has(id))
@@ -80,7 +80,7 @@ export class Accounting {
     return this.#ledger
   }
 
-  /** What some users have moved since the last count, by name. It is cheap enough for several times a second. */
+  /** The traffic of some users since the last count, by name. This is cheap enough to run several times a second. */
   async uncounted (isWanted: (user: string) => boolean, log: Context<unknown>['log']): Promise<Map<string, number>> {
     const moved = new Map<string, number>()
     if (this.#ledger === null) return moved

@@ -1,6 +1,8 @@
 /**
- * The unix socket on which the programs of a session ask the listener, with one line: its PAM rule at the login
- * (`login SESSION`), and its guard (`connect SESSION ADDRESS PORT`). SESSION is their process group.
+ * The Unix socket on which the helper programs of a session ask the listener for a decision. A request is one line, in
+ * which SESSION is the process group of the session:
+ * - `login SESSION` comes from the PAM rule. The answer is the text of a refusal, or empty.
+ * - `connect SESSION ADDRESS PORT` comes from the guard. The answer is `yes` or `no`.
  */
 import { chmodSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -9,7 +11,7 @@ import { FILES } from '../sessions.ts'
 import type { Target } from './targets.ts'
 
 export interface RequestHandlers {
-  /** @returns what to tell a client who has proved that he has a key; null to let him in */
+  /** @returns the refusal to show to a client that has proved its key, or null to allow the login */
   readonly login: (pid: number) => string | null
   readonly connect: (pid: number, to: Target) => Promise<boolean>
 }

@@ -11,7 +11,7 @@ export const ownAddresses = (): readonly string[] =>
 const resolved = async ({ host, port }: Target): Promise<readonly Target[]> =>
   (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => ({ host: address, port }))
 
-/** Whether targets permit an address, also as that of a name among them. */
+/** Whether the targets permit an address, either directly or because one of their names resolves to it. */
 export async function mayConnect (
   targets: readonly Target[], to: Target, networks: readonly AdminNetwork[]
 ): Promise<boolean> {

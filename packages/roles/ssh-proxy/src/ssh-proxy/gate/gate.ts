@@ -1,4 +1,10 @@
-/** The connections of the listener: who gets an sshd, who may log in and where to, and whose session ends. */
+/**
+ * The access control of the listener, for the whole life of a connection.
+ *
+ * `accept` applies the connection limits and starts an sshd. When that sshd logs a login, `#admit` checks the key and
+ * the session limits. `connect` decides each forward of a guarded session (`guard.ts`), and `apply` ends the sessions
+ * that new keys or settings no longer permit.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -21,16 +27,18 @@ import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lin
 import { logForward, logLogin } from './logs.ts'
 import { denies, hasManyHosts, isPattern, isUnchecked, lostTargets, parseTarget, type Target } from './targets.ts'
 
-/** How often it looks whether connections of an earlier listener have ended, which it gets no event for. */
+/** The sessions of an earlier listener are not child processes, so their end is detected by polling this often. */
 const ADOPTED_MS = 1_000
 
 /**
- * What sshd writes when a client has logged in. It does not escape line ends in what clients send, so a client can
- * forge this line. He cannot keep sshd from writing the true one, which comes before any forwarding.
+ * What sshd logs after a login. sshd does not escape line ends in what clients send, so a client can forge this line.
+ * But it cannot suppress the real line, which comes before any forwarding.
  */
 const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43})$/
 
-/** What it writes before it verifies a signature. PAM is not told the key; this only chooses its text. */
+/**
+ * What sshd logs before it verifies a signature. PAM is not told the key, so this line selects the text of a refusal.
+ */
 const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 
 /** Output of a program is kept by the agent. */
@@ -70,7 +78,7 @@ export class Gate implements RequestHandlers {
   /** Only a guard sees where a session connects to. */
   get #needsGuards (): boolean { return this.#denied.length > 0 || this.#logsForwards }
 
-  /** Continue with the connections of an earlier listener. Those without a user could not be followed. */
+  /** Take over the sessions of an earlier listener. Pending logins are ended, because their output cannot be read. */
   adopt (connections: readonly Connection[]): void {
     for (const connection of connections) {
       if (startOf(connection.pid) !== connection.start) continue
@@ -136,7 +144,7 @@ export class Gate implements RequestHandlers {
 
   async #forwardRefusal ({ line, key }: Session, to: Target): Promise<string | null> {
     if (denies(this.#denied, to)) return 'the setting "deny" names it'
-    // sshd has read this very line. Without a pattern for the port, it has found the name among the targets.
+    // Unless a pattern covers this port, sshd itself has already matched the destination against the key's targets.
     if (!isUnchecked(grantOf(line).targets, to.port)) return null
     const { targets } = grantOf(this.#lines.get(key) ?? '')
     return await mayConnect(targets, to, this.#networks) ? null : 'no target names it'
@@ -178,7 +186,7 @@ export class Gate implements RequestHandlers {
     this.#versions.set(pid, [this.#lines])
     this.#sessions.set(pid, session)
     this.#changed()
-    child.on('close', () => { // After the last line of its output.
+    child.on('close', () => { // This event comes after the last line of output.
       if (!this.#dismissed.delete(pid) && this.#sessions.get(pid)?.user === '')
         logLogin('failed', session.from, 'closed without a login')
       this.#sessions.delete(pid)
@@ -194,7 +202,7 @@ export class Gate implements RequestHandlers {
     })
   }
 
-  /** sshd may have read a line of which the listener was not told yet. */
+  /** The line of a key in the file on disk, which sshd may have read before the listener was told to reload. */
   #lineOf (key: string): string | undefined {
     const keys = readFileSync(FILES.authorizedKeys, 'utf8')
     return (keys === this.#keys ? this.#lines : readLines(keys, this.#lines)).get(key)
@@ -208,7 +216,7 @@ export class Gate implements RequestHandlers {
     return sessionRefusal({ source: session.source, user }, this.#clients(), this.#limits)
   }
 
-  /** PAM only explains a refusal, and is not always there. This enforces it. */
+  /** Accept or end a session whose sshd has logged a login. PAM only explains refusals; they are enforced here. */
   #admit (pending: Session, key: string): void {
     const versions = this.#versions.get(pending.pid)
     this.#versions.delete(pending.pid)

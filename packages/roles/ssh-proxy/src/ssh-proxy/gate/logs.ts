@@ -1,9 +1,7 @@
 /**
- * The file `logins.log`, for fail2ban: a line for each connection. It has no text that a client chose, so nobody can
- * have another address banned.
- *
- * The log of forwards, with which an owner answers a complaint: a file for each day (UTC), and a line for each
- * connection. The guard reports the address, so the log has no text that a client chose.
+ * Two logs of the listener. Neither contains text that a client has chosen, so no client can incriminate another.
+ * - `logins.log` has a line for each connection, for fail2ban.
+ * - `forwards/` has a file for each UTC day and a line for each forward, for answering complaints about abuse.
  */
 import { appendFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +12,7 @@ import type { Target } from './targets.ts'
 
 const LOGIN_LOG_BYTES_MAX = 5_000_000
 
-/** `refused` is for the owner of a known key and for limits, and must get nobody banned. */
+/** Only `failed` should lead to a ban. `refused` means a known key without access, or a limit. */
 type Outcome = 'accepted' | 'refused' | 'failed'
 
 export function logLogin (outcome: Outcome, address: string, detail: string): void {

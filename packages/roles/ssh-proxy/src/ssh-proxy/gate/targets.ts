@@ -1,8 +1,11 @@
 /**
- * Decides which addresses the targets of a user permit.
+ * Decides which addresses the targets of a user permit. Pure.
  *
- * sshd compares names as text, and knows nothing of the addresses behind them. So a target that stands for many hosts
- * or a range of ports (a pattern) is `*` for sshd, and `guard.ts` has each address decided here. Pure.
+ * sshd compares targets only as text. So a pattern, which is a target for many hosts or for a range of ports, is passed
+ * to sshd as `*`, and the guard (`guard.ts`) has each address checked here.
+ *
+ * Loopback, link-local and metadata addresses, and those of admin-only applications, are called closed: a wider range
+ * that happens to contain them does not permit them.
  */
 import {
   type AddressRange, type AdminNetwork, closedRangeOf, closedRanges, containsRange, parseRange, throughNat64
@@ -61,7 +64,7 @@ export const isUnchecked = (targets: readonly Target[], port: string): boolean =
 export const isDeniable = (text: string): boolean =>
   isTarget(text) && (text.startsWith('*:') || parseRange(parseTarget(text).host) !== null)
 
-/** Here `*` is every address, and one of IPv4 is also denied by way of NAT64. */
+/** Whether the setting `deny` covers a destination. Here `*` is every address, and IPv4 includes its NAT64 form. */
 export const denies = (denied: readonly Target[], to: Target): boolean => denied.some(target => {
   const { host } = target
   const ranges = host.includes(':') ? [host] : [host, throughNat64(host.includes('/') ? host : `${host}/32`)]
@@ -100,8 +103,8 @@ export function permits (
 }
 
 /**
- * The ranges among the targets that contain closed addresses, which they do not open. An admin who has named one of
- * these in a target of its own knows that.
+ * The targets that deserve a notice, because their range contains closed addresses that it does not open. There is no
+ * notice if another target names such an address, since the admin then knows the rule.
  */
 export function partlyClosed (texts: readonly string[], networks: readonly AdminNetwork[]): readonly string[] {
   const ranges = texts.map(text => parseRange(parseTarget(text).host))

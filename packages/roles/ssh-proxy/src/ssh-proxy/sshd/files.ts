@@ -1,8 +1,4 @@
-/**
- * Contents of the files of the role's own sshd.
- *
- * Pure.
- */
+/** Renders the files of the role's own sshd: authorized_keys, the refused keys, and sshd_config. Pure. */
 import type { Access } from '../../shared/access.ts'
 import { isPattern, parseTarget, permitOpenOf } from '../gate/targets.ts'
 import type { PamService } from '../system-accounts/pam.ts'
@@ -18,26 +14,26 @@ export interface SshdPaths {
 
 /** How users log in. */
 export interface Login {
-  /** The account of all users; null if each has his own. */
+  /** The account that all users share; null if each user has an account. */
   readonly account: string | null
   /** Null without PAM. Some releases of sshd have a setting for the name of the service. */
   readonly pam: { readonly service: PamService, readonly hasSetting: boolean } | null
-  /** Whether PAM tells the owner of a key why he is refused. */
+  /** Whether PAM tells the owner of a key the reason for a refusal. */
   readonly explains: boolean
 }
 
 /** What sshd permits at all. */
 export interface SshdRules { readonly targets: readonly string[], readonly loginSeconds: number }
 
-/** An agent offers all its keys, one after the other. sshd would give up after six. */
+/** An ssh-agent offers all its keys in turn, and by default sshd would give up after six. */
 const KEYS_OFFERED_MAX = 32
 
-/** A change of one user must not cost writing the lines of thousands. */
+/** A cache, so that a change of one user does not render the lines of thousands again. */
 const written = new WeakMap<Access, string>()
 
 /**
- * The lines of authorized_keys, for each user one text: options, type, key, user, and a space that ends the name.
- * Forwarding to the user's targets is all that they permit. sshd knows no ranges, so these follow for the listener.
+ * The lines of authorized_keys, as one string for each user. A line has options, type, key, user and a remark, and
+ * permits only forwarding to the user's targets. sshd knows no ranges, so the remark has them for the listener.
  */
 export const authorizedKeys = (access: readonly Access[]): readonly string[] => access.map(one => {
   const before = written.get(one)
@@ -54,8 +50,9 @@ export const authorizedKeys = (access: readonly Access[]): readonly string[] => 
 })
 
 /**
- * For a machine without a guard. A pattern must not stay beside names, since sshd would permit the names of other users
- * by it. A user who has only patterns keeps them, so that the listener tells him why he is refused.
+ * Drop the patterns from the targets, on a machine where no guard works. Through a pattern, sshd would permit the
+ * targets of other users. A user who has only patterns keeps them, so that the listener refuses the login with a
+ * reason.
  */
 export const withoutPatterns = (access: readonly Access[]): readonly Access[] => access.map(one => {
   const targets = one.targets.filter(target => !isPattern(parseTarget(target)))
@@ -63,21 +60,25 @@ export const withoutPatterns = (access: readonly Access[]): readonly Access[] =>
 })
 
 /**
- * Lines that permit nothing, with the reason as their remark. With them sshd has a client prove that he has the key,
- * before PAM tells him the reason. A key with `from=` has one too, which counts when he comes from elsewhere.
+ * Lines for refused keys, which permit nothing and have the reason as their remark. They let sshd verify that a client
+ * owns the key before PAM reveals the reason. A key with `from=` has such a line too, for logins from elsewhere.
  */
 export const refusedKeys = (access: readonly Access[]): string => access.flatMap(({ name, keys, refusal }) => keys
   .filter(({ from }) => (refusal !== null || from !== undefined) && !/[^\w.-]/.test(name))
   .map(({ type, blob }) => `restrict ${type} ${blob} ${name} ${reasonFor(name, refusal)}\n`)).join('')
 
-/** Without what is meant for admins: their notes, their settings, and the names of nodes. */
+/** The reason as a client sees it: without the notes of admins, their settings, and the names of nodes. */
 function reasonFor (name: string, refusal: string | null): string {
   const [known] =
     /^(?:disabled|expired on [\w:.+-]+|quota of [\w./ ]+? used up|has no target)/.exec(refusal ?? '') ?? []
   return `user ${name}: ${known ?? 'no access'}`
 }
 
-/** Those of the next lines whose keys the same users have in the present ones; the same list if these are all. */
+/**
+ * The new lines without any key that its user does not have yet.
+ *
+ * @returns `next` itself if no line is left out
+ */
 export function linesOfPresentKeys (next: readonly string[], present: readonly string[]): readonly string[] {
   const [before, after] = [new Set(present), new Set(next)]
   const replaced = new Set(present.filter(lines => !after.has(lines)).flatMap(lines => linesOf(lines).map(keyAndUser)))
@@ -131,7 +132,9 @@ Banner ${paths.notice === null ? 'none' : `"${paths.notice}"`}
 const keyFiles = ({ authorizedKeys, refusedKeys }: SshdPaths): string =>
   [authorizedKeys, refusedKeys].map(path => `"${path.replaceAll('%', '%%')}"`).join(' ')
 
-/** With accounts of their own, a key opens only that of its user. */
+/**
+ * The search pattern for a key. If users have their own accounts, it includes the name, so a key opens only that one.
+ */
 const patternFor = ({ account }: Login): string => account === null ? '"%k %u "' : '%k'
 
 const loginLines = ({ account, pam }: Login): string => [

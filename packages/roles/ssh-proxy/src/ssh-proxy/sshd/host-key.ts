@@ -19,7 +19,7 @@ export class HostKey {
   /** The text that sshd is known to accept. */
   #working: string | null = null
 
-  /** Leave a key that works in the file. One that does not work never replaces it. */
+  /** Make sure that the file has a working key: that of the secret, or else the present one, or else a new one. */
   async write ({ secret }: Pick<Context<unknown>, 'secret'>): Promise<void> {
     const present = readIfAny(FILES.hostKey)
     try {
@@ -28,7 +28,7 @@ export class HostKey {
       const { code = '', message } = error as { readonly code?: string, readonly message: string }
       if (code === 'HIVE_SECRET_UNKNOWN') this.problem = ''
       else if (LASTING.has(code)) this.problem = code === 'HIVE_SECRET_BINARY' ? 'it is no text in UTF-8' : message
-      else if (present === null) throw error // Clients would see another key for a moment.
+      else if (present === null) throw error // With a generated key, clients would see the host key change.
     }
     if (this.#working !== null && readIfAny(FILES.hostKey) === this.#working) return
     if (present !== null && await this.#take(present) === '') return

@@ -1,4 +1,4 @@
-/** How users log in on this node: all as one account, or each as one that the role creates for him. */
+/** Prepares the accounts and the PAM service for logins: either one shared account, or an account for each user. */
 import { run } from '@hivemind/system'
 import { loginOf, SSHD } from '../config-check.ts'
 import type { Config } from '../config.ts'
@@ -54,7 +54,7 @@ function writeSharedService (): boolean {
 }
 
 async function hasPamSetting (): Promise<boolean> {
-  // Earlier releases print their version with an error, because they do not know the option.
+  // Older versions of OpenSSH do not know `-V`, but print their version with the error.
   const output = await run(SSHD, ['-V']).catch((error: { readonly stderr: string }) => error)
   const [, major = 0, minor = 0] = /OpenSSH_(\d+)\.(\d+)/.exec(output.stderr) ?? []
   return Number(major) * 100 + Number(minor) >= 908

@@ -1,4 +1,4 @@
-/** The mark on what the role writes into /etc. */
+/** The comment by which the role recognises its own entries in /etc/passwd and /etc/pam.d. */
 import { resolve } from 'node:path'
 import { unescape as decode } from 'node:querystring'
 

@@ -10,14 +10,14 @@ import { PERL } from '../accounting/socket-counters.ts'
 import { FILES } from '../sessions.ts'
 import { commentOf, directoryOf } from './comment.ts'
 
-/** sshd takes its own name for that of the service, until release 9.8; since then the name is a setting. */
+/** Before OpenSSH 9.8, the PAM service has the name by which sshd was started. Later versions have a setting for it. */
 export type PamService = typeof FILES.sshd | typeof FILES.sharedSshd
 const fileOf = (service: PamService): string => `/etc/pam.d/${service}`
 
 /**
- * Asks the listener whether the key may log in. The text of a failed account rule is the only one that sshd shows to a
- * client after he has proved that he has the key, and without a shell. The leader of sshd's process group works in the
- * directory of the role.
+ * A Perl script that asks the listener whether the key may log in. It runs as an account rule, because that is the only
+ * way to show a text to a client that has proved its key and has no shell. It finds the listener's socket in the
+ * working directory of the session's leader.
  */
 const ASK = [
   '$session = getpgrp(getppid)',
@@ -59,7 +59,7 @@ function isOrphan (text: string): boolean {
   return directory !== null && !existsSync(directory)
 }
 
-/** An admin who has rules of his own may not have this one. */
+/** Whether a PAM service has the rule that asks the listener. An admin may have replaced the file. */
 export const explainsRefusals = (service: PamService): boolean => readIfAny(fileOf(service))?.includes(EXPLAIN) === true
 
 /** Remove the file if this role has written it. One that it may not read is that of another agent, which is root. */

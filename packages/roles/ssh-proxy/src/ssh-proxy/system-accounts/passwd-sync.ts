@@ -1,4 +1,4 @@
-/** Keeps the system accounts of this node as the users are, with vipw(8), which locks them against other programs. */
+/** Creates and removes system accounts to match the users. It runs vipw(8), which locks /etc/passwd for the edit. */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { NAMES } from '@hivemind/role'
@@ -56,7 +56,9 @@ async function editPasswd (names: readonly string[]): Promise<void> {
   })
 }
 
-/** Accounts may also come from a directory service; one of ours would hide them. */
+/**
+ * The names that other accounts have already. getent also finds those of a directory service, which ours would hide.
+ */
 async function foreignAccounts (names: readonly string[]): Promise<ReadonlySet<string>> {
   const found = new Set<string>()
   for (let at = 0; at < names.length; at += 500) {

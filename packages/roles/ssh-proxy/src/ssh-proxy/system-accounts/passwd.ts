@@ -25,15 +25,15 @@ function readEntries (passwd: string, comment: string): readonly Entry[] {
 export const ownAccounts = (passwd: string, comment: string): ReadonlySet<string> =>
   new Set(readEntries(passwd, comment).filter(({ isOurs }) => isOurs).map(({ name }) => name))
 
-/** What the role tells the editor in a file, which stays for the last uid. */
+/** The input of `passwd-editor.ts`. Its file is kept, because it also records the last uid that was assigned. */
 export interface WantedAccounts { readonly names: readonly string[], readonly lastUid?: number | undefined }
 export interface EditedAccounts { readonly passwd: string, readonly lastUid: number }
 
 /**
- * Create and remove accounts of ours, without a password, a home or a shell, so that exactly these names exist. Names
- * that belong to another account, or can belong to none, are left out.
+ * Create and remove our accounts, so that exactly these names exist. They have no password, home or shell. Names that
+ * are invalid or belong to another account are left out.
  *
- * @param lastUid - the last uid that was given: what a removed user has left, such as a process, is not the next one's
+ * @param lastUid - the last assigned uid. Uids are reused late, so that a new user inherits no file or process
  */
 export function editAccounts (
   passwd: string, comment: string, names: readonly string[], lastUid: number = UIDS.last
