@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util'
 import { catalogueFiles, clientFiles, readShippedRoles } from './docs/catalogue.ts'
 import { checkDocuments } from './docs/checks.ts'
 import { generatedPages, readDocuments } from './docs/documents.ts'
+import { routeTables } from './docs/route-tables.ts'
 
 const root = join(import.meta.dirname, '..')
 const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false } } })
@@ -27,6 +28,8 @@ if (values.fix) {
 const documents = await readDocuments(root)
 const problems = [
   ...outdated().map(([path]) => `${path} is outdated: run npm run docs -- --fix`),
+  ...[...await routeTables(root)].filter(([path, text]) => textOf(path) !== text)
+    .map(([path]) => `${path} is outdated: run npm run generate`),
   ...checkDocuments(documents, await generatedPages(documents, roles), roles)
 ]
 for (const problem of problems) console.error(problem)

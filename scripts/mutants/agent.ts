@@ -102,18 +102,18 @@ export const AGENT: readonly Mutant[] = [
     becomes: 'const unsubscribe = this.subscribe(applied => { if (applied >= wanted - 1) finish(true) })'
   },
   {
-    id: 'agent-reads-are-stale', rows: ['RF12'], file: 'http/routes/log.ts',
+    id: 'agent-reads-are-stale', rows: ['RF12'], file: 'http/handlers/cluster/log.ts',
     bug: 'a linearizable read of the log does not ask for a read index',
     text: "  if (wanted === 'linearizable') await catchUp(call)\n",
     becomes: "  if (wanted === ('' as string)) await catchUp(call)\n"
   },
   {
-    id: 'agent-resumes-one-late', rows: ['C2'], file: 'http/routes/log-stream.ts',
+    id: 'agent-resumes-one-late', rows: ['C2'], file: 'http/handlers/cluster/log.ts',
     bug: 'a client that resumes a stream gets its last entry again',
     text: 'return Number(given) + 1', becomes: 'return Number(given)'
   },
   {
-    id: 'agent-skips-when-slow', rows: ['C2'], file: 'http/routes/log-stream.ts',
+    id: 'agent-skips-when-slow', rows: ['C2'], file: 'http/handlers/cluster/log.ts',
     bug: 'a slow client of a stream continues at the end of the log',
     text: '        next = page.next\n', becomes: '        next = end + 1\n'
   },
@@ -123,19 +123,19 @@ export const AGENT: readonly Mutant[] = [
     text: '      this.#open.delete(deadlineMs)\n', becomes: ''
   },
   {
-    id: 'agent-export-ends-short', rows: ['C2', 'C3'], file: 'http/routes/log.ts',
+    id: 'agent-export-ends-short', rows: ['C2', 'C3'], file: 'http/handlers/cluster/log.ts',
     bug: 'an incomplete export ends without an error',
     text: '      if (rows.length === 0) throw',
     becomes: '      if (rows.length === 0) return\n      if (rows.length < 0) throw'
   },
   {
-    id: 'agent-two-names-for-one-command', rows: ['RF25'], file: 'http/write-commands.ts',
+    id: 'agent-two-names-for-one-command', rows: ['RF25'], file: 'http/call/write-commands.ts',
     bug: 'a retried command gets a different transaction id than its entry',
     text: "  if (session === '') return randomBytes(16).toString('hex')\n",
     becomes: "  if (session !== '\\0') return randomBytes(16).toString('hex')\n"
   },
   {
-    id: 'agent-healthy-without-quorum', rows: ['C4'], file: 'http/routes/health.ts',
+    id: 'agent-healthy-without-quorum', rows: ['C4'], file: 'http/handlers/monitoring/health.ts',
     bug: 'an agent without a quorum reports that it has one',
     text: "check('control', 'quorum', !degraded,", becomes: "check('control', 'quorum', degraded || leader !== null,"
   }

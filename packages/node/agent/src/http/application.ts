@@ -9,28 +9,27 @@ import type { Duplex } from 'node:stream'
 import { API_LIMITS, errorOf, PATHS, STREAM_ROUTES, TEXT_ROUTES } from '@hivemind/api'
 import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
-import { logAccess, requestIdOf } from './access-log.ts'
-import { ANONYMOUS, authenticate, callerResolver, hostOf, type Transport, tokenHolder } from './authentication.ts'
-import { authorise, checkAccess } from './authorisation.ts'
-import { ChangeWatcher } from './change-watcher.ts'
-import { type DelegatedCall, delegate } from './delegation.ts'
-import { handlers } from './handlers.ts'
-import type { HttpsPort } from './https/port.ts'
-import { limitStrangers } from './https/strangers.ts'
-import { LOAD_LIMITS, type Load, limitLoad } from './load-limits.ts'
-import { LogPages } from './log-pages.ts'
-import { RpcServer } from './ndjson-rpc.ts'
-import { detailsOf } from './problem.ts'
+import { logAccess, requestIdOf } from './routing/access-log.ts'
+import { ANONYMOUS, authenticate, callerResolver, hostOf, type Transport, tokenHolder } from './auth/authentication.ts'
+import { authorise, checkAccess } from './auth/authorisation.ts'
+import { ChangeWatcher } from './streams/change-watcher.ts'
+import { type DelegatedCall, delegate } from './call/delegation.ts'
+import { HANDLERS } from './handlers/index.ts'
+import type { HttpsPort } from './listeners/https-port.ts'
+import { limitStrangers } from './auth/remote-callers.ts'
+import { LOAD_LIMITS, type Load, limitLoad } from './routing/load-limits.ts'
+import { LogPages } from './streams/log-pages.ts'
+import { RpcServer } from './routing/ndjson-rpc.ts'
+import { auditError, detailsOf } from './routing/failed-calls.ts'
 import { problemOf } from '../status/problem-details.ts'
 import { ReadIndexBatcher } from './read-index-batching.ts'
-import { auditError } from './refused-calls.ts'
-import { addRoutes, carryOut, parseDeadline } from './routing.ts'
+import { addRoutes, carryOut, parseDeadline } from './routing/router.ts'
 import type { HttpChoices } from './server.ts'
 import type { Log } from '../os/logging.ts'
-import type { Service } from './service.ts'
-import { TokenAuthority } from './token-authority.ts'
-import { TokenUses } from './token-use.ts'
-import { readIndexOnce } from './write-commands.ts'
+import type { Service } from './call/call.ts'
+import { TokenAuthority } from './auth/token-authority.ts'
+import { TokenUses } from './call/token-use.ts'
+import { readIndexOnce } from './call/write-commands.ts'
 
 export interface Application {
   readonly load: Load
@@ -76,9 +75,9 @@ export async function openApplication (
   limitStrangers(app, { https, transportOf, callerOf })
   const load = limitLoad(app, limits, stopping)
   authorise(app)
-  addRoutes(app, service, handlers, load, limits)
+  addRoutes(app, service, HANDLERS, load, limits)
   await app.ready()
-  const rpc = new RpcServer({ service, handlers, load, limits, callerOf, audit })
+  const rpc = new RpcServer({ service, handlers: HANDLERS, load, limits, callerOf, audit })
   return {
     load,
     upgrade: (...given) => rpc.upgrade(...given),
@@ -164,5 +163,5 @@ async function answerDelegated (
   const request = { id: requestIdOf({ headers: {} }), headers: { accept: String(accept) } }
   const reply = { code: () => undefined, header: () => undefined }
   const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, service.tickMs), request, reply }
-  return await carryOut(route, service, handlers, given)
+  return await carryOut(route, service, HANDLERS, given)
 }

@@ -7,7 +7,7 @@ import { createServer, type Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
 import { settingOf } from '@hivemind/control'
-import { listenUnix } from '../http/listeners.ts'
+import { listenUnix } from '../http/listeners/sockets.ts'
 import type { LocalNode } from '../status/local-node.ts'
 import type { Logger } from '../os/logging.ts'
 

@@ -3,7 +3,7 @@
  * calls.
  */
 import { test } from 'tap'
-import { AccessLogSampler } from '../../src/http/access-log-sampling.ts'
+import { AccessLogSampler } from '../../src/http/routing/access-log.ts'
 
 interface LoggedLine { readonly fields: object, readonly message: string }
 

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { errorOf, newAccessToken } from '@hivemind/api'
 import { HivemindError, type NodeId, nodeId } from '@hivemind/base'
 import t from 'tap'
-import { delegate } from '../../src/http/delegation.ts'
-import { Strangers } from '../../src/http/https/connections.ts'
-import { isWithin, networksOf } from '../../src/http/https/settings.ts'
+import { delegate } from '../../src/http/call/delegation.ts'
+import { Strangers } from '../../src/http/listeners/anonymous-connections.ts'
+import { isWithin, networksOf } from '../../src/http/listeners/https-settings.ts'
 import { raw, startServer } from './fixtures/server.ts'
 
 t.test('an unknown token and a wrong one get the same answer after the same time', async t => {

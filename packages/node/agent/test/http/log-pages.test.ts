@@ -6,7 +6,7 @@ import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
 import type { LocalNode, LogRow } from '../../src/status/local-node.ts'
-import { LogPages } from '../../src/http/log-pages.ts'
+import { LogPages } from '../../src/http/streams/log-pages.ts'
 
 /** A log whose entries have a payload of `bytes`. */
 class CountedLog implements Pick<LocalNode, 'readLog'> {

@@ -4,7 +4,7 @@ import { linkSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { connect, PATHS, permissionOf, type RouteName } from '@hivemind/api'
 import t from 'tap'
-import { startHttp } from '../../src/http/index.ts'
+import { startHttp } from '../../src/http/server.ts'
 import { FakeNode } from './fixtures/fake-node.ts'
 import { newDirectory, newSocketPath, raw, startServer } from './fixtures/server.ts'
 

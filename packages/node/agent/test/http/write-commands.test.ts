@@ -1,7 +1,7 @@
 /** Calls leave no listener behind on the server's abort signal, which lives as long as the server. */
 import { getEventListeners } from 'node:events'
 import t from 'tap'
-import { requestAnswer } from '../../src/http/write-commands.ts'
+import { requestAnswer } from '../../src/http/call/write-commands.ts'
 import { FakeNode } from './fixtures/fake-node.ts'
 
 t.test('only calls in progress listen for the end of the server', async t => {

@@ -7,7 +7,7 @@ import type { AppliedRow } from '@hivemind/kernel'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import type { LogEntry, Wal } from '@hivemind/wal'
 import { decodeEnvelope, encodeEnvelope } from '@hivemind/wire'
-import { explainObject } from '../../src/http/routes/why.ts'
+import { handlers } from '../../src/http/handlers/monitoring/why.ts'
 import type { EndedEpisode } from '../../src/monitoring/problem-history.ts'
 import type { Registration } from '../../src/monitoring/targets.ts'
 import { LogIndexes } from '../../src/history/log-indexes.ts'
@@ -135,7 +135,7 @@ export class LoggedCluster {
     }
     // The index may take as long as it needs.
     await node.objects.catchUp(control.appliedIndex, 600_000)
-    const answer = await explainObject({ node, tickMs: 20, deadlineMs: 600_000, query: { object, zone } } as never)
+    const answer = await handlers.why({ node, tickMs: 20, deadlineMs: 600_000, query: { object, zone } } as never)
     return (answer as { readonly items: readonly Explanation[] }).items
   }
 

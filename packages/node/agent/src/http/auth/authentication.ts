@@ -1,0 +1,144 @@
+/**
+ * Authentication: callers open the unix socket, or show a token.
+ *
+ * The owner, the group and the mode 0660 of the socket decide who can open it.
+ *
+ * A token on the socket does not reduce the rights of the account. The log names the owner of an admin's token. It
+ * names the owner of an operator's token for calls that operators may make, even if their content needed the rights of
+ * the account. Otherwise it names the account.
+ */
+import { createHash, timingSafeEqual } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
+import { parsePeerAddress, type TokenScope } from '@hivemind/base'
+import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
+import type { FastifyInstance } from 'fastify'
+import { accountActor } from '../../audit/actors.ts'
+import { isWithin, networksOf } from '../listeners/https-settings.ts'
+import type { LocalNode } from '../../status/local-node.ts'
+
+export type Transport = 'unix' | 'tcp' | 'https'
+
+export interface Caller {
+  /** For the access log: `unix`, `tcp`, `nobody`, or who owns the access token. */
+  readonly name: string
+  /** Who is named in the log for what it writes. */
+  readonly actor: string
+  /** Null for a caller without a valid token. */
+  readonly permission: TokenPermission | null
+  /** Set for a deployer. It stays when the caller is reduced to a viewer, who would otherwise read more. */
+  readonly scope?: TokenScope | undefined
+  /** An access token with which a voter may do what this node may not; empty for none. */
+  readonly token: string
+  /** Set for a caller whom an access token permits: what is needed to check it again. */
+  readonly shown?: { readonly token: string, readonly address: string | undefined }
+  /** Set for a caller who showed a token that is not valid: `token:NAME` if its secret is right, or else `nobody`. */
+  readonly rejected?: string
+  /** Set for a caller on this machine who has the rights of the agent's account. */
+  readonly isLocal?: true
+  /** Set for a caller who gave up all rights beyond those of a viewer, and with them the token. */
+  readonly readsOnly?: true
+  /** Set for a caller whose token would permit more than reading, if this node had contact with a quorum. */
+  readonly isCutOff?: true
+  /** Set for a caller whose network may read metrics and health without a token. */
+  readonly monitors?: true
+}
+
+declare module 'fastify' {
+  interface FastifyRequest { caller: Caller }
+}
+
+export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
+const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
+const BEARER: Caller = { name: 'tcp', actor: 'token:tcp', permission: 'admin', token: '', isLocal: true }
+
+export interface AuthenticationNeeds {
+  /** Which listener a request came from. */
+  readonly transportOf: (request: IncomingMessage) => Transport
+  /** The token of the local TCP listener; null when there is none. */
+  readonly token: string | null
+  /** Whether metrics and health are open to an address. */
+  readonly isMonitor: (address: string | undefined) => boolean
+  /** Told about each use of a valid access token. */
+  readonly uses: { note (token: string, actor: string): void }
+  readonly control: () => Pick<Control, 'resources' | 'keys'>
+  readonly now: () => number
+}
+
+/** Set the caller of every request. */
+export function authenticate (app: FastifyInstance, needs: AuthenticationNeeds): void {
+  const callerOf = callerResolver(needs)
+  app.decorateRequest('caller')
+  app.addHook('onRequest', async (request, reply) => {
+    request.caller = callerOf(request.raw)
+    if (wantsReadOnly(request.raw)) reply.header(READ_ONLY_HEADER, 'true')
+  })
+}
+
+/** Find the caller by the listener and the token. */
+export function callerResolver (
+  { transportOf, token, isMonitor, uses, control, now }: AuthenticationNeeds
+): (request: IncomingMessage) => Caller {
+  const expected = token === null ? null : digest(token)
+  const callerOf = (request: IncomingMessage): Caller => {
+    const shown = bearerOf(request.headers.authorization)
+    const transport = transportOf(request)
+    if (transport === 'unix') return shown === '' ? SOCKET_PEER : { ...SOCKET_PEER, token: shown }
+    if (transport === 'tcp' && expected !== null && timingSafeEqual(digest(shown), expected)) return BEARER
+    const { remoteAddress } = request.socket
+    const holder = tokenHolder(shown, control(), now(), remoteAddress)
+    if (holder.permission !== null) uses.note(shown, holder.actor)
+    const monitors = holder.permission === null && transport === 'https' && isMonitor(remoteAddress)
+    return monitors ? { ...holder, name: 'monitor', monitors } : holder
+  }
+  return request => wantsReadOnly(request) ? asViewer(callerOf(request)) : callerOf(request)
+}
+
+/** A read-only console sends it. Even root on the socket is then a viewer, and so cannot download a backup. */
+const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
+
+/** Neither the rights of root on this node are left, nor a token with which a voter would do more. */
+function asViewer (caller: Caller): Caller {
+  const { name, actor, permission, scope } = caller
+  return permission === null ? caller : { name, actor, permission: 'viewer', scope, token: '', readsOnly: true }
+}
+
+/**
+ * The caller who shows an access token; nobody if it is not valid.
+ *
+ * @param address - of the caller; undefined when it is unknown, for which no token is valid that is bound to networks
+ */
+export function tokenHolder (
+  shown: string, control: Pick<Control, 'resources' | 'keys'>, now: number, address: string | undefined
+): Caller {
+  if (shown === '') return ANONYMOUS
+  const token = readAccessToken(shown)
+  const found = token === null ? '' : authorityOf(control, token.name, token.hash, now)
+  if (typeof found === 'string' || (found.from !== undefined && !isFrom(found.from, address))) {
+    const isGenuine = token !== null && hasProof(control, token.name, token.hash)
+    return { ...ANONYMOUS, rejected: isGenuine ? `token:${token.name}` : ANONYMOUS.actor }
+  }
+  const { actor, permission, scope } = found
+  return { actor, permission, scope, name: actor, token: shown, shown: { token: shown, address } }
+}
+
+/** The owner of a token that is shown on the socket of this node. */
+export function holderHere (node: LocalNode, token: string): Caller {
+  const control = node.control()
+  return tokenHolder(token, control, node.now(), hostOf(control.members.get(node.view().self)))
+}
+
+/** The address of a node, at which a token counts as used there. */
+export const hostOf = (member: Pick<Member, 'addresses'> | undefined): string | undefined =>
+  member?.addresses[0] === undefined ? undefined : parsePeerAddress(member.addresses[0], 0).host
+
+function isFrom (networks: readonly string[], address: string | undefined): boolean {
+  try {
+    return isWithin(networksOf(networks), address)
+  } catch { return false } // Somebody wrote the token by hand.
+}
+
+const bearerOf = (header: string | undefined): string => /^Bearer ([\x21-\x7e]{1,512})$/i.exec(header ?? '')?.[1] ?? ''
+
+/** Digests have equal lengths, so the comparison takes the same time for every token. */
+const digest = (text: string): Buffer => createHash('sha256').update(text).digest()

@@ -1,0 +1,49 @@
+/**
+ * Write commands: turns the body of a call into a draft entry, sends it to the leader, and returns its position in the
+ * log.
+ */
+import { errorOf } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Control, nameKey, type Resource } from '@hivemind/control'
+import type { MemberView } from '@hivemind/kernel'
+import type { AnyCall } from './call.ts'
+import { catchUp } from './write-commands.ts'
+
+/**
+ * Find a member by name or id. If it is unknown here, catch up with the log and try again.
+ *
+ * @throws {HivemindError} HIVE_NOT_FOUND
+ */
+export async function memberNamed (call: AnyCall, name: string): Promise<MemberView> {
+  const known = findMember(call, name)
+  if (known !== undefined) return known
+  await catchUp(call)
+  const found = findMember(call, name)
+  if (found !== undefined) return found
+  throw unknownMember(call, name)
+}
+
+/** By name, in any case, or by id. */
+export function findMember ({ node }: Pick<AnyCall, 'node'>, name: string): MemberView | undefined {
+  const { members } = node.view()
+  return members.find(member => member.name === name) ?? members.find(member => member.id === name) ??
+    members.find(member => member.name === name.toLowerCase())
+}
+
+export function unknownMember ({ node }: Pick<AnyCall, 'node'>, name: string): HivemindError {
+  const gone = node.view().tombstones.findLast(tombstone => tombstone.name === name || tombstone.id === name)
+  const history =
+    gone === undefined
+      ? ''
+      : `; a member with that name ${gone.how === 'left' ? 'left' : 'was removed'} at index ${gone.index}`
+  return new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `there is no member "${name}"${history}`, {
+      hint: 'List members: hivemind node list.'
+    })
+  )
+}
+
+/** A resource holds a unique key for its name. */
+export const resourceNamed = (
+  { resources, keys }: Pick<Control, 'resources' | 'keys'>, kind: string, name: string
+): Resource | undefined => resources.get(keys.get(nameKey(kind, name))?.resource ?? '')

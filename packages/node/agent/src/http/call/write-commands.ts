@@ -1,0 +1,190 @@
+/**
+ * Write commands: turns the body of a call into a draft entry, sends it to the leader, and returns its position in the
+ * log.
+ */
+import { hash, randomBytes } from 'node:crypto'
+import { errorOf, type Written } from '@hivemind/api'
+import { type ErrorCode, HivemindError, type Index, invariant } from '@hivemind/base'
+import { type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
+import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
+import { explainError } from '../../roles/code/manifest-changes.ts'
+import { checkDraft } from '../auth/authorisation.ts'
+import type { AnyCall } from './call.ts'
+
+/** What a request to the node needs of a call. */
+type NodeRequest = Pick<AnyCall, 'node' | 'deadlineMs' | 'stopping'>
+/** Version of the payloads that this release writes. */
+const ENTRY_VERSION = 1
+
+/** Metadata of an entry. */
+export interface DraftOptions {
+  readonly actor?: string
+  readonly reason?: string | undefined
+  readonly cause?: string
+  readonly session?: string
+  readonly sequence?: number
+}
+
+/**
+ * A draft for the leader, with unique keys in their usual spelling. The trace id is the caller's, if it sent one (W3C
+ * Trace Context 3.2).
+ */
+export function draft<Type extends EntryType> (
+  call: Pick<AnyCall, 'node' | 'request'> & Partial<Pick<AnyCall, 'caller'>>,
+  type: Type,
+  body: EntryBodies[Type],
+  options: DraftOptions = {}
+): Draft & { readonly body: EntryBodies[Type] } {
+  const { actor = call.caller?.actor ?? '', reason = '', cause = '', session = '', sequence = 0 } = options
+  return {
+    type,
+    version: ENTRY_VERSION,
+    txid: txidOf(session, sequence),
+    actor,
+    cause,
+    reason,
+    trace: traceOf(call),
+    session,
+    sequence,
+    body: withUsualKeys(call.node.control(), type, body)
+  }
+}
+
+/** Digits of a transaction id: a prefix of the session's hash, then the sequence number. */
+const SESSION_DIGITS = 18
+const SEQUENCE_DIGITS = 14
+let lastSession = { session: '', digits: '' }
+
+/** A retry has the id of the first try, so its answer names the entry that the first try made. */
+function txidOf (session: string, sequence: number): string {
+  if (session === '') return randomBytes(16).toString('hex')
+  if (lastSession.session !== session)
+    lastSession = { session, digits: hash('sha256', session, 'hex').slice(0, SESSION_DIGITS) }
+  return lastSession.digits + sequence.toString(16).padStart(SEQUENCE_DIGITS, '0')
+}
+
+function traceOf ({ request }: Pick<AnyCall, 'request'>): string {
+  const given = request.headers['traceparent']
+  if (given === undefined) return ''
+  return /^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}/.exec(String(given))?.[1] ?? ''
+}
+
+/**
+ * Send drafts to the leader.
+ *
+ * @returns one result for each draft, in order
+ * @throws {HivemindError} when the request fails as a whole
+ */
+export async function propose (call: AnyCall, drafts: readonly Draft[]): Promise<readonly ProposeResult[]> {
+  for (const one of drafts) checkDraft(call.caller, call.node.control(), one)
+  const { results } = await requestAnswer(call, { type: 'propose', drafts }, 'proposed')
+  invariant(results.length === drafts.length, 'every draft has one result')
+  return results
+}
+
+/** Send one draft to the leader. @throws {HivemindError} when it is refused */
+export async function proposeOne (call: AnyCall, one: Draft): Promise<Written> {
+  const [result] = await propose(call, [one])
+  invariant(result !== undefined, 'one draft has one result')
+  if (result.type === 'refused') throw new HivemindError(explainError(call.node.control(), one, result.error))
+  const { index, term, epoch, txid } = result
+  return { index, term, epoch, txid }
+}
+
+/** Check a draft as the leader would, without sending it. @throws {HivemindError} when it would be refused */
+export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
+  const index = await catchUp(call)
+  checkDraft(call.caller, call.node.control(), one)
+  const error = call.node.precheck(one)
+  if (error !== null) throw new HivemindError(explainError(call.node.control(), one, error))
+  return { index, term: 0, epoch: 0, txid: '', dryRun: true }
+}
+
+/**
+ * Send one draft. When it is refused because an earlier entry had the same effect, answer with that entry, so that a
+ * command can be repeated.
+ *
+ * @param code - of the error that says so
+ * @param earlier - the index of that entry, read after this node has caught up; null when what exists differs
+ * @throws {HivemindError} when it is refused
+ */
+export async function proposeRepeatable (
+  call: AnyCall, one: Draft, code: ErrorCode, earlier: () => Index | null
+): Promise<Written> {
+  try {
+    return await proposeOne(call, one)
+  } catch (error) {
+    if (!(error instanceof HivemindError) || error.code !== code) throw error
+    await catchUp(call)
+    const index = earlier()
+    if (index === null) throw error
+    return await earlierPosition(call, index)
+  }
+}
+
+async function earlierPosition ({ node }: AnyCall, index: Index): Promise<Written> {
+  const [row] = index < node.firstIndex() ? [] : await node.readLog(index, 1)
+  const { term = 0, epoch = 0, envelope = null } = row ?? {}
+  return { index, term, epoch, txid: envelope?.txid ?? '', unchanged: true }
+}
+
+/** Send a request to the node. @throws {HivemindError} when it is refused */
+export async function requestAnswer<Type extends Answer['type']> (
+  call: NodeRequest,
+  request: Request,
+  type: Type
+): Promise<Answer & { readonly type: Type }> {
+  const answer = await new Promise<Answer>((resolve, reject) => {
+    const answered = call.node.request(request, call.deadlineMs)
+    const end = rejectIfFenced(call, reject)
+    void answered.then(resolve, reject).then(end)
+  })
+  if (answer.type === 'refused') throw new HivemindError(answer.error)
+  invariant(answer.type === type, `a request of type ${request.type} is answered with ${type}, not ${answer.type}`)
+  return answer as Answer & { readonly type: Type }
+}
+
+interface Waiting { readonly rejects: Set<(error: Error) => void>, readonly onStop: () => void }
+
+/** The calls of a server that wait for its node. They share one listener: adding one looks at all that are there. */
+const WAITING = new WeakMap<AbortSignal, Waiting>()
+
+/**
+ * A node that was fenced never answers, so a call is rejected when the server stops. Any other node still answers.
+ *
+ * @returns what to call when the answer has come
+ */
+function rejectIfFenced ({ node, stopping }: NodeRequest, reject: (error: Error) => void): () => void {
+  if (!WAITING.has(stopping)) WAITING.set(stopping, noneWaiting(node))
+  const { rejects, onStop } = WAITING.get(stopping) as Waiting
+  if (rejects.add(reject).size === 1) stopping.addEventListener('abort', onStop)
+  return () => {
+    if (rejects.delete(reject) && rejects.size === 0) stopping.removeEventListener('abort', onStop)
+  }
+}
+
+function noneWaiting (node: NodeRequest['node']): Waiting {
+  const rejects: Waiting['rejects'] = new Set()
+  const onStop = (): void => {
+    const { phase, name } = node.view()
+    for (const reject of phase === 'fenced' ? rejects : [])
+      reject(new HivemindError(errorOf('HIVE_UNKNOWN_OUTCOME', `${name} was fenced before the answer came`)))
+  }
+  return { rejects, onStop }
+}
+
+/** Wait until this node has applied everything that was committed before the call (Raft thesis 6.4). */
+export const catchUp = ({ readIndex, deadlineMs }: AnyCall): Promise<Index> => readIndex.read(deadlineMs)
+
+/** Get one read index, and wait until it is applied here. @throws {HivemindError} when the request is refused */
+export async function readIndexOnce (round: NodeRequest): Promise<Index> {
+  const { index } = await requestAnswer(round, { type: 'read-index' }, 'read-index')
+  await round.node.waitForApplied(index, round.deadlineMs)
+  return index
+}
+
+/** Wait until this agent has applied an entry, so that a caller can read its own writes. Gives up after a second. */
+export async function waitForApplied ({ node }: Pick<AnyCall, 'node'>, index: number): Promise<void> {
+  await node.waitForApplied(index as Parameters<typeof node.waitForApplied>[0], APPLIED_MS_MAX).catch(() => {})
+}
+const APPLIED_MS_MAX = 1_000

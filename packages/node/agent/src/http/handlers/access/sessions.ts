@@ -1,0 +1,146 @@
+/** The handlers for a caller's session: show its identity and permissions, log in with a link, and log out. */
+import {
+  type CallerAccess, errorOf, PATHS, permissionOf, type RouteName, readAccessToken, readLogin
+} from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import {
+  type Control, checkVoterOnly, checkWriter, endOfToken, fenceOf, findLogin, readToken, TOKEN_KIND
+} from '@hivemind/control'
+import { missingRight } from '@hivemind/role/protocol'
+import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
+import { timeText } from '../../../os/time.ts'
+import { type Caller, holderHere } from '../../auth/authentication.ts'
+import { askerOf, CUT_OFF, checkAccess, checkDraft } from '../../auth/authorisation.ts'
+import { resourceNamed } from '../../call/lookups.ts'
+import { type Call, type HandlersOf, one } from '../../call/call.ts'
+import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+
+type AccessCall = Call<'access-show'>
+
+export const handlers: HandlersOf<'sessions'> = {
+  'access-show' (call) {
+    const { caller: { actor, permission, scope, token }, node, query: { route } } = call
+    const { self, name } = node.view()
+    return one(call, 'Access', {
+      actor, permission, node: name, votes: node.control().voters.includes(self), token: tokenOf(call, token),
+      decision: route === undefined ? null : decide(call, route), ...scope && { scope }
+    })
+  },
+
+  async 'login' (call) {
+    const { node, body: { login: text, hash, ttlMs = Infinity } } = call
+    const shown = readLogin(text)
+    const found = shown === null ? null : findLogin(node.control(), shown.name, shown.hash, node.now())
+    if (found === null) throw invalidLogin()
+    const { resource, login: { permission, owner, tokenMs } } = found
+    const { id, name, tags, parent, keys, version: from } = resource
+    const expiresAt = node.now() + Math.min(tokenMs, ttlMs)
+    // The login itself becomes the token: of two uses at once, the log accepts one.
+    const definition = { hash, permission, owner, expiresAt }
+    const actor = `person:${owner}`
+    const entry = draft(call, 'resource-changed', { id, name, definition, tags, parent, keys, from }, { actor })
+    const allowed = { ...call, caller: { ...call.caller, actor, permission: 'admin' as const } }
+    const written = await proposeOne(allowed, entry).catch(error => {
+      throw error instanceof HivemindError && error.code === 'HIVE_RESOURCE_CHANGED' ? invalidLogin() : error
+    })
+    await waitForApplied(call, written.index)
+    return one(call, 'SignedIn', { ...written, name, person: owner, permission, expiresAt: timeText(expiresAt) })
+  },
+
+  async 'logout' (call) {
+    const revoked = await revokeOwn(call).catch(async error => {
+      // The first use of a day changes the token, and may be this call.
+      if (error instanceof HivemindError && error.code === 'HIVE_RESOURCE_CHANGED') return await revokeOwn(call)
+      throw error
+    })
+    return one(call, 'SignedOut', { revoked }, 'linearizable')
+  }
+}
+
+function tokenOf ({ node, caller }: AccessCall, text: string): CallerAccess['token'] {
+  const name = readAccessToken(text)?.name ?? ''
+  const found = name === '' ? undefined : resourceNamed(node.control(), TOKEN_KIND, name)
+  const token = found === undefined ? null : readToken(found)
+  if (token === null) return null
+  const { permission } = caller.isLocal === true ? holderHere(node, text) : caller
+  return { name, expiresAt: timeText(token.expiresAt), permission }
+}
+
+function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['decision']> {
+  const { caller, node } = call
+  try {
+    checkRoute(call, caller, route)
+    const { needs } = call.query
+    if (route === 'role-ask' && needs !== undefined) return decideAsk(call, needs)
+    const denied = PATHS[route].access === 'write' && !WRITES_WITHOUT_VOTER.has(route) ? deniedHere(call, route) : null
+    if (denied === null) return { allowed: true, reason: `${caller.actor} has the permission ${caller.permission}` }
+    const holder = holderHere(node, caller.token)
+    if (caller.token === '') return { allowed: false, reason: `${denied}; sign in with: hivemind auth login` }
+    checkRoute(call, holder, route)
+    return { allowed: true, reason: `${holder.actor} has the permission ${holder.permission}, and a voter does it` }
+  } catch (error) {
+    if (error instanceof HivemindError) return { allowed: false, reason: error.message }
+    throw error
+  }
+}
+
+function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonNullable<CallerAccess['decision']> {
+  const { caller: { actor, token, isCutOff }, node, query: { role = '', ownNode } } = call
+  const [control, { self, name }] = [node.control(), node.view()]
+  const { permission, isVoter, isLocal: isRoot = false } = askerOf(call)
+  const isLocal = isRoot && fenceOf(control, role, self) !== null
+  const declared = { needs, ownNode: ownNode === 'true' }
+  const missing = missingRight(declared, { permission, isLocal, isVoter })
+  const isSignedOut = isRoot && token === '' && permission === 'viewer'
+  const who = isSignedOut
+    ? `${name} does not vote, and ${actor} is not signed in`
+    : isCutOff === true ? CUT_OFF : `${actor} has the permission ${permission}`
+  const advice = isSignedOut && needs !== 'root' ? '; sign in with: hivemind auth login' : ''
+  if (missing !== null) return { allowed: false, reason: `${who}, and this needs ${missing}${advice}` }
+  const isByPermission = missingRight(declared, { permission }) === null
+  return { allowed: true, reason: isByPermission ? who : `${actor} may on this node, ${name}` }
+}
+
+/** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
+function checkRoute (call: AccessCall, caller: Caller, route: RouteName): void {
+  checkAccess(caller, route)
+  if (permissionOf(route) === 'operator' && call.query.kind !== undefined)
+    checkDraft(caller, call.node.control(), trialCreation(call))
+}
+
+/** Why this node may not do it by itself; null when it may. */
+function deniedHere (call: AccessCall, route: RouteName): string | null {
+  const { node, query: { kind } } = call
+  const { self } = node.view()
+  const control = node.control() as Control
+  const error = kind !== undefined && route.startsWith('resource-')
+    ? checkWriter(control, self, trialCreation(call), node.now() as Parameters<typeof checkWriter>[3])
+    : checkVoterOnly(control, self, 'do this by itself')
+  return error?.message ?? null
+}
+
+const trialCreation = (call: AccessCall) => draft(call, 'resource-created', {
+  id: '', kind: call.query.kind ?? '', name: '', definition: {}, tags: {}, parent: '', keys: []
+})
+
+/** Many may share the token of a program, so none of them may end it. @returns the name of the revoked token */
+async function revokeOwn (call: Call<'logout'>): Promise<string | null> {
+  const { caller, node } = call
+  const shown = readAccessToken(caller.shown?.token ?? caller.token)
+  if (shown === null) return null
+  await catchUp(call)
+  const resource = resourceNamed(node.control(), TOKEN_KIND, shown.name)
+  const token = resource === undefined ? null : readToken(resource)
+  if (resource === undefined || token?.hash !== shown.hash || token.owner === '') return null
+  const allowed = { ...call, caller: { ...caller, actor: `person:${token.owner}`, permission: 'admin' as const } }
+  const { type, body } = endOfToken(node.control(), resource)
+  const { index } = await proposeOne(allowed, draft(allowed, type, body, { reason: 'signed out' }))
+  await waitForApplied(call, index)
+  return shown.name
+}
+
+const invalidLogin = (): HivemindError => new HivemindError(
+  errorOf('HIVE_API_UNAUTHENTICATED', 'the login was used, has expired, or is incomplete', {
+    hint: 'An admin makes a new link with: hivemind person link NAME.'
+  })
+)

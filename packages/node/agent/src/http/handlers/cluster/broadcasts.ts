@@ -1,0 +1,46 @@
+/** The handlers for broadcasts, which are best-effort messages to all nodes that are not stored in the log. */
+import { API_TIMES, type Broadcast as Shown } from '@hivemind/api'
+import type { Broadcast } from '../../../calls/broadcasts.ts'
+import { timeText } from '../../../os/time.ts'
+import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
+import { type HandlersOf, one, type Service } from '../../call/call.ts'
+
+/** Broadcasts that wait for a slow client. Further ones are lost. */
+const WAITING_MAX = 1_000
+
+export const handlers: HandlersOf<'broadcasts'> = {
+  async 'broadcast-send' (call) {
+    const { topic, value } = call.body
+    return one(call, 'BroadcastSent', { topic, peers: await call.node.broadcasts.send(topic, value) })
+  },
+
+  'broadcast-watch' (call) {
+    return new Streamed('text/event-stream', disconnected => events(call, call.params.topic, disconnected))
+  }
+}
+
+async function * events (
+  { node }: Service, topic: string, disconnected: AbortSignal
+): AsyncGenerator<string, void, void> {
+  const arrived = new AutoResetEvent()
+  const waiting: string[] = []
+  const stopListening = node.broadcasts.listen(broadcast => {
+    if (broadcast.topic !== topic || waiting.length >= WAITING_MAX) return
+    waiting.push(eventText('broadcast', shown(broadcast, node.now())))
+    arrived.set()
+  })
+  disconnected.addEventListener('abort', arrived.set)
+  try {
+    yield eventText('start', { topic })
+    while (!disconnected.aborted) {
+      if (waiting.length > 0) yield waiting.splice(0).join('')
+      else if (!await arrived.wait(API_TIMES.heartbeatMs)) yield HEARTBEAT
+    }
+  } finally {
+    stopListening()
+    disconnected.removeEventListener('abort', arrived.set)
+  }
+}
+
+const shown = ({ topic, value, from }: Broadcast, atMs: number): Shown =>
+  ({ topic, value: value as Shown['value'], from, at: timeText(atMs) })

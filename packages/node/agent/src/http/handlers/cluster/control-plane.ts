@@ -1,0 +1,126 @@
+/** The handlers for the control plane: list, add, remove and replace voters, and transfer the leadership. */
+import { setImmediate } from 'node:timers/promises'
+import type { ControlPlanePeer, MemberWritten } from '@hivemind/api'
+import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
+import { errorFromCode } from '@hivemind/control'
+import { isReached, type MemberView, type NodeView, upstreamOf } from '@hivemind/kernel'
+import { memberNamed } from '../../call/lookups.ts'
+import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
+import { catchUp, draft, proposeOne, requestAnswer } from '../../call/write-commands.ts'
+import { writeMember } from './members.ts'
+
+/** Members that are assigned before the event loop gets a turn: about a millisecond of work. */
+const BATCH = 500
+
+export const handlers: HandlersOf<'control-plane'> = {
+  'control-plane-list' (call) {
+    const view = call.node.view()
+    const counted = view.members.filter(({ raft, wanted }) => raft !== 'none' || wanted === 'voter')
+    return list(call, 'ControlPlanePeerList', counted.map(member => peerOf(member, view)))
+  },
+
+  async 'control-plane-load' (call) {
+    const { self, voters, members } = call.node.view()
+    const isReachable = ({ condition }: MemberView): boolean => condition !== 'unreachable'
+    const serving = members.filter(member => voters.includes(member.id) && isReachable(member))
+    const served = new Map(serving.map(({ id }) => [id, 0]))
+    const following = members.filter(member => member.raft === 'none' && isReachable(member))
+    for (const [at, { id }] of following.entries()) {
+      const voter = upstreamOf(id, [...served.keys()])
+      if (voter !== null) served.set(voter, (served.get(voter) ?? 0) + 1)
+      if (at % BATCH === BATCH - 1) await setImmediate()
+    }
+    const { followers } = call.node.agentStatus()
+    return list(call, 'ControlPlaneLoadList', serving.map(({ id, name }) =>
+      ({ id, name, members: served.get(id) ?? 0, followers: id === self ? followers : null })))
+  },
+
+  async 'control-plane-add' (call) {
+    const member = await memberNamed(call, call.params.name)
+    return one(call, 'VoterWanted', await writeMember(call, 'voter-wanted', member, call.body.reason), 'linearizable')
+  },
+
+  async 'control-plane-remove' (call) {
+    const member = await memberNamed(call, call.params.name)
+    const error = quorumError(member, call.node.view())
+    if (error !== null) throw new HivemindError(error)
+    return one(
+      call,
+      'VoterUnwanted',
+      await writeMember(call, 'voter-unwanted', member, call.query.reason),
+      'linearizable'
+    )
+  },
+
+  async 'control-plane-replace' (call) {
+    const member = await memberNamed(call, call.params.name)
+    const by = await memberNamed(call, call.body.by)
+    // The leader gives up on a learner that is silent for too long, and the voter that is replaced may still work.
+    if (by.condition === 'unreachable')
+      throw new HivemindError(errorFromCode('HIVE_VOTER_UNREACHABLE', `"${by.name}" is unreachable from here`))
+    const written = await writeReplacement(call, member, by, call.body.reason)
+    return one(call, 'VoterReplaced', { ...written, by: { id: by.id, name: by.name } }, 'linearizable')
+  },
+
+  async 'control-plane-transfer' (call) {
+    const to = call.body.to === undefined ? null : await memberNamed(call, call.body.to)
+    let leader: NodeId
+    try {
+      leader = (await requestAnswer(call, { type: 'transfer', to: to?.id ?? null }, 'transferred')).leader
+    } catch (error) {
+      if (to === null || !(error instanceof HivemindError) || error.code !== 'HIVE_TRANSFER_FAILED') throw error
+      // A leader refuses to transfer to itself. Then the state is as requested.
+      await catchUp(call)
+      if (call.node.view().leader?.id !== to.id) throw error
+      return one(call, 'LeadershipTransferred', { leader: { id: to.id, name: to.name }, unchanged: true }, 'linearizable')
+    }
+    const name = call.node.view().members.find(({ id }) => id === leader)?.name ?? ''
+    return one(call, 'LeadershipTransferred', { leader: { id: leader, name } }, 'linearizable')
+  }
+}
+
+/** The error when too few of the other voters can be reached to have a quorum without this one. */
+function quorumError (member: MemberView, { members, degraded }: NodeView): ErrorDetails | null {
+  const others = members.filter(({ id, raft }) => raft === 'voter' && id !== member.id)
+  const lost = others.filter(member => !isReached(member)).map(({ name }) => name)
+  const [needed, reachable] = [Math.floor(others.length / 2) + 1, others.length - lost.length]
+  if (degraded || member.raft !== 'voter' || lost.length === 0 || reachable >= needed) return null
+  const left = `${reachable} of the ${others.length} other voters can be reached, ${needed} are needed`
+  return {
+    ...errorFromCode('HIVE_VOTER_LAST', `without "${member.name}" there would be no quorum: ${left}`),
+    hint: `Bring ${lost.join(', ')} back, or remove it first: hivemind cp remove ${lost[0]}.`
+  }
+}
+
+function peerOf (member: MemberView, view: NodeView): ControlPlanePeer {
+  const { id, name, raft, wanted, condition } = member
+  const self = id === view.self
+  const leads = view.source.standing === 'leader'
+  const match = leads && self ? view.lastIndex : member.match
+  return {
+    id, name, raft, wanted, condition, self,
+    standing: raftRoleOf(member, view),
+    match,
+    lag: match === null ? null : Math.max(0, view.lastIndex - match)
+  }
+}
+
+/** The Raft role of a member, as far as this node knows it. */
+function raftRoleOf ({ id, raft, condition }: MemberView, view: NodeView): ControlPlanePeer['standing'] {
+  const { standing } = view.source
+  if (id === view.self && raft === 'voter' && standing !== 'none') return standing
+  if (view.leader?.id === id) return 'leader'
+  if (raft === 'learner') return 'learner'
+  return raft === 'voter' && view.leader !== null && isReached({ condition }) ? 'follower' : 'unknown'
+}
+
+/** Write that one member replaces another as a voter. */
+async function writeReplacement (
+  call: AnyCall,
+  { id, name }: MemberView,
+  by: MemberView,
+  reason: string | undefined
+): Promise<MemberWritten> {
+  const written = await proposeOne(call, draft(call, 'voter-replaced', { member: id, by: by.id }, { reason }))
+  return { ...written, member: { id, name } }
+}

@@ -1,0 +1,107 @@
+/** The handlers for join tokens and join requests, with which a cluster admits new nodes. */
+import { errorOf, type JoinRequest, type JoinToken } from '@hivemind/api'
+import { HivemindError, wallMs } from '@hivemind/base'
+import { dataOn, type JoinRequest as StoredRequest, type Token } from '@hivemind/control'
+import { newJoinToken } from '../../../membership/new-join-token.ts'
+import { timeText } from '../../../os/time.ts'
+import { type HandlersOf, list, one, type Service } from '../../call/call.ts'
+import { draft, proposeOne, proposeRepeatable } from '../../call/write-commands.ts'
+
+const DATA_MAX = 100
+
+/** The error code that the joining node receives. */
+const DENIED = 'HIVE_JOIN_DENIED'
+
+export const handlers: HandlersOf<'joins'> = {
+  'join-token-list' (call) {
+    return list(call, 'JoinTokenList', call.node.view().tokens.map(token => tokenOf(token, call.node.now())))
+  },
+
+  /** The secret is in this answer only; the log holds its hash. */
+  async 'join-token-create' (call) {
+    const { role, uses, ttlMs, voter, tags, replaces, reason } = call.body
+    const expiresAt = wallMs(call.node.now() + ttlMs)
+    const { fact, text } = newJoinToken(call.node.control(), { role, uses, voter, tags, replaces, expiresAt })
+    const written = await proposeOne(call, draft(call, 'token-created', fact, { reason }))
+    call.reply.header('cache-control', 'no-store')
+    return one(
+      call,
+      'JoinTokenCreated',
+      { ...written, id: fact.id, token: text(call.node.view()), role, voter, uses, expiresAt: timeText(expiresAt) },
+      'linearizable'
+    )
+  },
+
+  async 'join-token-revoke' (call) {
+    const { id } = call.params
+    const written = await proposeOne(call, draft(call, 'token-revoked', { id }, { reason: call.query.reason }))
+    return one(call, 'JoinTokenRevoked', { ...written, id }, 'linearizable')
+  },
+
+  'join-request-list' (call) {
+    const matching = call.node
+      .view()
+      .requests.filter(({ status }) => call.query.status === undefined || status === call.query.status)
+    return list(call, 'JoinRequestList', matching.map(request => requestOf(call, request)))
+  },
+
+  'join-request-show' (call) {
+    const found = call.node.view().requests.find(({ id }) => id === call.params.id)
+    if (found !== undefined) return one(call, 'JoinRequest', requestOf(call, found))
+    throw new HivemindError(
+      errorOf('HIVE_NOT_FOUND', `there is no join request "${call.params.id}"`, {
+        hint: 'List them: hivemind join-request list.'
+      })
+    )
+  },
+
+  async 'join-request-approve' (call) {
+    const { id: request } = call.params
+    const entry = draft(call, 'join-approved', { request, by: 'operator' }, { reason: call.body.reason })
+    const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'approved'))
+    return one(call, 'JoinApproved', { ...written, request }, 'linearizable')
+  },
+
+  async 'join-request-deny' (call) {
+    const { id: request } = call.params
+    const { reason } = call.body
+    const entry = draft(call, 'join-denied', { request, code: DENIED, message: reason }, { reason })
+    const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'denied'))
+    return one(call, 'JoinDenied', { ...written, request }, 'linearizable')
+  }
+}
+
+/** The index at which a request got this decision; null when it got another one. */
+const decidedAs = ({ node }: Pick<Service, 'node'>, id: string, decision: StoredRequest['status']) => () => {
+  const found = node.view().requests.find(request => request.id === id)
+  return found?.status === decision ? found.decidedIndex : null
+}
+
+function tokenOf (token: Token, now: number): JoinToken {
+  const { id, role, voter, uses, usesLeft, expiresAt, revoked, createdIndex } = token
+  const status = revoked ? 'revoked' : usesLeft === 0 ? 'used' : expiresAt <= now ? 'expired' : 'usable'
+  return { id, role, voter, uses, usesLeft, expiresAt: timeText(expiresAt), status, createdIndex }
+}
+
+function replacedBy (
+  { node }: Pick<Service, 'node'>, { claim, replaces, status }: StoredRequest
+): Pick<JoinRequest, 'replaces'> {
+  if (replaces !== true || status !== 'waiting') return {}
+  const old = node.view().members.find(({ id, name }) => name === claim.name && id !== claim.id)
+  if (old === undefined) return {}
+  const kept = [...dataOn(node.control(), old.id)].slice(0, DATA_MAX).map(({ kind, name }) => `${kind}/${name}`)
+  return { replaces: { id: old.id, name: old.name, data: kept } }
+}
+
+function requestOf (call: Pick<Service, 'node'>, stored: StoredRequest): JoinRequest {
+  const {
+    id, claim, voter, token, via, status, code, message, requestedIndex, requestedAt, decidedIndex, decidedBy
+  } = stored
+  return {
+    id, voter, via, status, code, message, requestedIndex, decidedIndex, decidedBy,
+    claim: { id: claim.id, name: claim.name, addresses: [...claim.addresses], version: claim.version },
+    token: token?.id ?? null,
+    ...replacedBy(call, stored),
+    requestedAt: timeText(requestedAt)
+  }
+}

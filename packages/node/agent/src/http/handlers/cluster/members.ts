@@ -1,0 +1,142 @@
+/** The handlers for members: list, show, rename, tag and remove them, and leave the cluster. */
+import type { Member, MemberWhy, MemberWritten } from '@hivemind/api'
+import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
+import { type Accuser, processesOf } from '@hivemind/control'
+import type { AccusationView, MemberView } from '@hivemind/kernel'
+import { errorOf } from '../../../errors.ts'
+import { readHostFacts } from '../../../facts/host-facts.ts'
+import { dataNames, expectNoData } from '../../../membership/node-data.ts'
+import { timeText } from '../../../os/time.ts'
+import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
+import { observationsBy } from '../../call/observations.ts'
+import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
+import { draft, proposeOne } from '../../call/write-commands.ts'
+
+export const handlers: HandlersOf<'members'> = {
+  'member-list' (call) {
+    const selector = parseSelector(call.query.selector)
+    const found = call.node.view().members.filter(({ tags = {} }) => selects(selector, tags))
+    return list(call, 'MemberList', found.map(memberOf(call)))
+  },
+
+  async 'member-show' (call) {
+    const found = findMember(call, call.params.name)
+    if (found === undefined) throw unknownMember(call, call.params.name)
+    const said = await call.node.hostFacts(found.id, call.deadlineMs)
+    const facts = said === null ? null : readHostFacts(said, Date.now())
+    return one(call, 'Member', {
+      ...memberOf(call)(found), facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
+      observed: observationsBy(call, said), data: dataNames(call.node.control(), found.id, said)
+    })
+  },
+
+  'member-why' (call) {
+    const view = call.node.view()
+    const member = findMember(call, call.params.name)
+    if (member === undefined) throw unknownMember(call, call.params.name)
+    const { id, name, condition } = member
+    const nameOf = (one: NodeId): string => view.members.find(other => other.id === one)?.name ?? one
+    const failure = view.failures.find(one => one.id === id)
+    return one(call, 'MemberWhy', {
+      id, name, condition,
+      failure: failure === undefined ? null : {
+        index: failure.index, at: timeText(failure.at), observers: failure.observers,
+        accusers: failure.accusers.map(accuser => evidenceOf(call, accuser, accuser.id, nameOf)),
+        stopped: failure.stopped === true,
+        returned: failure.returned === null
+          ? null
+          : { index: failure.returned.index, at: timeText(failure.returned.at) }
+      },
+      accusations: view.accusations.filter(({ subject }) => subject === id).map(row => ({
+        ...evidenceOf(call, row, row.accuser, nameOf), unreachable: row.unreachable, ageMs: row.ageTicks * call.tickMs
+      })),
+      complete: view.leader?.id === view.self
+    })
+  },
+
+  async 'member-rename' (call) {
+    const { params, body: { name, reason } } = call
+    const { id, name: before } = await memberNamed(call, params.name)
+    const written = await proposeOne(call, draft(call, 'member-renamed', { member: id, name }, { reason }))
+    return one(call, 'MemberRenamed', { ...written, member: { id, name }, before }, 'linearizable')
+  },
+
+  async 'member-tag' (call) {
+    const { params, body: { put, drop, reason } } = call
+    const { id, name } = await memberNamed(call, params.name)
+    const written = await proposeOne(call, draft(call, 'member-tagged', { member: id, put, drop }, { reason }))
+    return one(call, 'MemberTagged', { ...written, member: { id, name } }, 'linearizable')
+  },
+
+  async 'member-remove' (call) {
+    const member = await memberNamed(call, call.params.name)
+    if (call.query.force !== 'true' && member.raft === 'none') await checkNoData(call, member)
+    const processes = processesOf(call.node.control(), member.id)
+    // The log refuses to remove a voter, and gives a better reason than this check.
+    if (processes.length > 0 && member.raft === 'none') {
+      const names = processes.map(({ resource: { name } }) => name).join(', ').slice(0, 300)
+      const found = `"${member.name}" has ${processes.length} processes: ${names}`
+      throw new HivemindError(errorOf('HIVE_MEMBER_PROCESSES', found))
+    }
+    return one(
+      call,
+      'MemberRemoved',
+      await writeMember(call, 'member-removed', member, call.query.reason),
+      'linearizable'
+    )
+  },
+
+  async 'leave' (call) {
+    const { self } = call.node.view()
+    const member = findMember(call, self)
+    if (member === undefined) throw unknownMember(call, self)
+    if (call.body.force !== true) await checkNoData(call, member)
+    if (member.raft === 'voter') await call.node.handOverSecrets()
+    return one(call, 'MemberLeft', await writeMember(call, 'member-left', member, call.body.reason), 'linearizable')
+  }
+}
+
+type EvidenceRow = NonNullable<MemberWhy['failure']>['accusers'][number]
+
+function evidenceOf (
+  { tickMs }: Service, { missed, denied, silentTicks, connected }: Accuser | AccusationView, id: NodeId,
+  nameOf: (id: NodeId) => string
+): EvidenceRow {
+  return { id, name: nameOf(id), missed, denied, silentMs: silentTicks * tickMs, connected }
+}
+
+async function checkNoData ({ node, deadlineMs }: AnyCall, member: MemberView): Promise<void> {
+  const said = await node.hostFacts(member.id, deadlineMs)
+  expectNoData(node.control(), member, said)
+}
+
+/** Write an entry about one member. */
+export async function writeMember (
+  call: AnyCall,
+  type: 'member-removed' | 'member-left' | 'voter-wanted' | 'voter-unwanted',
+  member: MemberView,
+  reason: string | undefined
+): Promise<MemberWritten> {
+  const written = await proposeOne(call, draft(call, type, { member: member.id }, { reason }))
+  return { ...written, member: { id: member.id, name: member.name } }
+}
+
+function memberOf ({ node, tickMs }: Service): (member: MemberView) => Member {
+  const peers = new Map(node.agentStatus().peers.map(peer => [peer.id, peer]))
+  return member => {
+    const {
+      id, name, addresses, version, role, wanted, raft, condition, stopped, conditionTicks, joinedIndex, joinedEpoch,
+      joinedAt, tags = {}, drainedIndex
+    } = member
+    const peer = peers.get(id)
+    return {
+      id, name, addresses: [...addresses], version, role,
+      ...(Object.keys(tags).length === 0 ? {} : { tags: { ...tags } }),
+      ...(drainedIndex === undefined ? {} : { draining: true }), wanted, raft, condition, stopped,
+      sinceMs: conditionTicks * tickMs,
+      connected: peer?.connected ?? false, remoteAddress: peer?.remoteAddress ?? '', rttMs: peer?.rttMs ?? null,
+      ...(peer?.addressError === undefined ? {} : { addressError: peer.addressError }),
+      joinedIndex, joinedEpoch, joinedAt: timeText(joinedAt)
+    }
+  }
+}

@@ -1,0 +1,32 @@
+/** The handler for the stream of changes, which tells a live view what to read again. */
+import { API_TIMES, type Changes } from '@hivemind/api'
+import { metaOf } from '../../../status/status.ts'
+import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'
+import type { HandlersOf, Service } from '../../call/call.ts'
+
+export const handlers: HandlersOf<'changes'> = {
+  'change-follow' (call) {
+    return new Streamed('text/event-stream', disconnected => events(call, disconnected))
+  }
+}
+
+async function * events (service: Service, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
+  const changed = new AutoResetEvent()
+  const waiting = new Set<string>()
+  const stopListening = service.changes.listen(topics => {
+    for (const topic of topics) waiting.add(topic)
+    changed.set()
+  })
+  disconnected.addEventListener('abort', changed.set)
+  try {
+    while (!disconnected.aborted) {
+      const topics = [...waiting]
+      waiting.clear()
+      yield eventText('changes', { topics, meta: metaOf(service) } satisfies Changes)
+      await changed.wait(API_TIMES.heartbeatMs)
+    }
+  } finally {
+    stopListening()
+    disconnected.removeEventListener('abort', changed.set)
+  }
+}

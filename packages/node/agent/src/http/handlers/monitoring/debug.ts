@@ -1,0 +1,39 @@
+/** The handlers for debugging an agent: its internal state, its log level, its Raft trace and its bug report. */
+import { HivemindError, type NodeId } from '@hivemind/base'
+import { checkVoterOnly } from '@hivemind/control'
+import { debugStateOf } from '../../../status/status.ts'
+import { findMember, unknownMember } from '../../call/lookups.ts'
+import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
+
+export const handlers: HandlersOf<'debug'> = {
+  async 'debug-state' (call) {
+    return one(call, 'DebugState', await debugStateOf(call))
+  },
+
+  async 'debug-show' (call) {
+    return one(call, 'DebugSettings', await call.node.askDebug(idOf(call, call.query.node), 'debug-show', null, call.deadlineMs))
+  },
+
+  async 'debug-set' (call) {
+    const { body: { node: name, ...change }, caller: { actor }, node, deadlineMs } = call
+    const [id, { self }] = [idOf(call, name), node.view()]
+    // The other agent would refuse it. With a token, the error has a voter carry it out.
+    const denied =
+      id === self ? null : checkVoterOnly(node.control(), self, 'change the log level or trace of another node')
+    if (denied !== null) throw new HivemindError(denied)
+    return one(call, 'DebugSettings', await node.askDebug(id, 'debug-set', { change, actor }, deadlineMs))
+  },
+
+  async 'debug-report' (call) {
+    return one(call, 'DebugReport', await call.node.askDebug(idOf(call, call.query.node), 'debug-report', null, call.deadlineMs))
+  }
+}
+
+/** By what this node knows, since there may be no quorum. It knows itself also before it has joined. */
+function idOf (call: Pick<AnyCall, 'node'>, name: string | undefined): NodeId {
+  const { self, name: own } = call.node.view()
+  if (name === undefined || name === own || name === self) return self
+  const found = findMember(call, name)
+  if (found === undefined) throw unknownMember(call, name)
+  return found.id
+}

@@ -1,0 +1,63 @@
+/** The handlers for the health probes of an agent, which follow those of the Kubernetes API server. */
+import type { Health, HealthLevel } from '@hivemind/api'
+import type { AnyCall, HandlersOf, Service } from '../../call/call.ts'
+
+type Check = Health['checks'][number]
+
+/** Each level includes those before it. */
+const LEVELS: readonly HealthLevel[] = ['agent', 'data', 'control']
+/** With a longer delay the agent misses heartbeats. */
+const EVENT_LOOP_DELAY_MS_MAX = 1_000
+/** With more unapplied entries the state counts as outdated. */
+const APPLY_LAG_MAX = 10_000
+
+export const handlers: HandlersOf<'health'> = {
+  'livez' (call) {
+    return health(call, 'agent', call.query.verbose)
+  },
+
+  'readyz' (call) {
+    return health(call, 'data', call.query.verbose)
+  },
+
+  'healthz' (call) {
+    return health(call, call.query.level ?? 'control', call.query.verbose)
+  }
+}
+
+function health (call: AnyCall, level: HealthLevel, verbose: string | undefined): Health {
+  const included = LEVELS.slice(0, LEVELS.indexOf(level) + 1)
+  const checks = checksOf(call).filter(check => included.includes(check.level))
+  const ok = checks.every(check => check.ok)
+  if (!ok) call.reply.code(503)
+  call.reply.header('cache-control', 'no-store')
+  const all = verbose !== undefined && verbose !== '0' && verbose !== 'false'
+  return { status: ok ? 'ok' : 'failing', level, checks: all ? checks : checks.filter(check => !check.ok) }
+}
+
+function checksOf ({ node, stopping, tickMs }: Service): readonly Check[] {
+  const view = node.view()
+  const { phase, repair, leader, degraded } = view
+  const { eventLoopDelayMs, diskFull } = node.agentStatus()
+  const lag = view.commitIndex - view.appliedIndex
+  const delay = `p99 delay ${eventLoopDelayMs.toFixed(1)} ms, at most ${EVENT_LOOP_DELAY_MS_MAX} ms is healthy`
+  const damage = repair === null ? '' : `the log lost entries through index ${repair.index} and is being repaired`
+  const leaderAge = `the last sign of a working leader was ${view.ageTicks * tickMs} ms ago`
+  return [
+    check('agent', 'event-loop', eventLoopDelayMs <= EVENT_LOOP_DELAY_MS_MAX, delay),
+    check(
+      'data',
+      'running',
+      !stopping.aborted,
+      stopping.aborted ? 'the agent is shutting down' : 'the agent is not shutting down'
+    ),
+    check('data', 'membership', phase === 'member', `the agent is ${phase === 'member' ? 'a member' : phase}`),
+    check('data', 'log', repair === null, damage || 'the log is complete'),
+    check('data', 'disk', diskFull === null, diskFull ?? 'the disk has room for the log'),
+    check('data', 'apply', lag <= APPLY_LAG_MAX, `${lag} committed entries wait to be applied`),
+    check('control', 'leader', leader !== null, leader === null ? 'no leader is known' : `${leader.name} leads`),
+    check('control', 'quorum', !degraded, degraded ? view.degradedReason : leaderAge)
+  ]
+}
+
+const check = (level: HealthLevel, name: string, ok: boolean, reason: string): Check => ({ name, level, ok, reason })

@@ -1,0 +1,99 @@
+/** The handlers for metrics, the resource usage of nodes, and service discovery. */
+import { errorOf, METRICS_MEDIA, type NodeUsage, type ServiceInstance, type TargetGroup } from '@hivemind/api'
+import { usageSample } from '@hivemind/api/requests'
+import { HivemindError, parsePeerAddress } from '@hivemind/base'
+import { isUnreachable } from '@hivemind/control'
+import type { MemberView } from '@hivemind/kernel'
+import { publishedServices, SERVICES } from '@hivemind/role/protocol'
+import { SAMPLES_MAX } from '../../../facts/node-usage.ts'
+import { parseFacts } from '../../../facts/observations.ts'
+import { nodeTargets, serviceTargets } from '../../../monitoring/targets.ts'
+import { exposition, olderText } from '../../../status/metrics.ts'
+import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
+import { accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
+
+/** After its start a voter has the facts of all nodes within two rounds of anti-entropy. */
+const FACTS_KNOWN_MS = 10_000
+
+/** Each node that is asked takes a connection. */
+const NODES_MAX = 100
+/** A list should not wait for a node that is slow. */
+const NODE_MS = 2_000
+
+export const handlers: HandlersOf<'metrics'> = {
+  async 'metrics' (call) {
+    const text = await metricsOf(call)
+    const isOlder = accepts(call, 'text/plain') && !accepts(call, 'application/openmetrics-text')
+    call.reply.header('content-type', isOlder ? 'text/plain; version=0.0.4; charset=utf-8' : METRICS_MEDIA)
+    return isOlder ? olderText(text) : text
+  },
+
+  'service-list' (call) {
+    const { node: { monitor }, query: { service: wanted } } = call
+    const [control, published] = [call.node.control(), monitor.topic(SERVICES)]
+    const items = [...control.members.values()].flatMap(({ id, name: node, addresses: [first = '127.0.0.1'] }) =>
+      publishedServices({ facts: parseFacts(published.get(id)?.contents.facts ?? []) }).services
+        .filter(({ name }) => wanted === undefined || name === wanted)
+        .map(({ name, address, health, reason, ...rest }): ServiceInstance => ({
+          service: name, node, address: address ?? parsePeerAddress(first, 1).host, ...rest,
+          ...isUnreachable(control, id) ? { health: 'unknown', reason: 'its node is unreachable' } : { health, reason }
+        })))
+    return { ...list(call, 'ServiceInstanceList', items), complete: monitor.knowsAll }
+  },
+
+  async 'usage-list' (call) {
+    const { node: name } = call.query
+    if (name === undefined) {
+      const members = call.node.view().members.slice(0, NODES_MAX)
+      return list(call, 'NodeUsageList', await Promise.all(members.map(async member => await usageOf(call, member, 1))))
+    }
+    const member = findMember(call, name)
+    if (member === undefined) throw unknownMember(call, name)
+    return list(call, 'NodeUsageList', [await usageOf(call, member, SAMPLES_MAX)])
+  },
+
+  'prometheus-nodes' (call) {
+    checkKnown(call)
+    return nodeTargets(call.node.control(), id => call.node.monitor.httpsOf(id), call.request.headers.host ?? '')
+  },
+
+  'prometheus-services' (call): TargetGroup[] {
+    checkKnown(call)
+    return serviceTargets(call.node.control(), call.node.monitor.topic(SERVICES), call.query.service)
+  }
+}
+
+async function metricsOf (call: Call<'metrics'>): Promise<string> {
+  const { node, query, deadlineMs } = call
+  const member = query.node === undefined ? null : await memberNamed(call, query.node)
+  if (member === null || member.condition === 'self') return await exposition(call)
+  const signal = AbortSignal.timeout(deadlineMs)
+  return await node.monitor.expositionOf(member.id, signal).catch((error: unknown) => {
+    throw notKnown(`${member.name} does not tell its metrics: ${(error as Error).message}`)
+  })
+}
+
+/** Prometheus keeps its targets after an error, and drops those that a list lacks. */
+function checkKnown ({ node }: Call<'prometheus-nodes'> | Call<'prometheus-services'>): void {
+  const { phase, degraded, leader } = node.clusterStatus()
+  if (phase !== 'member' || degraded || leader === null)
+    throw notKnown('this agent has no contact to a quorum, so its targets may be out of date')
+  if (!node.monitor.knowsAll) throw notKnown('only a voter knows the targets of all nodes')
+  if (Date.now() - node.agentStatus().startedAt < FACTS_KNOWN_MS)
+    throw notKnown('this agent has just started, and does not know the targets of all nodes yet')
+}
+
+const notKnown = (message: string): HivemindError => new HivemindError(errorOf('HIVE_API_NOT_KNOWN', message))
+
+async function usageOf (
+  { node: { usage }, deadlineMs }: Call<'usage-list'>, { id, name, condition }: MemberView, count: number
+): Promise<NodeUsage> {
+  const withoutSamples = (problem: string): NodeUsage => ({ node: name, samples: [], problem })
+  if (condition === 'self') return { node: name, samples: [...usage.latest(count)] }
+  if (condition === 'unreachable') return withoutSamples('it is unreachable')
+  try {
+    const answer = await usage.ask(id, count, AbortSignal.timeout(Math.min(NODE_MS, deadlineMs)))
+    const { data: samples } = usageSample.array().max(count).safeParse(answer)
+    return samples === undefined ? withoutSamples('its answer is invalid') : { node: name, samples }
+  } catch (error) { return withoutSamples((error as Error).message) }
+}

@@ -1,0 +1,94 @@
+/** The handler for `hivemind why`, which explains what is wrong with an object and how the object reached its state. */
+import { errorOf } from '@hivemind/api'
+import { didYouMean, HivemindError } from '@hivemind/base'
+import { History } from '../../../history/history.ts'
+import { timeText } from '../../../os/time.ts'
+import type { LocalNode } from '../../../status/local-node.ts'
+import { explain } from '../../../why/explanation.ts'
+import { DependencyGraph } from '../../../why/graph.ts'
+import type { Clock } from '../../../why/stories.ts'
+import { findSubjects, type Subject } from '../../../why/subjects.ts'
+import { type HandlersOf, list } from '../../call/call.ts'
+import { waitForApplied } from '../../call/write-commands.ts'
+import { shownEnded } from './problems.ts'
+
+const INDEX_WAIT_MS = 2_000
+/** Names that are compared with a mistyped one. */
+const NAMES_MAX = 200
+const ENDED_MS = 86_400_000
+const NO_VOTER = 'No voter answers, so the problems of other nodes are missing.'
+const INDEXING = 'This agent is still reading its log, so changes may be missing.'
+
+export const handlers: HandlersOf<'why'> = {
+  async 'why' (call) {
+    const { node, deadlineMs, query: { object, zone = 'UTC' } } = call
+    const clock = clockIn(zone, node.now())
+    await waitForApplied(call, node.clusterStatus().appliedIndex) // The state may be ahead of the disk.
+    const history = new History(node)
+    const [isIndexed, { problems, complete }, registrations, past] = await Promise.all([
+      node.objects.catchUp(history.end, Math.min(INDEX_WAIT_MS, deadlineMs / 2)), node.monitor.problems(deadlineMs),
+      node.monitor.records.registrations(deadlineMs), node.monitor.records.ended(node.now() - ENDED_MS, deadlineMs)
+    ])
+    const graph = new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
+    const ended = past.ended.map(shownEnded)
+    const mentioned = [...graph.mentioned(), ...ended.map(one => one.object)]
+    const find: Find = async text => await findSubjects(text, history, graph, mentioned)
+    const subjects = await find(object)
+    if (subjects.length === 0) throw isIndexed ? await unknownObject(object, history, find) : stillIndexing(object)
+    const items = await Promise.all(subjects.map(async one => await explain(one, { history, graph, ended, clock })))
+    const gaps = [...isIndexed ? [] : [INDEXING], ...complete ? [] : [NO_VOTER]]
+    return list(call, 'ExplanationList', items.map(one => ({ ...one, notes: [...one.notes, ...gaps] })))
+  }
+}
+
+type Find = (text: string) => Promise<readonly Subject[]>
+
+/** Null while there is a quorum. Without one, a non-voter that this node does not probe is unknown, and not silent. */
+function silentNodes (node: LocalNode): readonly string[] | null {
+  const { degraded, members } = node.view()
+  return !degraded ? null : members
+    .filter(({ condition, raft }) =>
+      condition === 'unknown' ? raft === 'voter' : !['alive', 'self'].includes(condition))
+    .map(({ name }) => name)
+}
+
+/** Times of today go without their date. */
+function clockIn (timeZone: string, now: number): Clock {
+  try {
+    // Swedish writes times as ISO 8601 does.
+    const { format } = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' })
+    const [today] = format(now).split(' ')
+    return at => format(new Date(timeText(at))).replace(`${today} `, '')
+  } catch {
+    const message = `zone: expected a time zone such as Europe/Berlin, found ${JSON.stringify(timeZone)}`
+    throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message))
+  }
+}
+
+const stillIndexing = (object: string): HivemindError => new HivemindError(errorOf(
+  'HIVE_API_NOT_KNOWN', `there is no "${object}" now, and this agent is still reading its log for one that was removed`,
+  { hint: 'Try again in a minute.' }))
+
+async function unknownObject (object: string, history: History, find: Find): Promise<HivemindError> {
+  const name = object.slice(object.indexOf('/') + 1)
+  const others = name === object ? [] : (await find(name)).map(one => `${one.kind}/${one.name}`)
+  const near =
+    others.length > 0 ? `; with that name there is ${others.join(', ')}` : didYouMean(name, alike(name, history))
+  const first = history.node.firstIndex()
+  const since =
+    first === 1 ? 'and the log has none' : `and the log of this node, which begins with entry ${first}, has none`
+  return new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `there is no node, resource, role, service or secret "${object}", ${since}${near}`, {
+      hint: 'List them: hivemind node list, hivemind resource list, hivemind role list.'
+    })
+  )
+}
+
+/** To compare each of thousands of names would hold up the agent. */
+function alike (name: string, { node }: History): readonly string[] {
+  const { members, resources, roles, secrets } = node.control()
+  const isAlike = (other: string): boolean => Math.abs(other.length - name.length) <= 2 &&
+    (other.startsWith(name.slice(0, name.length / 2)) || other.endsWith(name.slice(name.length / 2)))
+  const names = [...members.values(), ...resources.values()].map(one => one.name)
+  return [...names, ...roles.keys(), ...secrets.keys()].filter(isAlike).slice(0, NAMES_MAX)
+}

@@ -1,0 +1,298 @@
+/** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
+import { randomBytes } from 'node:crypto'
+import { errorOf, type ResourceOutcome, type Resource as Shown } from '@hivemind/api'
+import {
+  canonical, type ErrorDetails, HivemindError, type Index, type NodeId, parseSelector, selects, type Tags
+} from '@hivemind/base'
+import {
+  allTokens, type Control, type Draft, type EntryBodies, endOfToken, PERSON_KIND, type Resource
+} from '@hivemind/control'
+import { timeText } from '../../../os/time.ts'
+import { problemOf } from '../../../status/problem-details.ts'
+import { askerOf, checkDraft } from '../../auth/authorisation.ts'
+import { findMember, resourceNamed } from '../../call/lookups.ts'
+import { observationsOf } from '../../call/observations.ts'
+import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import {
+  catchUp, checkOne, draft, propose, proposeOne, proposeRepeatable, waitForApplied
+} from '../../call/write-commands.ts'
+
+const CONFLICTS_MAX = 5
+
+/** Resources that the roles check at the same time. A role accepts a limited number of requests. */
+const CHECKS_MAX = 32
+
+export const handlers: HandlersOf<'resources'> = {
+  'resource-list' (call) {
+    const { kind, selector: text = '', inherited, parent } = call.query
+    const selector = parseSelector(text)
+    const above = parent === undefined ? undefined : parentId(call, parent)
+    const tagsOf = inherited === 'true' ? inheritedTags(call.node.control()) : (one: Resource): Tags => one.tags
+    const found = [...call.node.control().resources.values()].filter(one =>
+      (kind === undefined || one.kind === kind) && (above === undefined || one.parent === above) &&
+      selects(selector, tagsOf(one)))
+    return list(call, 'ResourceList', found.map(resourceOf(call)))
+  },
+
+  async 'resource-show' (call) {
+    const found = await findResource(call, call.params.name)
+    return one(call, 'Resource', { ...resourceOf(call)(found), observed: await observationsOf(call, found) })
+  },
+
+  async 'resource-create' (call) {
+    const {
+      id = `R${randomBytes(8).toString('hex')}`,
+      kind,
+      name,
+      definition,
+      tags,
+      parent,
+      keys,
+      dryRun,
+      reason
+    } = call.body
+    const fact = { id, kind, name, definition, tags, parent: await findParentId(call, parent), keys }
+    const entry = await checkedByRoles(call, kind, draft(call, 'resource-created', fact, { reason }))
+    const written =
+      dryRun === true
+        ? await checkOne(call, entry)
+        : await proposeRepeatable(call, entry, 'HIVE_RESOURCE_TAKEN', () => {
+            const found = call.node.control().resources.get(id)
+            return found?.version === 1 && contentOf(found) === contentOf(entry.body) ? found.createdIndex : null
+          })
+    await waitForApplied(call, written.index)
+    return one(call, 'ResourceCreated', { ...written, resource: { id, kind, name, version: 1 } }, 'linearizable')
+  },
+
+  async 'resource-change' (call) {
+    const { reason, version, parent, dryRun, ...over } = call.body
+    return await writeLatest(call, call.params.name, version, async before => {
+      const { id, name, definition, tags, keys } = before
+      const fact = {
+        id, name, definition, tags, keys, from: version ?? before.version,
+        parent: parent === undefined ? before.parent : parentId(call, parent),
+        ...dropUndefined(over)
+      }
+      const entry = await checkedByRoles(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
+      const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
+      await waitForApplied(call, written.index)
+      const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }
+      return one(call, 'ResourceChanged', { ...written, resource }, 'linearizable')
+    })
+  },
+
+  async 'resource-remove' (call) {
+    const { version, reason } = call.query
+    return await writeLatest(call, call.params.name, version, async ({ id, kind, name, version: now }) => {
+      const from = version ?? now
+      const written = await proposeOne(call, draft(call, 'resource-removed', { id, from }, { reason }))
+      await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, name, written.index) : written.index)
+      return one(call, 'ResourceRemoved', { ...written, resource: { id, kind, name, version: from } }, 'linearizable')
+    })
+  },
+
+  async 'resource-batch' (call) {
+    const { resources, dryRun = false } = call.body
+    await catchUp(call)
+    const { steps, errors } = await checkAll(call)
+    const accepted = steps.flatMap((step, at) => step === null || errors[at] !== null ? [] : [{ at, step }])
+    if (dryRun) {
+      for (const { at, step } of accepted) {
+        checkDraft(call.caller, call.node.control(), step.draft)
+        errors[at] = call.node.precheck(step.draft)
+      }
+    } else if (accepted.length > 0) {
+      const results = await propose(call, accepted.map(({ step }) => step.draft))
+      let last = 0 as Index
+      for (const [nth, result] of results.entries()) {
+        if (result.type === 'refused') {
+          // A voter may do it for a caller with an access token.
+          if (call.caller.token !== '' && result.error.code === 'HIVE_WRITE_DENIED') throw new HivemindError(result.error)
+          errors[accepted[nth]?.at ?? 0] = result.error
+        }
+        else if (result.index > last) last = result.index
+      }
+      await waitForApplied(call, last)
+    }
+    const items = resources.map(({ kind, name }, at): ResourceOutcome => {
+      const error = errors[at] ?? null
+      return error === null
+        ? { kind, name, outcome: steps[at]?.outcome ?? 'unchanged' }
+        : { kind, name, outcome: 'refused', problem: problemOf(error, call.request.id) }
+    })
+    return list(call, 'ResourceOutcomeList', items)
+  }
+}
+
+/** Tags of a resource together with those of its parents; the nearest wins. */
+function inheritedTags ({ resources, members }: Pick<Control, 'resources' | 'members'>): (one: Resource) => Tags {
+  const known = new Map<string, Tags>()
+  const tagsOf = (one: Resource): Tags => {
+    const before = known.get(one.id)
+    if (before !== undefined) return before
+    const above = resources.get(one.parent)
+    const parentMember = members.get(one.parent as NodeId)
+    const tags = { ...above === undefined ? parentMember?.tags : tagsOf(above), ...one.tags }
+    known.set(one.id, tags)
+    return tags
+  }
+  return tagsOf
+}
+
+type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
+
+/** The entry with the definition that the roles have accepted. @throws {HivemindError} HIVE_ROLE_DECLINED */
+async function checkedByRoles<Entry extends ResourceDraft> (
+  call: Pick<AnyCall, 'node' | 'caller'>, kind: string, entry: Entry
+): Promise<Entry> {
+  const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
+  const version = 'from' in body ? body.from + 1 : 1
+  const definition = await call.node.checkResource({ ...body, kind, version }, askerOf(call).permission === 'admin')
+  return { ...entry, body: { ...body, definition } }
+}
+
+/** What a command sets of a resource, for comparison. */
+const contentOf = (
+  { kind, name, definition, tags, parent, keys }:
+    Pick<Resource, 'kind' | 'name' | 'definition' | 'tags' | 'parent' | 'keys'>
+): string => canonical({ kind, name, definition, tags, parent, keys: keys.toSorted() })
+
+/**
+ * Base a write on the latest version of a resource. Roles write to resources at any time, so the write is repeated
+ * when another one gets in between, unless the caller expects a version.
+ */
+async function writeLatest<Reply> (
+  call: AnyCall, name: string, expectedVersion: number | undefined, write: (latest: Resource) => Promise<Reply>
+): Promise<Reply> {
+  await catchUp(call) // It may have been changed through another agent a moment ago.
+  const { id } = requireResource(call, name)
+  for (let conflicts = 0; ; conflicts++) {
+    try {
+      return await write(requireResource(call, id))
+    } catch (error) {
+      const isConflict = error instanceof HivemindError && error.code === 'HIVE_RESOURCE_CHANGED'
+      if (!isConflict || expectedVersion !== undefined || conflicts === CONFLICTS_MAX) throw error
+    }
+    await catchUp(call)
+  }
+}
+
+/**
+ * Tidy up the tokens of a removed person, who may be the caller. They have ended anyway, so a failure is no error.
+ *
+ * @returns the index of the last entry
+ */
+async function removeTokens (call: Call<'resource-remove'>, person: string, removal: number): Promise<number> {
+  const control = call.node.control()
+  const drafts = allTokens(control).filter(({ definition }) => definition['owner'] === person)
+    .map(token => endOfToken(control, token))
+    .map(({ type, body }) => draft(call, type, body, { reason: call.query.reason, cause: String(removal) }))
+  const results = drafts.length === 0 ? [] : await propose(call, drafts).catch(() => [])
+  return Math.max(removal, ...results.map(result => result.type === 'applied' ? result.index : 0))
+}
+
+/** Drop undefined fields. */
+const dropUndefined = <Fields extends object>(fields: Fields) =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as
+    { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> }
+
+/** Find a resource. One that is unknown here may have been created through another agent a moment ago. */
+async function findResource (call: AnyCall, name: string): Promise<Resource> {
+  const known = lookUp(call.node.control(), name)
+  if (known.length === 1 && known[0] !== undefined) return known[0]
+  await catchUp(call)
+  return requireResource(call, name)
+}
+
+/** @throws {HivemindError} HIVE_NOT_FOUND, or HIVE_API_BAD_REQUEST when several have the name */
+function requireResource (call: Pick<AnyCall, 'node'>, name: string): Resource {
+  const [found, ...others] = lookUp(call.node.control(), name)
+  if (found === undefined) {
+    throw new HivemindError(
+      errorOf('HIVE_NOT_FOUND', `there is no resource "${name}"`, { hint: 'List them: hivemind resource list.' })
+    )
+  }
+  if (others.length === 0) return found
+  const which = [found, ...others].map(one => `${one.kind}/${one.name}`).join(', ')
+  const message = `"${name}" is ambiguous; use one of ${which.slice(0, 300)}`
+  throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message))
+}
+
+/** Find by id, then by KIND/NAME, then by name alone, which several kinds may have. */
+function lookUp (control: Pick<Control, 'resources' | 'keys'>, text: string): readonly Resource[] {
+  const byId = control.resources.get(text)
+  if (byId !== undefined) return [byId]
+  const [kind = '', name] = text.split('/')
+  if (name === undefined) return [...control.resources.values()].filter(one => one.name === text)
+  const found = resourceNamed(control, kind, name)
+  return found === undefined ? [] : [found]
+}
+
+/** The id of a parent. A member has priority over a resource of the same name. */
+function parentId (call: Pick<AnyCall, 'node'>, text: string): string {
+  return text === '' ? '' : findMember(call, text)?.id ?? requireResource(call, text).id
+}
+
+async function findParentId (call: AnyCall, text: string): Promise<string> {
+  if (text === '') return ''
+  return findMember(call, text)?.id ?? (await findResource(call, text)).id
+}
+
+function resourceOf (call: Pick<AnyCall, 'node'>): (resource: Resource) => Shown {
+  const { resources } = call.node.control()
+  const memberNames = new Map<string, string>(call.node.view().members.map(({ id, name }) => [id, name]))
+  return ({ createdAt, changedAt, definition, tags, keys, claims = [], ...rest }) => {
+    const above = resources.get(rest.parent)
+    return {
+      ...rest, definition: definition as Shown['definition'], tags: { ...tags }, keys: [...keys, ...claims],
+      parentName: above === undefined ? memberNames.get(rest.parent) ?? rest.parent : `${above.kind}/${above.name}`,
+      createdAt: timeText(createdAt), changedAt: timeText(changedAt)
+    }
+  }
+}
+
+type BatchCall = Call<'resource-batch'>
+type Given = BatchCall['body']['resources'][number]
+interface Step { readonly outcome: 'created' | 'changed', readonly draft: ResourceDraft }
+
+/** The entry that makes a resource what was given; null when it is so already. */
+function stepOf (call: BatchCall, { kind, name, definition }: Given, before: Resource | undefined): Step | null {
+  const { reason } = call.body
+  if (before === undefined) {
+    const fact = { id: `R${randomBytes(8).toString('hex')}`, kind, name, definition, tags: {}, parent: '', keys: [] }
+    return { outcome: 'created', draft: draft(call, 'resource-created', fact, { reason }) }
+  }
+  if (canonical(before.definition) === canonical(definition)) return null
+  const { id, tags, parent, keys, version: from } = before
+  return {
+    outcome: 'changed',
+    draft: draft(call, 'resource-changed', { id, name, definition, tags, parent, keys, from }, { reason })
+  }
+}
+
+/** Let the roles check what would be written. @returns for each resource a step, an error, or neither */
+async function checkAll (call: BatchCall): Promise<{ steps: Array<Step | null>, errors: Array<ErrorDetails | null> }> {
+  const { resources } = call.body
+  const steps: Array<Step | null> = resources.map(() => null)
+  const errors: Array<ErrorDetails | null> = resources.map(() => null)
+  const left = resources.entries()
+  await Promise.all(Array.from({ length: CHECKS_MAX }, async () => {
+    for (const [at, given] of left) {
+      try { steps[at] = await checkedStep(call, given) } catch (error) {
+        if (!(error instanceof HivemindError)) throw error
+        errors[at] = error.details
+      }
+    }
+  }))
+  return { steps, errors }
+}
+
+async function checkedStep (call: BatchCall, given: Given): Promise<Step | null> {
+  const before = resourceNamed(call.node.control(), given.kind, given.name)
+  const step = stepOf(call, given, before)
+  if (step === null) return null
+  const checked = await checkedByRoles(call, given.kind, step.draft)
+  // It may have differed only by what its role adds.
+  const isSame = before !== undefined && canonical(before.definition) === canonical(checked.body.definition)
+  return isSame ? null : { ...step, draft: checked }
+}

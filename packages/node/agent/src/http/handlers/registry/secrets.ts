@@ -1,0 +1,77 @@
+/** The handlers for secrets and the key that encrypts them. No response or error contains the value of a secret. */
+import { errorOf, type Secret as Shown } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { presentSecretKey, type Secret } from '@hivemind/control'
+import { timeText } from '../../../os/time.ts'
+import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
+import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+
+/** A list does not wait longer for a voter. */
+const READABLE_MS = 2_000
+
+export const handlers: HandlersOf<'secrets'> = {
+  async 'secret-list' (call) {
+    const shown = await shownBy(call)
+    return list(call, 'SecretList', [...call.node.control().secrets.values()].map(shown))
+  },
+
+  async 'secret-show' (call) {
+    const { name } = call.params
+    if (!call.node.control().secrets.has(name)) await catchUp(call)
+    const secret = requireSecret(call, name)
+    return one(call, 'Secret', (await shownBy(call))(secret))
+  },
+
+  async 'secret-set' (call) {
+    const { name, value = null, roles = null, reason = '' } = call.body
+    const { recoveryKey, version, name: _name, ...written } =
+      await call.node.askVoter('set', { name, value, roles, reason, actor: call.caller.actor }, call.deadlineMs)
+    await waitForApplied(call, written.index)
+    return one(call, 'SecretSet', { ...written, secret: { name, version }, recoveryKey }, 'linearizable')
+  },
+
+  async 'secret-remove' (call) {
+    const { name } = call.params
+    await catchUp(call)
+    const { version: from } = requireSecret(call, name)
+    const written = await proposeOne(call, draft(call, 'secret-removed', { name, from }, { reason: call.query.reason }))
+    await waitForApplied(call, written.index)
+    return one(call, 'SecretRemoved', { ...written, secret: { name } }, 'linearizable')
+  },
+
+  async 'secret-rotate' (call) {
+    const { reason = '', recoveryKey } = call.body
+    const rotated = await call.node.askVoter('rotate', { reason, recoveryKey, actor: call.caller.actor }, call.deadlineMs)
+    await waitForApplied(call, rotated.index)
+    return one(call, 'SecretKeyRotated', {
+      ...rotated, unreadable: [...rotated.unreadable], left: [...rotated.left]
+    }, 'linearizable')
+  },
+
+  async 'secret-found' (call) {
+    return one(call, 'SecretKeyFounded', await call.node.askVoter('found', {}, call.deadlineMs))
+  },
+
+  async 'secret-unlock' (call) {
+    return one(call, 'SecretsUnlocked', await call.node.askVoter('unlock', call.body, call.deadlineMs))
+  }
+}
+
+function requireSecret ({ node }: AnyCall, name: string): Secret {
+  const found = node.control().secrets.get(name)
+  if (found !== undefined) return found
+  throw new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `there is no secret "${name}"`, { hint: 'List them: hivemind secret list.' })
+  )
+}
+
+async function shownBy ({ node }: AnyCall): Promise<(secret: Secret) => Shown> {
+  const keys = node.control().secrets.size === 0
+    ? null
+    : await node.askVoter('readable', {}, READABLE_MS).then(answer => new Set(answer.keys), () => null)
+  const present = presentSecretKey(node.control())
+  return ({ id: name, version, roles, key, changedIndex, changedAt }) => ({
+    name, version, roles: [...roles], readable: keys?.has(key) ?? null, needsOldKey: key !== present,
+    changedIndex, changedAt: timeText(changedAt)
+  })
+}

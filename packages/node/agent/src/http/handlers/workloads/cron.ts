@@ -1,0 +1,123 @@
+/** The handlers for cron jobs, which add a task on a schedule. */
+import { randomBytes } from 'node:crypto'
+import { errorOf, type CronJob as Shown } from '@hivemind/api'
+import { canonical, HivemindError, wallMs } from '@hivemind/base'
+import { type CronJob, resolveJobTask } from '@hivemind/control'
+import { timeText } from '../../../os/time.ts'
+import { memberNamed } from '../../call/lookups.ts'
+import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { catchUp, checkOne, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
+
+/** Next runs of a job that are shown, so that people see how its schedule was understood. */
+const SHOWN_RUNS = 5
+
+export const handlers: HandlersOf<'cron'> = {
+  async 'cron-list' (call) {
+    const jobs = [...call.node.control().jobs.values()]
+    return list(call, 'CronJobList', await Promise.all(jobs.map(async job => await jobOf(call, job, 1))))
+  },
+
+  async 'cron-show' (call) {
+    return one(call, 'CronJob', await jobOf(call, await findJob(call, call.params.name), SHOWN_RUNS))
+  },
+
+  async 'cron-add' (call) {
+    const { name: id, schedule, zone, catchUp: missed, overlaps, jitterMs, task, dryRun, reason } = call.body
+    const [next = null] = await call.node.nextRuns({ schedule, zone, paused: false, tickedAt: wallMs(0) }, 1)
+    const { role, action, input, any, queue, holds, tries, selector } = task
+    if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
+    const members = await Promise.all(task.members.map(async name => (await memberNamed(call, name)).id))
+    const fact = {
+      id, schedule, zone, catchUp: missed, overlaps, jitterMs,
+      task: {
+        role, action, input, members: any ? [] : [...new Set(members)], any, queue, holds, triesMax: tries,
+        ...selector === '' ? {} : { selector }
+      }
+    }
+    const entry = draft(call, 'cron-added', fact, { reason })
+    const earlier = () => {
+      const job = call.node.control().jobs.get(id)
+      return job !== undefined && contentOf(job) === contentOf(fact) ? job.addedIndex : null
+    }
+    const place = await (dryRun ? checkOne(call, entry) : proposeRepeatable(call, entry, 'HIVE_CRON_TAKEN', earlier))
+    await waitForApplied(call, place.index)
+    return one(call, 'CronJobAdded', {
+      ...place, job: { name: id }, ...next === null ? {} : { nextAt: timeText(next) }
+    }, 'linearizable')
+  },
+
+  async 'cron-remove' (call) {
+    const { id } = await findJob(call, call.params.name)
+    const { reason } = call.query
+    return await writeJobEntry(call, 'CronJobRemoved', id, draft(call, 'cron-removed', { id }, { reason }))
+  },
+
+  async 'cron-pause' (call) {
+    const { paused, reason } = call.body
+    const { id } = await findJob(call, call.params.name)
+    return await writeJobEntry(call, 'CronJobPaused', id, draft(call, 'cron-paused', { id, paused }, { reason }))
+  },
+
+  async 'cron-run' (call) {
+    const job = await findJob(call, call.params.name)
+    const id = `${job.id}.${randomBytes(5).toString('hex')}`
+    const task = resolveJobTask(call.node.control(), job)
+    if (task === null) {
+      const { role, selector } = job.task
+      throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no node with role ${role} has the tags ${selector}`, {
+        hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
+      }))
+    }
+    const options = { reason: call.body.reason, cause: `cron ${job.id}` }
+    const place = await proposeOne(call, draft(call, 'task-added', { ...task, id }, options))
+    await waitForApplied(call, place.index)
+    const targets = call.node.control().tasks.get(id)?.targets.length ?? 0
+    return one(call, 'TaskAdded', { ...place, task: { id, targets } }, 'linearizable')
+  }
+}
+
+/** What a command sets of a job, for comparison. */
+const contentOf = ({
+  schedule,
+  zone,
+  catchUp,
+  overlaps,
+  jitterMs,
+  task
+}: Pick<CronJob, 'schedule' | 'zone' | 'catchUp' | 'overlaps' | 'jitterMs' | 'task'>): string =>
+  canonical({ schedule, zone, catchUp, overlaps, jitterMs, task: { ...task, members: task.members.toSorted() } })
+
+async function writeJobEntry<Kind extends string> (
+  call: Call<'cron-remove' | 'cron-pause'>, kind: Kind, name: string,
+  fact: Parameters<typeof proposeOne>[1]
+) {
+  const place = await proposeOne(call, fact)
+  await waitForApplied(call, place.index)
+  return one(call, kind, { ...place, job: { name } }, 'linearizable')
+}
+
+/** Find a job. One that is unknown here may have been added through another agent a moment ago. */
+async function findJob (call: AnyCall, name: string): Promise<CronJob> {
+  const known = call.node.control().jobs.get(name)
+  if (known !== undefined) return known
+  await catchUp(call)
+  const found = call.node.control().jobs.get(name)
+  if (found !== undefined) return found
+  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `there is no job "${name}"`, {
+    hint: 'List them: hivemind cron list.'
+  }))
+}
+
+async function jobOf ({ node }: Pick<AnyCall, 'node'>, job: CronJob, runs: number): Promise<Shown> {
+  const { id: name, task, addedAt, history, tickedAt, ...rest } = job
+  const nameOf = (id: string): string => node.control().members.get(id as never)?.name ?? id
+  // A schedule that this release cannot parse is shown without its next time.
+  const next = (await node.nextRuns(job, runs).catch(() => [])).map(timeText)
+  return {
+    ...rest, name, addedAt: timeText(addedAt), tickedAt: timeText(tickedAt),
+    nextAt: next[0] ?? null, nextRuns: next,
+    task: { ...task, members: task.members.map(nameOf), input: { ...task.input } as Shown['task']['input'] },
+    history: history.map(({ scheduled, at, ...tick }) =>
+      ({ ...tick, scheduled: timeText(scheduled), at: timeText(at) }))
+  }
+}

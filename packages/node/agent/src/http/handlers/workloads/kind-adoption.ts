@@ -1,0 +1,50 @@
+/**
+ * Lets a role take over kinds that an operator defined before, in two entries that every release knows.
+ *
+ * `role enable --dry-run` tells whether the resources fit. If a takeover is interrupted, repeating the command
+ * completes it. An aborted update restores the old schema only if the resources that were written since match it.
+ */
+import { HivemindError } from '@hivemind/base'
+import { adoptedKind, type EntryBodies, type Kind } from '@hivemind/control'
+import type { Call } from '../../call/call.ts'
+import { draft, proposeOne } from '../../call/write-commands.ts'
+
+type EnableCall = Call<'role-enable'> | Call<'role-update'>
+type RoleEntry = Pick<EntryBodies['role-enabled'], 'role' | 'kinds'>
+
+/** Kinds whose schema is removed first. @throws {HivemindError} what to change, if the role cannot have one */
+export function kindsToAdopt ({ node }: EnableCall, { role, kinds = [] }: RoleEntry): readonly Kind[] {
+  return kinds.flatMap(one => {
+    const found = adoptedKind(node.control(), role, one)
+    if (found === null) return []
+    if ('code' in found) throw new HivemindError(found)
+    return [found]
+  })
+}
+
+export const withoutKinds = <Body extends RoleEntry>(fact: Body, adopted: readonly Kind[]): Body =>
+  adopted.length === 0
+    ? fact
+    : { ...fact, kinds: fact.kinds?.filter(({ kind }) => !adopted.some(({ id }) => id === kind)) }
+
+/**
+ * Remove the schemas, and let the role define its own. If this agent dies in between, the kinds have no schema, their
+ * resources are as before, and the same command does the rest.
+ */
+export async function adoptKinds<Written> (
+  call: EnableCall, kinds: readonly Kind[], enable: () => Promise<Written>
+): Promise<Written> {
+  const reason = 'a role defines the kind from now on'
+  for (const { id: kind, revision: from } of kinds)
+    await proposeOne(call, draft(call, 'kind-removed', { kind, from }, { reason }))
+  try {
+    return await enable()
+  } catch (error) {
+    if (!(error instanceof HivemindError) || error.details.changed !== 'no') throw error
+    for (const { id: kind, schema } of kinds) {
+      const body = { kind, schema: schema as never, from: 0 }
+      await proposeOne(call, draft(call, 'kind-defined', body, { reason: 'the role was refused' })).catch(() => {})
+    }
+    throw error
+  }
+}

@@ -1,0 +1,136 @@
+/** The handlers for what the nodes of a role report about it: its processes, its facts and its commands. */
+import { errorOf, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import type { Role } from '@hivemind/control'
+import { LIST_COMMANDS } from '@hivemind/role/protocol'
+import { timeText } from '../../../os/time.ts'
+import type { LocalRoleStatus } from '../../../roles/process/local-status.ts'
+import type { NodeFacts } from '../../../roles/reach/handlers.ts'
+import type { FromNode } from '../../../roles/reach/role-reach.ts'
+import { memberNamed } from '../../call/lookups.ts'
+import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
+import { catchUp } from '../../call/write-commands.ts'
+
+/** A list should not wait for a node that is slow. */
+const NODE_MS = 2_000
+const never = new AbortController().signal
+
+export const handlers: HandlersOf<'role-nodes'> = {
+  async 'role-nodes' (call) {
+    const { params: { name }, query: { on }, node } = call
+    if (!node.control().roles.has(name)) await catchUp(call)
+    const reach = await node.roleReach()
+    const input = {
+      role: name,
+      withPrograms: call.caller.permission === 'admin' || call.caller.permission === 'operator'
+    }
+    const answers =
+      on === undefined
+        ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), never)
+        : reach.askNode<NodeStatus | null>(
+            (await memberNamed(call, on)).id,
+            'role-status',
+            input,
+            timeLimit(call),
+            never
+          )
+    const rows: RoleNode[] = []
+    for await (const { node: id, part, error } of answers) {
+      const { programs, ...status } = part ?? {}
+      const here = part == null ? null : hereOf(status as LocalRoleStatus)
+      const row = { node: nameOf(call, id), here, ...programs !== undefined && { programs } }
+      rows.push(error === undefined ? row : { ...row, problem: error.message })
+    }
+    return list(call, 'RoleNodeList', rows.sort(byNode))
+  },
+
+  async 'role-facts' (call) {
+    const { node, params: { name } } = call
+    if (!node.control().roles.has(name)) await catchUp(call)
+    const reach = await node.roleReach()
+    const rows: RoleFacts[] = []
+    for (const [topic, role] of publishersOf(call)) {
+      const answers = reach.askAll<NodeFacts | null>(role, 'role-facts', { role, topic }, timeLimit(call), never)
+      for await (const { node: id, part, error } of answers) {
+        const published = part == null
+          ? { at: null, ageMs: null, facts: {} }
+          : {
+            at: timeText(part.at), ageMs: Math.max(0, node.now() - part.at), facts: part.facts as RoleFacts['facts']
+          }
+        const problem = error === undefined ? {} : { problem: error.message }
+        rows.push({ topic, node: nameOf(call, id), ...published, ...problem })
+      }
+    }
+    return list(call, 'RoleFactsList', rows.sort(byNode))
+  },
+
+  async 'command-list' (call) {
+    const { role: wanted } = call.query
+    const roles = [...call.node.control().roles.values()].filter(({ id }) => wanted === undefined || id === wanted)
+    const found = await Promise.allSettled(roles.map(async role => await commandsOf(call, role)))
+    const [only] = found
+    if (wanted !== undefined && only?.status === 'rejected') throw only.reason
+    const items = found.map((one, at): RoleCommands => one.status === 'fulfilled'
+      ? one.value
+      : { role: roles[at]?.id ?? '', commands: [], problem: (one.reason as Error).message })
+    return list(call, 'RoleCommandsList', items.filter(({ commands, problem }) =>
+      commands.length > 0 || problem !== undefined))
+  }
+}
+
+const nameOf = ({ node }: Pick<AnyCall, 'node'>, id: FromNode<unknown>['node']): string =>
+  node.control().members.get(id)?.name ?? id
+
+const byNode = (one: { readonly node: string }, other: { readonly node: string }): number =>
+  one.node < other.node ? -1 : 1
+
+const timeLimit = ({ deadlineMs }: AnyCall): number => Math.min(deadlineMs, NODE_MS)
+
+export const hereOf = ({ words, missingPackages = [], missingSecrets = [], ...status }: LocalRoleStatus): RoleHere =>
+  ({ ...status, words: [...words], missingPackages: [...missingPackages], missingSecrets: [...missingSecrets] })
+
+/** Agents of 0.1.1 send no programs. */
+type NodeStatus = LocalRoleStatus & Pick<RoleNode, 'programs'>
+
+/** Roles that publish on a topic, or one role with all its topics. */
+function publishersOf (call: Call<'role-facts'>): ReadonlyArray<readonly [topic: string, role: string]> {
+  const { params: { name }, node } = call
+  const roles = node.control().roles
+  const role = roles.get(name)
+  const found = role === undefined
+    ? [...roles.values()].filter(({ publishes = [] }) => publishes.includes(name)).map(({ id }) => [name, id] as const)
+    : (role.publishes ?? []).map(topic => [topic, name] as const)
+  if (found.length > 0 || role !== undefined) return found
+  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `there is no role or topic "${name}"`, {
+    hint: 'List the roles: hivemind role list.'
+  }))
+}
+
+/** Commands by role. They change with its version only, and are known while it moves to another node. */
+const commandCache = new Map<string, { readonly of: string, readonly commands: RoleCommands['commands'] }>()
+
+/** Whether a command of a role says that an ask can be answered from the log. For no other is a process started. */
+export function isFromLog (role: Role | undefined, ask: string): boolean {
+  const commands = role === undefined ? [] : (shippedRoleAt(role.source) ?? commandCache.get(role.id))?.commands ?? []
+  return commands.some(command => command.ask === ask && command.fromLog === true)
+}
+
+async function commandsOf (call: Call<'command-list'>, role: Role): Promise<RoleCommands> {
+  const of = `${role.revision} ${role.version} ${role.source.at}`
+  const before = commandCache.get(role.id)
+  if (before?.of === of) return { role: role.id, commands: before.commands }
+  const reach = await call.node.roleReach()
+  const answers =
+    reach.askAny<RoleCommands['commands']>(role.id, 'role-commands', { role: role.id }, timeLimit(call), never)
+  let commands: RoleCommands['commands'] = []
+  try {
+    for await (const { part } of answers) commands = part ?? [] // To the end, which closes the stream.
+  } catch (error) {
+    if (call.query.role === undefined) throw error
+    commands = await reach.askStandby(role.id, LIST_COMMANDS, {}, call.deadlineMs).catch(() => Promise.reject(error)) as
+      RoleCommands['commands']
+  }
+  commandCache.set(role.id, { of, commands })
+  return { role: role.id, commands }
+}

@@ -1,0 +1,274 @@
+/** The handlers for roles: list, enable, update and disable them. */
+import { errorOf, type Role as Shown } from '@hivemind/api'
+import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import {
+  copySource, type EntryBodies, errorFromCode, everyoneRuns, fenceOf, grantsOf, holdersOf, isSameSchema, isUnreachable,
+  missingCapabilities, type Placement, type Role, type RoleUpdate, runsOn
+} from '@hivemind/control'
+import { forAllMembers } from '../../../compat.ts'
+import { timeText } from '../../../os/time.ts'
+import { changedParts } from '../../../roles/code/manifest-changes.ts'
+import { memberNamed } from '../../call/lookups.ts'
+import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
+import { requireCopies } from './role-code.ts'
+import { hereOf } from './role-nodes.ts'
+
+/** Of a role that every member holds, this many holders are listed. */
+const HOLDERS_SHOWN = 100
+
+type Settings = Call<'role-enable'>['body']['config']
+
+export const handlers: HandlersOf<'roles'> = {
+  'role-list' (call) {
+    const roles = [...call.node.control().roles.values()].map(role => roleOf(call, role))
+    return list(call, 'RoleList', call.caller.scope === undefined ? roles : roles.map(withoutDetails))
+  },
+
+  async 'role-show' (call) {
+    if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
+    return one(call, 'Role', roleOf(call, requireRole(call, call.params.name)))
+  },
+
+  async 'role-enable' (call) {
+    const { source } = call.body
+    const placement = await choosePlacement(call, call.body)
+    const companion = shippedRoleAt(source)?.companion
+    const isMissing = companion !== undefined && !call.node.control().roles.has(companion)
+    // Reading code takes most of the time, and happens before anything is written.
+    const [first, second] = await Promise.all([
+      describe(call, call.body, placement),
+      isMissing
+        ? describe(call, { source: { type: 'package', at: companion }, config: {} }, { members: [] })
+        : null
+    ])
+    for (const fact of [first, second]) if (fact !== null) kindsToAdopt(call, fact)
+    const enabled = await enable(call, first)
+    const adopts = [
+      ...(enabled.role.adopts ?? []),
+      ...(second === null ? [] : ((await enable(call, second)).role.adopts ?? []))
+    ]
+    const role = { ...enabled.role, ...(isMissing ? { companion } : {}), ...(adopts.length === 0 ? {} : { adopts }) }
+    return one(call, 'RoleEnabled', { ...enabled, role }, 'linearizable')
+  },
+
+  async 'role-update' (call) {
+    const { source, config, nodes, reason, dryRun } = call.body
+    if (nodes !== undefined) return await moveRole(call, await choosePlacement(call, nodes))
+    await catchUp(call)
+    const role = requireRole(call, call.params.name)
+    const from = role.revision
+    const where = source ?? { ...role.source }
+    const runsHere = runsOn(call.node.control(), role, call.node.view().self)
+    const { name, ...described } = await call.node.describeRole(where, config ?? role.config, role.user, runsHere)
+    if (name !== role.id)
+      throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `${where.at} is role ${name}, expected ${role.id}`))
+    const manifest = forAllMembers(call.node.control(), name, where, described)
+    const fact = { role: name, source: copySource(where), from, ...manifest }
+    if (dryRun !== true) await requireCopies(call, where)
+    const adopted = kindsToAdopt(call, fact)
+    const written = dryRun === true
+      ? await checkOne(call, draft(call, 'role-update-begun', withoutKinds(fact, adopted), { reason }))
+      : await adoptKinds(call, adopted, async () =>
+        await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
+    await waitForApplied(call, written.index)
+    const updated = { name, version: manifest.version, revision: from + 1, config: manifest.config as Settings }
+    return one(call, 'RoleUpdating', { ...written, role: updated }, 'linearizable')
+  },
+
+  async 'role-update-decide' (call) {
+    const { go, reason } = call.body
+    await catchUp(call)
+    const { id: name, version, revision, update } = requireRole(call, call.params.name)
+    const fact = { role: name, revision: update?.revision ?? revision, go }
+    const written = await proposeOne(call, draft(call, 'role-update-decided', fact, { reason }))
+    await waitForApplied(call, written.index)
+    const decided = { name, version: go ? update?.to.version ?? version : version, revision }
+    return one(call, 'RoleUpdateDecided', { ...written, role: decided }, 'linearizable')
+  },
+
+  async 'role-describe' (call) {
+    if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
+    const role = requireRole(call, call.params.name)
+    const { fits, undeclared, ...found } = await call.node.examineRole(role)
+    return one(call, 'RoleDescribed', {
+      name: found.name, version: found.version, enabled: role.version,
+      fits, undeclared: [...undeclared],
+      differs: changedParts(found, role)
+    })
+  },
+
+  async 'role-disable' (call) {
+    const { member, reason } = call.query
+    await catchUp(call)
+    const role = requireRole(call, call.params.name)
+    const written = await proposeOne(call, member === undefined
+      ? draft(call, 'role-disabled', { role: role.id, from: role.revision }, { reason })
+      : draft(call, 'role-enabled', await withoutMember(call, role, member), { reason }))
+    await waitForApplied(call, written.index)
+    const { id: name, version, revision } = role
+    return one(call, 'RoleDisabled', { ...written, role: { name, version, revision } }, 'linearizable')
+  }
+}
+
+/** A deployer learns where roles work and what they can do. Their settings and output may be about anybody. */
+const withoutDetails = (role: Shown): Shown => ({ ...role, config: {}, previous: null, update: null, here: null })
+
+type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
+
+async function describe (
+  { node }: Call<'role-enable'>, { source, config, user }: EnableOptions, placement: Placement
+): Promise<EntryBodies['role-enabled']> {
+  const runsHere = runsOn(node.control(), placement, node.view().self)
+  const { name: role, ...described } = await node.describeRole(source, config, user, runsHere)
+  const manifest = forAllMembers(node.control(), role, source, described)
+  const from = node.control().roles.get(role)?.revision ?? 0
+  return { role, source: copySource(source), ...placement, ...user === undefined ? {} : { user }, from, ...manifest }
+}
+
+async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enabled']) {
+  const { dryRun, reason } = call.body
+  if (dryRun !== true) await requireCopies(call, fact.source)
+  const adopted = kindsToAdopt(call, fact)
+  const written = dryRun === true
+    ? await checkOne(call, draft(call, 'role-enabled', withoutKinds(fact, adopted), { reason }))
+    : await adoptKinds(call, adopted, async () => await proposeOne(call, draft(call, 'role-enabled', fact, { reason })))
+  await waitForApplied(call, written.index)
+  const { role: name, version, from, selector, config } = fact
+  return {
+    ...written, role: {
+      name, version, revision: from + 1, config: config as Settings, ...selector === undefined ? {} : { selector },
+      ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }
+    }
+  }
+}
+
+/** No code is read, so the version and the settings stay as they are. */
+async function moveRole (call: Call<'role-update'>, placement: Placement) {
+  const { source, config, reason, dryRun } = call.body
+  if (source !== undefined || config !== undefined)
+    throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'nodes cannot be changed together with source or config'))
+  const role = requireRole(call, call.params.name)
+  const { id: name, version, revision, update } = role
+  if (update !== undefined)
+    // The entry would cancel it.
+    throw new HivemindError(
+      errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
+    )
+  const entry = draft(call, 'role-enabled', withPlacement(role, placement), { reason })
+  const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
+  await waitForApplied(call, written.index)
+  const { selector } = placement
+  const moved = { name, version, revision: revision + 1, ...selector !== undefined && { selector } }
+  return one(call, 'RoleUpdating', { ...written, role: moved }, 'linearizable')
+}
+
+function requireRole ({ node }: Pick<AnyCall, 'node'>, name: string): Role {
+  const found = node.control().roles.get(name)
+  if (found !== undefined) return found
+  const problem = node.roleCleanupProblem(name)
+  throw new HivemindError(problem === ''
+    ? errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled`, { hint: 'List them: hivemind role list.' })
+    : errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
+      hint: 'Put its code back: the agent tries again by itself. Or clean up by hand.'
+    }))
+}
+
+function updateOf (
+  { to, revision, done, turn, failed }: RoleUpdate, holders: readonly NodeId[], nameOf: (id: NodeId) => string
+): Shown['update'] {
+  return {
+    version: to.version, source: { ...to.source }, revision, done: done.length,
+    left: holders.filter(id => !done.includes(id)).length, turn: turn === '' ? null : nameOf(turn),
+    failed: failed === null ? null : { member: nameOf(failed.member), problem: failed.problem }
+  }
+}
+
+function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
+  const control = node.control()
+  const {
+    id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
+    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, processes = [], kinds = [], ...rest
+  } = role
+  const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
+  const holders = role.holders > 0
+    ? grantsOf(control, name).map(({ member }) => member)
+    : [...control.members.keys()].filter(id => runsOn(control, role, id)).slice(0, HOLDERS_SHOWN)
+  const here = node.roleStatus(name)
+  return {
+    ...rest,
+    name,
+    members: members.map(nameOf),
+    selector: role.selector ?? null, user: role.user ?? null,
+    changedAt: timeText(changedAt),
+    config: { ...rest.config } as Shown['config'],
+    performs: [...rest.performs],
+    requires: [...rest.requires],
+    observes: [...observes],
+    actions: (role.actions ?? []).map(action => ({ ...action })),
+    templates: processes.map(({ name: template, about, multiplicity, opens, managed }) =>
+      ({ name: template, about, multiplicity, opens: [...opens], managed })),
+    kinds: kinds.map(({ kind, schema }) => ({
+      name: kind, fields: Object.keys(schema['properties'] ?? {}), alike: isSameSchema(control.kinds.get(kind), schema)
+    })),
+    bootstrapRequires: [...rest.bootstrapRequires],
+    unmet: [...missingCapabilities(control, role)],
+    code: role.source.type === 'archive' ? node.roleCode.usage(role.source.at) : null,
+    previous: previous === undefined ? null : structuredClone(previous) as Shown['previous'],
+    update: update === undefined ? null : updateOf(update, holdersOf(control, role), nameOf),
+    holdingCount: holdersOf(control, role).length,
+    holding: holders.map(id => ({
+      id, name: nameOf(id), fence: fenceOf(control, name, id) ?? 0, reachable: !isUnreachable(control, id)
+    })),
+    here: here === null ? null : hereOf(here)
+  }
+}
+
+/**
+ * The members that a role is enabled on. It keeps a selector alone, so that it applies to later members and tags. With
+ * names, or while a member of an earlier release would not understand it, it selects among the present members.
+ */
+async function choosePlacement (
+  call: AnyCall, { members: names, selector: text }: Pick<Call<'role-enable'>['body'], 'members' | 'selector'>
+): Promise<Placement> {
+  const members: NodeId[] = []
+  for (const name of names) members.push((await memberNamed(call, name)).id)
+  const selector = parseSelector(text)
+  await catchUp(call)
+  if (selector.length === 0) return { members: [...new Set(members)] }
+  if (names.length === 0 && everyoneRuns(call.node.control(), '0.1.1'))
+    return { members: [], selector: text.trim() }
+  const found = [...call.node.control().members.values()]
+    .filter(({ id, tags = {} }) => (members.length === 0 || members.includes(id)) && selects(selector, tags))
+  if (found.length > 0) return { members: found.map(({ id }) => id) }
+  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no node has the tags ${text}`, {
+    hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
+  }))
+}
+
+/** The entry that enables a role as it is, on other members. */
+function withPlacement (role: Role, placement: Placement): EntryBodies['role-enabled'] {
+  const {
+    id, revision, selector: _selector, update: _update, previous: _previous, changedIndex: _index, changedAt: _at,
+    grantedIndex: _granted, ...rest
+  } = role
+  return { ...rest, role: id, from: revision, ...placement }
+}
+
+/** Disable a role on one member only. Its other present members are named from then on. */
+async function withoutMember (
+  call: AnyCall, role: Role, name: string
+): Promise<EntryBodies['role-enabled']> {
+  const { id } = await memberNamed(call, name)
+  const control = call.node.control()
+  const named = role.members.length > 0 && role.selector === undefined
+  const all = named ? role.members : [...control.members.keys()].filter(one => runsOn(control, role, one))
+  const members = all.filter(one => one !== id)
+  if (members.length > 0 && members.length < all.length) return withPlacement(role, { members })
+  const called = role.id
+  throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', members.length === 0
+    ? `${name} is the only node with role ${called}`
+    : `role ${called} is not enabled on ${name}`, { hint: `Disable it everywhere: hivemind role disable ${called}.` }))
+}

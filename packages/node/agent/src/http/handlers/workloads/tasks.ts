@@ -1,0 +1,173 @@
+/** The handlers for tasks, which run an action of a role on the nodes that hold the role. */
+import { randomBytes } from 'node:crypto'
+import { errorOf, type Task as Shown, type TargetState } from '@hivemind/api'
+import { canonical, HivemindError, type NodeId, parseSelector, type Selector, selects } from '@hivemind/base'
+import {
+  ANY_HOLDER, blocksQueue, type EntryBodies, isNext, isUnreachable, openTargets, selectHolders, type Target, type Task
+} from '@hivemind/control'
+import { timeText } from '../../../os/time.ts'
+import type { Applied } from '../../../status/local-node.ts'
+import { memberNamed } from '../../call/lookups.ts'
+import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { catchUp, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
+import { ledgerRowOf, targetStateOf } from './ledger.ts'
+
+/** A call that waits for progress is answered this long before its deadline. */
+const ANSWER_EARLY_MS = 1_000
+
+export const handlers: HandlersOf<'tasks'> = {
+  'task-list' (call) {
+    const { state, queue, role, selector: text, limit } = call.query
+    const selector = parseSelector(text)
+    const control = call.node.control()
+    const isOpen = ({ id }: Task): boolean => control.pending.has(id)
+    const rank = (task: Task): number => isOpen(task) ? Number.MAX_SAFE_INTEGER / 2 + task.order : task.endedIndex
+    const found = [...control.tasks.values()]
+      .filter(task => (state ?? task.state) === task.state && (queue ?? task.queue) === task.queue &&
+        (role ?? task.role) === task.role && matches(control, task, selector))
+      .sort((one, other) => rank(one) - rank(other)).slice(-limit)
+    return list(call, 'TaskList', found.map(task => taskOf(control, task)))
+  },
+
+  async 'task-show' (call) {
+    const { id } = call.params
+    if (!call.node.control().tasks.has(id)) await catchUp(call)
+    const { open } = call.query
+    if (open !== undefined) await waitForProgress(call, id, open)
+    const control = call.node.control()
+    const task = requireTask(control, id)
+    return one(call, 'Task', {
+      ...taskOf(control, task), ledger: task.targets.map(target => ledgerRowOf(control, task, target))
+    })
+  },
+
+  async 'task-add' (call) {
+    const { id = `T${randomBytes(5).toString('hex')}`, role, action, input, any, queue, holds, tries, reason } = call.body
+    if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
+    const members = any ? [] : await selectMembers(call, role)
+    const fact: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
+    const written = await proposeRepeatable(call, draft(call, 'task-added', fact, { reason }), 'HIVE_TASK_TAKEN', () => {
+      const task = call.node.control().tasks.get(id)
+      return task !== undefined && isSameTask(task, fact) ? task.addedIndex : null
+    })
+    return await answerWith(call, 'TaskAdded', written, id)
+  },
+
+  async 'task-retry' (call) {
+    const { id } = call.params
+    if (!call.node.control().tasks.has(id)) await catchUp(call)
+    const written = await proposeOne(call, draft(call, 'task-retried', { task: id }, { reason: call.body.reason }))
+    return await answerWith(call, 'TaskRetried', written, id)
+  },
+
+  async 'task-cancel' (call) {
+    const { id } = call.params
+    const entry = draft(call, 'task-cancelled', { task: id }, { reason: call.body.reason })
+    const written = await proposeRepeatable(call, entry, 'HIVE_TASK_ENDED', () => {
+      const task = call.node.control().tasks.get(id)
+      return task?.state === 'cancelled' ? task.endedIndex : null
+    })
+    return await answerWith(call, 'TaskCancelled', written, id)
+  }
+}
+
+/** Whether a selector matches a target of a task, by the tags of the node and the fields of the task. */
+const matches = ({ members }: Applied, task: Task, selector: Selector): boolean =>
+  selector.length === 0 || task.targets.some(target => {
+    const { role, action, queue, state } = task
+    const member = target === ANY_HOLDER ? undefined : members.get(target)
+    const own = { node: member?.name ?? target, role, action, state, ...queue === '' ? {} : { queue } }
+    return selects(selector, { ...member?.tags, ...own })
+  })
+
+/** Wait until the number of open targets differs, the deadline is near, or the server stops. */
+async function waitForProgress (call: Call<'task-show'>, id: string, open: number): Promise<void> {
+  const { node, stopping, deadlineMs } = call
+  const isSame = (): boolean => {
+    const { tasks, pending } = node.control()
+    return tasks.get(id)?.state === 'open' && openTargets({ pending }, id).size === open
+  }
+  await new Promise<void>(resolve => {
+    const settle = (): void => {
+      off()
+      clearTimeout(timer)
+      stopping.removeEventListener('abort', settle)
+      resolve()
+    }
+    const off = node.onApplied(() => { if (!isSame()) settle() })
+    const timer = setTimeout(settle, Math.max(0, deadlineMs - ANSWER_EARLY_MS))
+    stopping.addEventListener('abort', settle)
+    if (!isSame()) settle()
+  })
+}
+
+/** Whether a task is the requested one. Holders may have changed since, so only named targets are compared. */
+function isSameTask (task: Task, wanted: EntryBodies['task-added']): boolean {
+  const contentOf = ({ role, action, input, queue, holds, triesMax }: Task | EntryBodies['task-added']) =>
+    canonical({ role, action, input, queue, holds, triesMax })
+  const targets: readonly Target[] = wanted.any ? [ANY_HOLDER] : wanted.members
+  return contentOf(task) === contentOf(wanted) && wanted.any === task.targets.includes(ANY_HOLDER) &&
+    targets.every(target => task.targets.includes(target))
+}
+
+/** The members that a task is for, by name and tags; empty for all holders of the role. */
+async function selectMembers (call: Call<'task-add'>, role: string): Promise<readonly NodeId[]> {
+  const { members: names, selector: text } = call.body
+  const members: NodeId[] = []
+  for (const name of names) members.push((await memberNamed(call, name)).id)
+  const selector = parseSelector(text)
+  if (selector.length === 0) return [...new Set(members)]
+  await catchUp(call)
+  const found = selectHolders(call.node.control(), role, members, selector)
+  if (found.length > 0) return found
+  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no node with role ${role} has the tags ${text}`, {
+    hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
+  }))
+}
+
+async function answerWith<Kind extends string> (
+  call: Call<'task-add' | 'task-retry' | 'task-cancel'>, kind: Kind, written: Awaited<ReturnType<typeof proposeOne>>,
+  id: string
+) {
+  await waitForApplied(call, written.index)
+  const targets = call.node.control().tasks.get(id)?.targets.length ?? 0
+  return one(call, kind, { ...written, task: { id, targets } }, 'linearizable')
+}
+
+function requireTask ({ tasks }: Applied, id: string): Task {
+  const task = tasks.get(id)
+  if (task !== undefined) return task
+  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `there is no task "${id}"; old tasks are deleted`, {
+    hint: 'List them: hivemind task list --all.'
+  }))
+}
+
+function taskOf (control: Applied, task: Task): Shown {
+  const { id, targets, addedAt, endedAt, endedIndex, order: _order, input, ...rest } = task
+  const counts: Record<TargetState, number> = { waiting: 0, begun: 0, done: 0, failed: 0, gone: 0, cancelled: 0 }
+  for (const target of targets) counts[targetStateOf(control, task, target)]++
+  return {
+    ...rest, id, input: { ...input } as Shown['input'], targets: counts,
+    open: task.state === 'open' ? openTargets(control, id).size : 0, waitsFor: waitsFor(control, task, counts),
+    addedAt: timeText(addedAt), endedIndex, endedAt: endedIndex === 0 ? null : timeText(endedAt)
+  }
+}
+
+function waitsFor (control: Applied, task: Task, counts: Record<TargetState, number>): string {
+  if (task.state !== 'open' || counts.begun > 0) return ''
+  if (!control.roles.has(task.role)) return `role ${task.role} to be enabled`
+  const open = [...openTargets(control, task.id)]
+  if (!open.some(target => isNext(control, task, target))) return turnText(control, task)
+  const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
+  const away = open.filter(target => target !== ANY_HOLDER && isUnreachable(control, target)) as NodeId[]
+  return away.length < open.length ? 'its role to start' : `${away.slice(0, 5).map(nameOf).join(', ')} to be back`
+}
+
+/** A failed task that blocks its queue needs an operator, so name it. */
+function turnText ({ tasks, pending }: Applied, { queue, order }: Task): string {
+  const blocking = [...pending.keys()].map(id => tasks.get(id))
+    .find(other => other !== undefined && other.queue === queue && other.order < order && blocksQueue(other))
+  return blocking === undefined
+    ? `its turn in queue ${queue}`
+    : `${blocking.id}, which failed and blocks queue ${queue} until it is retried or cancelled`
+}

@@ -1,1 +1,0 @@
-export { type HttpChoices, type HttpServer, startHttp } from './server.ts'

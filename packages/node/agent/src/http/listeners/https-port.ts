@@ -1,0 +1,176 @@
+/**
+ * The HTTPS port: the API for callers on other machines, who show an access token. It is off until an admin opens it
+ * on a node.
+ */
+import type { Server } from 'node:http'
+import type { ServerOptions } from 'node:https'
+import type { AddressInfo, BlockList } from 'node:net'
+import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
+import { listenHttps } from './sockets.ts'
+import type { Log } from '../../os/logging.ts'
+import { type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
+import { Strangers } from './anonymous-connections.ts'
+import {
+  type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, writeHttpsSettings
+} from './https-settings.ts'
+
+/** An address that is not there yet, such as one of a VPN, is tried again. */
+const RETRY_MS = 10_000
+/** How often renewed certificate files are noticed. */
+const RENEWAL_MS = 60_000
+/** Calls in progress may end when the port closes. */
+const GRACE_MS = 5_000
+
+const LIMITS = {
+  minVersion: 'TLSv1.2', handshakeTimeout: 5_000, maxHeaderSize: 8 * 1024
+} as const satisfies ServerOptions
+/** Each connection takes a socket and some 50 kB. */
+const CONNECTIONS_MAX = 2_048
+
+export interface HttpsPortNeeds {
+  readonly directory: SettingsDirectory
+  readonly log: Log
+  /** Create a server that answers API calls. */
+  readonly serve: (options: ServerOptions) => Server
+}
+
+/** What an admin is shown. */
+export interface HttpsView extends HttpsSettings {
+  /** PEM; empty while the port cannot be opened. */
+  readonly certificate: string
+  /** SHA-256 of the certificate in base64url; empty when clients should trust an authority instead. */
+  readonly pin: string
+  /** Why it is not open; empty when it is. */
+  readonly problem: string
+}
+
+interface Opened { readonly server: Server, readonly settings: HttpsSettings, readonly pair: KeyPair }
+
+export class HttpsPort {
+  readonly #needs: HttpsPortNeeds
+  readonly #strangers = new Strangers()
+  #opened: Opened | null = null
+  /** Set while the port should be open and is not. */
+  #failed: { readonly settings: HttpsSettings, readonly problem: string } | null = null
+  #monitors: BlockList | null = null
+  #timer: NodeJS.Timeout | undefined
+
+  constructor (needs: HttpsPortNeeds) { this.#needs = needs }
+
+  get server (): Server | null { return this.#opened?.server ?? null }
+
+  /** Open the port if it is on. The agent works without it, so a problem is logged, and it tries again. */
+  async start (): Promise<void> {
+    const { directory, log } = this.#needs
+    let settings: HttpsSettings | null = null
+    try {
+      settings = readHttpsSettings(directory)
+      if (settings !== null) await this.#open(settings)
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      if (this.#failed?.problem !== error.message)
+        log.warn({ code: error.code, hint: error.details.hint }, `the HTTPS port is closed: ${error.message}`)
+      if (settings === null) return
+      this.#failed = { settings, problem: error.message }
+      this.#timer = setTimeout(() => void this.start(), RETRY_MS).unref()
+    }
+  }
+
+  /**
+   * Open the port with other settings, or close it with null, and remember that for the next start.
+   *
+   * @throws {HivemindError} HIVE_API_LISTEN, HIVE_API_CERTIFICATE; the port stays as it was
+   */
+  async set (settings: HttpsSettings | null): Promise<void> {
+    const before = this.#opened
+    if (settings !== null) await this.#open(settings)
+    else this.stop()
+    writeHttpsSettings(this.#needs.directory, this.#opened?.settings ?? null)
+    if (before !== null && before.server !== this.#opened?.server) closeSoon(before.server)
+  }
+
+  /** Null when the port is off. */
+  view (): HttpsView | null {
+    if (this.#opened !== null) {
+      const { settings, pair } = this.#opened
+      return { ...settings, certificate: pair.certificate, pin: pinOf(pair), problem: '' }
+    }
+    return this.#failed && { ...this.#failed.settings, certificate: '', pin: '', problem: this.#failed.problem }
+  }
+
+  /** Whether a caller may read metrics and health without a token. */
+  isMonitor (address: string | undefined): boolean {
+    return this.#monitors !== null && isWithin(this.#monitors, address)
+  }
+
+  /** The caller on a connection showed a valid token. */
+  recognise (peer: Parameters<Strangers['recognise']>[0]): void { this.#strangers.recognise(peer) }
+
+  /** Try and renew nothing any more; connections stay. */
+  stop (): void {
+    clearTimeout(this.#timer)
+    this.#opened = this.#failed = this.#monitors = null
+  }
+
+  async #open (settings: HttpsSettings): Promise<void> {
+    const monitors = networksOf(settings.monitors)
+    const pair = await readKeyPair(this.#needs.directory, settings.files)
+    const server = this.#opened?.settings.listen === settings.listen
+      ? this.#opened.server
+      : await this.#listen(settings, pair)
+    secure(server, pair)
+    this.stop()
+    const { port } = server.address() as AddressInfo // The system has chosen it for port 0.
+    const listen = withPort(parseHostPort(settings.listen).host, port)
+    this.#opened = { server, settings: { ...settings, listen }, pair }
+    this.#monitors = monitors
+    if (settings.files !== null) this.#timer = setTimeout(() => void this.#renew(), RENEWAL_MS).unref()
+  }
+
+  async #listen ({ listen }: HttpsSettings, { certificate: cert, key }: KeyPair): Promise<Server> {
+    const server = this.#needs.serve({ ...LIMITS, cert, key })
+    server.maxConnections = CONNECTIONS_MAX
+    server.on('connection', socket => this.#strangers.add(socket))
+    server.on('tlsClientError', (_error, socket) => socket.destroy())
+    await this.#bind(server, listen)
+    return server
+  }
+
+  /** Addresses with the same port may include each other, so the present one is closed when both cannot be open. */
+  async #bind (server: Server, listen: string): Promise<void> {
+    const [wanted, before] = [parseHostPort(listen), this.#opened]
+    try {
+      return await listenHttps(server, wanted)
+    } catch (error) {
+      const present = before === null ? null : parseHostPort(before.settings.listen)
+      if (before === null || present === null || present.port !== wanted.port) throw error
+      before.server.close() // Its connections stay.
+      await listenHttps(server, wanted).catch(async again => {
+        await listenHttps(before.server, present)
+        throw again
+      })
+    }
+  }
+
+  /** Read the certificate files again. */
+  async #renew (): Promise<void> {
+    if (this.#opened === null) return
+    const { settings } = this.#opened
+    try {
+      await this.#open(settings)
+    } catch (error) {
+      this.#needs.log.warn({ error: String(error) }, 'the HTTPS port keeps its certificate: the files cannot be used')
+      this.#timer = setTimeout(() => void this.#renew(), RENEWAL_MS).unref()
+    }
+  }
+}
+
+/** New connections use the certificate. */
+const secure = (server: Server, { certificate: cert, key }: KeyPair): void =>
+  (server as import('node:https').Server).setSecureContext({ cert, key, minVersion: LIMITS.minVersion })
+
+function closeSoon (server: Server): void {
+  server.close()
+  server.closeIdleConnections()
+  setTimeout(() => server.closeAllConnections(), GRACE_MS).unref()
+}

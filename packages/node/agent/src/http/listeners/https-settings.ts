@@ -1,0 +1,68 @@
+/** The settings of the HTTPS port, in `https.json` of the data directory; without the file it is closed. */
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { BlockList } from 'node:net'
+import { errorOf } from '@hivemind/api'
+import { decodeText, HivemindError, ipFamily, parseHostPort, parseJson, withPort } from '@hivemind/base'
+import type { CertificateFiles } from './https-certificate.ts'
+
+export interface HttpsSettings {
+  /** `host:port`. */
+  readonly listen: string
+  /** Null for the certificate that the agent makes for itself. */
+  readonly files: CertificateFiles | null
+  /** Networks from where metrics and health are read without a token, such as `10.0.0.0/8`. */
+  readonly monitors: readonly string[]
+}
+
+export interface SettingsDirectory {
+  file (name: string): string
+  writeFile (name: string, content: string): void
+}
+
+const FILE = 'https.json'
+
+/** @returns null when the port is off. @throws {HivemindError} HIVE_API_BAD_REQUEST for a file that was damaged */
+export function readHttpsSettings (directory: SettingsDirectory): HttpsSettings | null {
+  const path = directory.file(FILE)
+  if (!existsSync(path)) return null
+  try {
+    const { listen, files = null, monitors } = parseJson(decodeText(readFileSync(path))) as HttpsSettings
+    const { host, port } = parseHostPort(listen)
+    networksOf(monitors)
+    return { listen: withPort(host, port), files, monitors }
+  } catch (cause) {
+    const message = `${path} cannot be used: ${(cause as Error).message}`
+    const hint = 'Open the port again with: hivemind agent https on.'
+    throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }), { cause })
+  }
+}
+
+export function writeHttpsSettings (directory: SettingsDirectory, settings: HttpsSettings | null): void {
+  if (settings === null) rmSync(directory.file(FILE), { force: true })
+  else directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
+}
+
+/**
+ * Addresses and networks as a list that can be asked.
+ *
+ * @throws {SyntaxError} naming the one that is invalid
+ */
+export function networksOf (networks: readonly string[]): BlockList {
+  const list = new BlockList()
+  for (const network of networks) {
+    const [, address = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network.trim()) ?? []
+    const family = ipFamily(address)
+    const widest = family === 4 ? 32 : 128
+    if (family === 0 || Number(bits ?? 0) > widest)
+      throw new SyntaxError(`"${network}" is no network, expected one such as 10.0.0.0/8 or 192.0.2.7`)
+    list.addSubnet(address, Number(bits ?? widest), family === 4 ? 'ipv4' : 'ipv6')
+  }
+  return list
+}
+
+/** @param address - of a socket, on which an IPv4 address may be written as ::ffff:10.0.0.1 */
+export function isWithin (list: BlockList, address: string | undefined): boolean {
+  const plain = (address ?? '').replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '')
+  const family = ipFamily(plain)
+  return family !== 0 && list.check(plain, family === 4 ? 'ipv4' : 'ipv6')
+}

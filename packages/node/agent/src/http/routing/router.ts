@@ -1,0 +1,132 @@
+/** Routing: registers each route of the API contract, checks requests against its schema, and sends the answers. */
+import { Readable } from 'node:stream'
+import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName, } from '@hivemind/api'
+import { type RouteRequest, requestOf } from '@hivemind/api/requests'
+import { HivemindError } from '@hivemind/base'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { type Load, type LoadLimits, openStream } from './load-limits.ts'
+import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
+import { Streamed } from '../streams/streamed.ts'
+
+/** The longest deadline that a caller may set. */
+const DEADLINE_MS_MAX = 600_000
+/** Body of a request that needs no token. */
+const OPEN_BODY_BYTES_MAX = 4_096
+
+export function addRoutes (
+  app: FastifyInstance,
+  service: Service,
+  handlers: Handlers,
+  load: Load,
+  limits: LoadLimits
+): void {
+  for (const name of Object.keys(PATHS) as RouteName[]) {
+    const { method, path } = PATHS[name]
+    const url = path.replace(/\{(\w+)\}/g, ':$1')
+    app.route({
+      method,
+      url,
+      config: { route: name },
+      ...permissionOf(name) === 'none' ? { bodyLimit: OPEN_BODY_BYTES_MAX } : {},
+      handler: async (request, reply) => {
+        const deadlineMs = parseDeadline(request.headers[DEADLINE_HEADER], service.tickMs)
+        const { caller } = request
+        const given = { ...partsOf(request), caller, deadlineMs, request, reply }
+        const answer = await carryOut(name, service, handlers, given)
+        if (answer instanceof Streamed) return await send(answer, service, reply, openStream(load, limits))
+        return answer
+      }
+    })
+  }
+}
+
+const partsOf = ({ params, query, body }: FastifyRequest): Parts => ({ params, query, body })
+
+/** Parts of a request, unchecked. */
+interface Parts { readonly params?: unknown, readonly query?: unknown, readonly body?: unknown }
+
+type Given = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
+
+/**
+ * Carry out a call here; or by a voter, if this node may not, and the caller has an access token.
+ *
+ * @throws {HivemindError} the error of the route
+ */
+export async function carryOut (
+  name: RouteName, service: Service, handlers: Handlers, given: Given
+): Promise<unknown> {
+  const parsed = parseCall(name, service, given)
+  const { caller, deadlineMs } = given
+  const hasToken = caller.token !== '' || caller.shown !== undefined
+  const call = hasToken ? { ...parsed, caller: await service.tokens.callerOf(caller, name, deadlineMs) } : parsed
+  try {
+    return await (handlers[name] as (call: Call<RouteName>) => unknown)(call)
+  } catch (error) {
+    const { caller: { token }, params, query, body } = given
+    const isHelped = token !== '' || permissionOf(name) === 'none'
+    if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !isHelped) throw error
+    const { accept = '' } = given.request.headers
+    return await service.delegate({ route: name, params, query, body, token, deadlineMs, accept }, error)
+  }
+}
+
+/** Check a request against the schema of its route. @throws {HivemindError} HIVE_API_BAD_REQUEST */
+function parseCall<Name extends RouteName> (
+  name: Name, service: Service, given: Parts & Pick<Call<Name>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
+): Call<Name> {
+  const route = requestOf(name)
+  const checked = {
+    params: parsePart('path', route.params, given.params),
+    query: parsePart('query', route.query, given.query),
+    body: parsePart('body', route.body, given.body ?? {})
+  } as Pick<Call<Name>, 'params' | 'query' | 'body'>
+  const { caller, deadlineMs, request, reply } = given
+  return { ...service, ...checked, caller, deadlineMs, request, reply }
+}
+
+/** @throws {HivemindError} HIVE_API_BAD_REQUEST with the first problems and their paths */
+function parsePart (part: string, schema: RouteRequest['params'] | undefined, given: unknown): unknown {
+  if (schema === undefined) return undefined
+  const result = schema.safeParse(given)
+  if (result.success) return result.data
+  const problems = result.error.issues
+    .slice(0, 4)
+    .map(({ path, message }) => `${[part, ...path.map(String)].join('.')}: ${message}`)
+  throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', problems.join('; ').slice(0, 1_000)))
+}
+
+/** @throws {HivemindError} HIVE_API_BAD_REQUEST */
+export function parseDeadline (given: unknown, tickMs: number): number {
+  if (given === undefined) return defaultDeadlineMs(tickMs)
+  const ms = Number(given)
+  if (Number.isInteger(ms) && ms >= 1 && ms <= DEADLINE_MS_MAX) return ms
+  throw new HivemindError(
+    errorOf(
+      'HIVE_API_BAD_REQUEST',
+      `header ${DEADLINE_HEADER} is "${String(given).slice(0, 40)}"; expected 1 to ${DEADLINE_MS_MAX}`
+    )
+  )
+}
+
+/** Send a stream as fast as the client reads it, and end it when the client disconnects or the server stops. */
+async function send (
+  { media, pieces }: Streamed,
+  { stopping }: Service,
+  reply: FastifyReply,
+  close: () => void
+): Promise<FastifyReply> {
+  const disconnected = new AbortController()
+  const end = (): void => disconnected.abort()
+  stopping.addEventListener('abort', end)
+  if (stopping.aborted) end()
+  const closed = (): void => {
+    stopping.removeEventListener('abort', end)
+    end()
+    close()
+  }
+  if (reply.raw.destroyed) closed() // The client left while the handler worked.
+  else reply.raw.once('close', closed)
+  // nginx would otherwise keep the pieces until its buffer is full.
+  reply.type(media).header('cache-control', 'no-store').header('x-accel-buffering', 'no')
+  return await reply.send(Readable.from(pieces(disconnected.signal), { objectMode: false }))
+}

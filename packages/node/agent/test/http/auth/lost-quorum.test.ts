@@ -1,0 +1,27 @@
+/** Refusals of a node without a quorum name that as their cause. */
+import { HivemindError } from '@hivemind/base'
+import type { Permission } from '@hivemind/control'
+import t from 'tap'
+import { checkAccess } from '../../../src/http/auth/authorisation.ts'
+import { handlers } from '../../../src/http/handlers/workloads/role-asks.ts'
+import { TokenAuthority } from '../../../src/http/auth/token-authority.ts'
+
+t.test('a refusal names the lost quorum, unless the permission is too low anyway', async t => {
+  const authority = new TokenAuthority({ clusterStatus: () => ({ leader: null }) } as never, null as never)
+  const mayDrain = async (permission: Permission): Promise<void> => {
+    const caller = { name: 'ann', actor: 'person:ann', permission, token: 'x', shown: { token: 'x', address: '::1' } }
+    checkAccess(await authority.callerOf(caller, 'access-show', 1_000), 'member-drain')
+  }
+  await t.rejects(mayDrain('admin'), { code: 'HIVE_API_FORBIDDEN', message: /^without a quorum, .* needs operator$/ })
+  await t.rejects(mayDrain('viewer'), { message: /^person:ann has the permission viewer/ })
+})
+
+t.test('so does a role that has stopped working', async t => {
+  const error = new HivemindError({ code: 'HIVE_ROLE_ELSEWHERE', message: 'shop does not work here now' } as never)
+  const node = {
+    control: () => ({ roles: new Map([['shop', {}]]) }), view: () => ({ degraded: true, degradedReason: 'b is gone' }),
+    roleReach: async () => ({ askAll: () => ({ next: () => Promise.reject(error) }) })
+  }
+  const call = { node, caller: { token: '' }, params: { name: 'shop', ask: 'list' }, query: { input: '{}', on: 'all' } }
+  await t.rejects(async () => await handlers['role-look'](call as never), { code: error.code, message: /now, and b is gone$/ })
+})
