@@ -10,7 +10,7 @@ import { FILES } from '../src/nginx/files.ts'
 import { doubtAbout } from '../src/replay/calibration.ts'
 import { type StepFigures, searchCapacity, verdictOf } from '../src/replay/capacity-search.ts'
 import { LoadSteps } from '../src/replay/load-steps.ts'
-import { Sender } from '../src/replay/sender.ts'
+import { LoadGenerator } from '../src/replay/load-generator.ts'
 import { type Reading, UserWatch } from '../src/replay/user-watch.ts'
 import { endpointOf } from '../src/view.ts'
 import { Nginx, route, skip } from './nginx.ts'
@@ -90,7 +90,7 @@ t.test('the verdict on a step', async t => {
 })
 
 async function loadOn (handler: Parameters<Nginx['serve']>[1]): Promise<LoadSteps> {
-  const sender = new Sender({ ...endpointOf(await nginx.serve('a', handler)), tls: null }, 600_000)
+  const sender = new LoadGenerator({ ...endpointOf(await nginx.serve('a', handler)), tls: null }, 600_000)
   return new LoadSteps({
     sender,
     requests: [{ method: 'GET', path: '/' }],

@@ -12,7 +12,8 @@ import type { RecordedRequest, ReplaySummary } from '@hivemind/contracts'
 import t from 'tap'
 import { RouteRequests } from '../src/replay/outgoing.ts'
 import { Replay } from '../src/replay/replay.ts'
-import { type Destination, Sender } from '../src/replay/sender.ts'
+import type { Destination } from '../src/http-sender.ts'
+import { LoadGenerator } from '../src/replay/load-generator.ts'
 import { endpointOf, instanceAt } from '../src/view.ts'
 import { Nginx, route } from './nginx.ts'
 
@@ -34,7 +35,7 @@ async function replay (
   to: Destination, requests: readonly RecordedRequest[], { allMethods = false, maxOpen = 1_000 } = {},
   seen: (summary: ReplaySummary) => void = () => {}
 ): Promise<ReplaySummary | undefined> {
-  const sender = new Sender(to, 600_000)
+  const sender = new LoadGenerator(to, 600_000)
   const one = new Replay({ route: shop.name, requests: new RouteRequests(shop, all, allMethods), sender, maxOpen })
   const left = [...requests]
   let last: ReplaySummary | undefined

@@ -5,17 +5,14 @@
  * status below 500. Its host is `www.example.com` for `*.example.com`, and the instance's address for `*`.
  */
 
-import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
-import { type IncomingMessage, request } from 'node:http'
-import { type RequestOptions, request as secureRequest } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { parseTestRequest, type TestRequest } from '@hivemind/contracts'
 import { likelyCause, runProbe } from '@hivemind/system'
-import { CERTIFICATES } from '../nginx/files.ts'
 import type { Route } from '../routes/route.ts'
-import { type Encryption, encryptionOf } from '../tls/settings.ts'
+import { encryptionOf } from '../tls/settings.ts'
 import { endpointOf, type Instance } from '../view.ts'
 import { type Headers, testHeaders } from './test-headers.ts'
+import { RequestTimeout, sendRequest, type Transport, tlsOptionsOf } from '../http-sender.ts'
 
 const REQUESTS = 5
 const TIMEOUT_MS = 10_000
@@ -69,39 +66,27 @@ export async function measureInstance (instance: Instance, route: Route): Promis
  * @throws {WrongStatus} or the error of the connection, for the first set
  */
 export async function testInstance (instance: Instance, route: Route): Promise<number> {
-  const [test, encryption] = [parseTestRequest(route.test), encryptionOf(route)]
-  const tls = encryption === null ? null : secureOptions(encryption)
+  const test = parseTestRequest(route.test)
+  const transport = { address: endpointOf(instance), tls: tlsOptionsOf(encryptionOf(route)) }
   const [likely, plain] = testHeaders(route, instance)
   try {
-    return await timeRequest(instance, test, likely, tls)
+    return await timeRequest(instance, test, likely, transport)
   } catch (error) {
     const isDisliked = error instanceof WrongStatus && error.status < 500
     if (plain === undefined || !isDisliked) throw error
-    return await timeRequest(instance, test, plain, tls).catch(() => { throw error })
+    return await timeRequest(instance, test, plain, transport).catch(() => { throw error })
   }
 }
 
-/** Certificates are checked as nginx does. */
-export const secureOptions = ({ name }: Encryption): RequestOptions =>
-  name === null ? { rejectUnauthorized: false } : { servername: name, ca: readFileSync(CERTIFICATES) }
-
-/** Milliseconds from the end of the connection's start to the first byte of the answer, as nginx counts them. */
+/** Milliseconds from the established connection to the first byte of the answer, as nginx counts them. */
 async function timeRequest (
-  { address, port }: Instance, { method, path, status }: TestRequest, headers: Headers, tls: RequestOptions | null
+  { address }: Instance, { method, path, status }: TestRequest, headers: Headers, transport: Transport
 ): Promise<number> {
-  const asked = (tls === null ? request : secureRequest)({
-    ...tls,
-    host: address.replace(/^\[(.*)\]$/, '$1'), port, method, path, agent: false, timeout: TIMEOUT_MS, headers
-  })
-  let startedMs = performance.now()
-  asked.on('socket', socket => {
-    socket.once(tls === null ? 'connect' : 'secureConnect', () => { startedMs = performance.now() })
-  })
-  asked.on('timeout', () => asked.destroy(new Error(`no answer in ${TIMEOUT_MS / 1_000} s`)))
-  asked.end()
-  const [answer] = await once(asked, 'response') as [IncomingMessage]
-  const ms = performance.now() - startedMs
-  asked.on('error', () => {}).destroy() // The body does not matter.
-  if (answer.statusCode !== status) throw new WrongStatus(answer, status, headers['host'] ?? address)
-  return ms
+  const response = await sendRequest(transport, { method, path, headers }, { idleTimeoutMs: TIMEOUT_MS })
+    .catch((error: unknown) => {
+      throw error instanceof RequestTimeout ? new Error(`no answer in ${TIMEOUT_MS / 1_000} s`) : error
+    })
+  response.abort() // The body does not matter.
+  if (response.status !== status) throw new WrongStatus(response.message, status, headers['host'] ?? address)
+  return response.responseMs
 }

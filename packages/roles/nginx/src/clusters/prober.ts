@@ -1,14 +1,11 @@
 /** Asks a balancer of another cluster what a request of a route would meet there. Its nginx answers by itself. */
-import { readFileSync } from 'node:fs'
-import { Agent as HttpAgent, type IncomingMessage, request } from 'node:http'
-import { Agent as HttpsAgent } from 'node:https'
-import { createSecureContext } from 'node:tls'
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
-import { CERTIFICATES } from '../nginx/files.ts'
 import type { Route } from '../routes/route.ts'
 import { CLUSTERS_SECRET, MARK, markOf } from './marks.ts'
 import { type Cluster, isPrivate } from './settings.ts'
+import type { IncomingMessage } from 'node:http'
+import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 
 const TIMEOUT_MS = 2_000
 const ANSWER_MAX = 1_024
@@ -30,70 +27,39 @@ const REFUSALS: ReadonlyMap<unknown, string> = new Map([
 ])
 
 export class Prober {
-  readonly #authorities: string
-  readonly #plain = new HttpAgent({ keepAlive: true })
-  #secure: HttpsAgent | null = null
+  readonly #pool: ConnectionPool
 
   /** @param authorities - the file with the certificates that nginx trusts */
-  constructor (authorities = CERTIFICATES) { this.#authorities = authorities }
+  constructor (authorities?: string) { this.#pool = new ConnectionPool({ authorities }) }
 
   /** Never rejects. */
-  async probe (route: Pick<Route, 'host' | 'path'>, cluster: Cluster, at: Endpoint, key: string): Promise<Probe> {
-    if (!cluster.secure && !isPrivate(at.host))
-      return { failure: `its address ${at.host} is not private, so it needs https://`, isSilent: false }
+  async probe (route: Pick<Route, 'host' | 'path'>, cluster: Cluster, peer: Endpoint, key: string): Promise<Probe> {
+    if (!cluster.secure && !isPrivate(peer.host))
+      return { failure: `its address ${peer.host} is not private, so it needs https://`, isSilent: false }
     const host = route.host === '*' ? 'hivemind.invalid' : route.host.replace('*', 'hivemind-probe')
     const path = encodeURI(route.path)
     const mark = markOf(key, { kind: 'probe', scheme: 'https', client: CLIENT, method: 'GET', host, path }, Date.now())
-    const startedAt = performance.now()
+    const request = { method: 'GET', path, headers: { host, [MARK]: mark, 'x-forwarded-for': CLIENT } }
     try {
-      const answer = await new Promise<IncomingMessage>((resolve, reject) =>
-        request(
-          {
-            ...at,
-            path,
-            headers: { host, [MARK]: mark, 'x-forwarded-for': CLIENT },
-            signal: AbortSignal.timeout(TIMEOUT_MS),
-            ...(cluster.secure
-              ? { protocol: 'https:', agent: this.#secureAgent(), servername: cluster.host }
-              : { agent: this.#plain })
-          },
-          resolve
-        )
-          .on('error', reject)
-          .end()
-      )
-      const wayMs = performance.now() - startedAt
-      const found = report.safeParse(await readJson(answer)).data
-      return found === undefined ? { failure: refusalOf(answer), isSilent: false } : { ...found, wayMs }
+      const transport = this.#pool.transportTo(peer, cluster.secure ? { name: cluster.host } : null)
+      const response = await sendRequest(transport, request, { timeoutMs: TIMEOUT_MS })
+      const found = parseReport(await readBody(response, ANSWER_MAX))
+      if (found === null) return { failure: refusalOf(response.message), isSilent: false }
+      return { ...found, wayMs: response.totalMs }
     } catch (error) {
-      const { name, message } = error as Error
-      return { failure: name === 'AbortError' ? `no answer in ${TIMEOUT_MS} ms` : message, isSilent: true }
+      return { failure: (error as Error).message, isSilent: true }
     }
   }
 
-  #secureAgent (): HttpsAgent {
-    this.#secure ??=
-      new HttpsAgent({ keepAlive: true, secureContext: createSecureContext({ ca: readFileSync(this.#authorities) }) })
-    return this.#secure
-  }
-
-  close (): void {
-    this.#plain.destroy()
-    this.#secure?.destroy()
-  }
+  close (): void { this.#pool.close() }
 }
 
 const refusalOf = ({ headers, statusCode }: IncomingMessage): string => REFUSALS.get(headers['x-hivemind-refused']) ??
   `it answers with status ${statusCode}: it has no such route with --clusters, or that is in maintenance`
 
-/** @returns null for anything but a short text of JSON */
-async function readJson (answer: IncomingMessage): Promise<unknown> {
-  let text = ''
-  for await (const part of answer) {
-    text += String(part)
-    if (text.length > ANSWER_MAX) return null
-  }
+/** @returns null if the body is not a report, as when an application has answered in place of nginx */
+function parseReport (body: Buffer | null): z.output<typeof report> | null {
   try {
-    return JSON.parse(text)
+    return report.parse(JSON.parse(String(body)))
   } catch { return null }
 }

@@ -9,7 +9,8 @@ import { calibrate, doubtAbout, type Measured, planCalibration } from '../replay
 import { loadTestProblem, RouteRequests } from '../replay/outgoing.ts'
 import { Replay } from '../replay/replay.ts'
 import type { Reservations } from '../replay/reservation.ts'
-import { type Destination, Sender } from '../replay/sender.ts'
+import type { Destination } from '../http-sender.ts'
+import { LoadGenerator } from '../replay/load-generator.ts'
 import { formatProblem } from '../routes/format.ts'
 import type { Route } from '../routes/route.ts'
 import { httpsPortOf } from '../tls/listener.ts'
@@ -70,7 +71,7 @@ async function prepareReplay (
 ): Promise<Replay> {
   const route = await servedRoute(text, proxy, context)
   const requests = new RouteRequests(route, context.view.routes, allMethods)
-  const sender = context.dryRun ? null : new Sender(entranceOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
+  const sender = context.dryRun ? null : new LoadGenerator(entranceOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
   return new Replay({ route: route.name, requests, sender, maxOpen })
 }
 

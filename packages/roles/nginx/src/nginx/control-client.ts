@@ -1,6 +1,6 @@
 /** Requests to nginx on its control socket. */
-import { request } from 'node:http'
 import { FILES } from './files.ts'
+import { RequestTimeout, readBody, sendRequest } from '../http-sender.ts'
 
 const TIMEOUT_MS = 5_000
 
@@ -10,14 +10,12 @@ export interface Answer { readonly status: number, readonly text: string }
 export async function askNginx (
   method: 'GET' | 'PUT', path: string, body = '', encoding: 'utf8' | 'latin1' = 'utf8'
 ): Promise<Answer> {
-  return await new Promise((resolve, reject) => {
-    const asked = request({ socketPath: FILES.control, method, path, timeout: TIMEOUT_MS, agent: false }, answer => {
-      let text = ''
-      answer.setEncoding(encoding).on('data', (part: string) => { text += part }).on('error', reject)
-        .on('end', () => resolve({ status: answer.statusCode ?? 0, text: text.trim() }))
-    })
-    asked.on('error', reject).on('timeout', () => asked.destroy(new Error(`no answer in ${TIMEOUT_MS} ms`))).end(body)
+  const transport = { address: { socketPath: FILES.control } }
+  const response = await sendRequest(transport, { method, path, body }, { idleTimeoutMs: TIMEOUT_MS })
+  const content = await readBody(response).catch(async (error: unknown) => {
+    throw await response.ended === 'timeout' ? new RequestTimeout(TIMEOUT_MS) : error
   })
+  return { status: response.status, text: content?.toString(encoding).trim() ?? '' }
 }
 
 /** The configuration that nginx has loaded; null when it does not run. */

@@ -3,7 +3,6 @@ import {
   type Calibration, type CalibrationStep, type calibrationInput, isStream, parseTestRequest
 } from '@hivemind/contracts'
 import type * as z from 'zod'
-import { secureOptions } from '../baselines/measurement.ts'
 import { testHeaders } from '../baselines/test-headers.ts'
 import { BASELINE_MIN_MS } from '../baselines/wait-reports.ts'
 import { targetPool } from '../groups/membership.ts'
@@ -14,7 +13,8 @@ import { searchCapacity, verdictOf } from './capacity-search.ts'
 import { LoadSteps, type StepSettings } from './load-steps.ts'
 import { RouteRequests } from './outgoing.ts'
 import { type Reservations, routesUsing } from './reservation.ts'
-import { Sender } from './sender.ts'
+import { LoadGenerator } from './load-generator.ts'
+import { tlsOptionsOf } from '../http-sender.ts'
 
 type Input = z.output<typeof calibrationInput>
 export type Measured = Pick<Calibration, 'baselineMs' | 'carried' | 'limit' | 'steps'>
@@ -63,9 +63,8 @@ export async function * calibrate (
   { route, instance, requests, isExpected }: CalibrationPlan, input: Input, reservations: Reservations,
   context: ProxyContext
 ): AsyncGenerator<string, Measured> {
-  const encryption = encryptionOf(route)
-  const tls = encryption === null ? null : secureOptions(encryption)
-  const sender = new Sender({ ...endpointOf(instance), tls }, Math.min(60, route.timeoutSeconds) * 1_000)
+  const tls = tlsOptionsOf(encryptionOf(route))
+  const sender = new LoadGenerator({ ...endpointOf(instance), tls }, Math.min(60, route.timeoutSeconds) * 1_000)
   const stop = new AbortController()
   const signal = AbortSignal.any([stop.signal, context.signal])
   signal.addEventListener('abort', () => {

@@ -2,7 +2,7 @@
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import { medianOf } from '../baselines/measurement.ts'
 import type { StepFigures } from './capacity-search.ts'
-import { type Outcome, type Outgoing, OWN_CAUSES, type Sender, Tally } from './sender.ts'
+import { type Outcome, type Outgoing, OWN_CAUSES, type LoadGenerator, Tally } from './load-generator.ts'
 
 /** Fewer have no reliable median. */
 const REQUESTS_MIN = 30
@@ -20,7 +20,7 @@ export interface Baseline { readonly medianMs: number, readonly meanMs: number }
 const isFailure = (outcome: Outcome): boolean => 'cause' in outcome || outcome.status >= 500 || outcome.status === 429
 
 export interface StepSettings {
-  readonly sender: Sender
+  readonly sender: LoadGenerator
   readonly requests: readonly Outgoing[]
   /** Whether an answer shows that the instance does its work, and does not just refuse. */
   readonly isExpected: (status: number) => boolean

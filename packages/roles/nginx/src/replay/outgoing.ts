@@ -5,7 +5,7 @@ import { testHeaders } from '../baselines/test-headers.ts'
 import { findRoute, hostsOverlap } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import type { Instance } from '../view.ts'
-import type { Outgoing } from './sender.ts'
+import type { Outgoing } from './load-generator.ts'
 
 /** They are about the connection of that time, or what a balancer has said of it. */
 const NOT_REPEATED = new RegExp('^(host|connection|keep-alive|proxy-.*|te|trailer|transfer-encoding|upgrade|expect|' +

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import type { RecordedRequest, ReplayProgress } from '@hivemind/contracts'
 import type { RouteRequests } from './outgoing.ts'
-import { type Outcome, type Sender, Tally } from './sender.ts'
+import { type Outcome, type LoadGenerator, Tally } from './load-generator.ts'
 
 /** Parts that wait. They bridge the time in which the next one comes. */
 const PARTS_AHEAD = 4
@@ -18,7 +18,7 @@ export interface ReplayOrder {
   readonly route: string
   readonly requests: RouteRequests
   /** Null for a dry run, which only counts. */
-  readonly sender: Sender | null
+  readonly sender: LoadGenerator | null
   readonly maxOpen: number
 }
 

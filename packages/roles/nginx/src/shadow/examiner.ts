@@ -21,7 +21,7 @@ import { areCloseTimes } from './comparison/times.ts'
 import { answerOf, editsCookies } from './copy.ts'
 import { excusing, type Finding, findingOf, isBeyondRaces } from './finding.ts'
 import { isIgnoredPath } from './paths.ts'
-import type { TimedAnswer } from './sender.ts'
+import type { TimedAnswer } from './copy-client.ts'
 import type { Tally } from './tally.ts'
 
 /** By which the clocks of two machines, and the moments of two answers, may differ. */

@@ -14,7 +14,7 @@ import { CopyQueue } from './copy-queue.ts'
 import { comparedHeaders, Examiner } from './examiner.ts'
 import { isHealthCheck, isIgnoredPath, templateOf } from './paths.ts'
 import { hasEnded, routeProblem, type SelectedShadow } from './selection.ts'
-import { CopySender, type TimedAnswer } from './sender.ts'
+import { CopyClient, type TimedAnswer } from './copy-client.ts'
 import { Tally } from './tally.ts'
 
 /** An answer may take so long, and so many times as long as the client has waited. */
@@ -39,7 +39,7 @@ export class ShadowRun {
   readonly #order: EndOrder
   readonly #examiner: Examiner
   readonly #queue: CopyQueue
-  readonly #sender = new CopySender()
+  readonly #sender = new CopyClient()
   readonly #candidates = new Candidates()
   #plan: ShadowPlan
   /** The version of the shadow for each tap that was made, and the one that nginx follows. */

@@ -1,0 +1,63 @@
+/** Delivers the copies of a shadow to instances, and turns the responses into answers that can be compared. */
+import type { Encryption } from '../tls/settings.ts'
+import { endpointOf, type Instance } from '../view.ts'
+import { type Answer, BODY_BYTES_MAX, readAnswer, TOO_LARGE } from './comparison/answers.ts'
+import type { Copy } from './copy.ts'
+import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
+
+/** As nginx keeps its connections, and as large as the head that it takes. */
+const [IDLE_MS, HEAD_BYTES_MAX] = [1_000, 32 * 1_024]
+
+export interface Delivery {
+  readonly instance: Instance
+  readonly encryption: Encryption | null
+  readonly copy: Copy
+  /** A read may be sent again if an idle connection was closed. So a write gets a new connection. */
+  readonly isRead: boolean
+  readonly timeoutMs: number
+}
+
+/** `ms` is the time until its head. */
+export interface TimedAnswer extends Answer { readonly ms: number }
+
+export class CopyClient {
+  readonly #pool = new ConnectionPool({ idleMs: IDLE_MS })
+  readonly #closed = new AbortController()
+
+  /** @returns the answer, or why there is none @throws {TypeError} for a request that nginx takes, and Node does not */
+  async send (delivery: Delivery): Promise<TimedAnswer | string> {
+    const timeout = new AbortController()
+    const timer = setTimeout(() => timeout.abort(), delivery.timeoutMs)
+    try {
+      return await this.#exchange(delivery, AbortSignal.any([timeout.signal, this.#closed.signal]))
+    } catch (error) {
+      if (error instanceof TypeError) throw error
+      const { code, message } = error as NodeJS.ErrnoException
+      return timeout.signal.aborted ? `no answer in ${Math.round(delivery.timeoutMs / 1_000)} s` : code ?? message
+    } finally { clearTimeout(timer) }
+  }
+
+  close (): void {
+    this.#closed.abort()
+    this.#pool.close()
+  }
+
+  async #exchange ({ instance, encryption, copy, isRead }: Delivery, signal: AbortSignal): Promise<TimedAnswer> {
+    const address = instance.port === 0 ? { socketPath: instance.address.slice('unix:'.length) } : endpointOf(instance)
+    const pooled = this.#pool.transportTo(address, encryption)
+    const fresh = { ...pooled, agent: undefined }
+    const body = Buffer.from(copy.body, 'latin1')
+    const headers = isRead && body.length === 0 ? copy.headers : { ...copy.headers, 'content-length': body.length }
+    const response = await sendRequest(isRead ? pooled : fresh, { ...copy, headers, body }, {
+      signal, headerBytesMax: HEAD_BYTES_MAX, retry: () => signal.aborted ? null : fresh
+    })
+    const received = response.message.headersDistinct
+    const answer = readAnswer({
+      status: response.status,
+      headers: Object.fromEntries(Object.entries(received).map(([name, values]) => [name, values?.[0]])),
+      cookies: received['set-cookie'] ?? [],
+      body: await readBody(response, BODY_BYTES_MAX) ?? TOO_LARGE
+    })
+    return { ...answer, ms: response.totalMs }
+  }
+}
