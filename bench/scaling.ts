@@ -13,7 +13,7 @@
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { POOL } from '@hivemind/contracts'
-import { type Decider, type Replay, replayTrace } from '../packages/roles/fleet/src/waits/trace-replay.ts'
+import { type Decider, type Replay, replayTrace } from '../packages/roles/fleet/src/simulation/simulator.ts'
 import { oldRelease, RELEASES } from '../test/support/old-release.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { type Trace, tracesOf } from './measure/load-traces.ts'

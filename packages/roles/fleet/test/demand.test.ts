@@ -9,7 +9,7 @@ import { Forecaster, highestOf } from '../src/demand/forecast.ts'
 import { DAY_MS, DAYS_KEPT, LoadHistory, MINUTE_MS, SLOT_MS } from '../src/demand/load-history.ts'
 import { cheapestMix } from '../src/demand/size-mix.ts'
 import { decideOn, growthIn } from '../src/scaling/decision-log.ts'
-import { type Decider, replayTrace } from '../src/waits/trace-replay.ts'
+import { type Decider, replayTrace } from '../src/simulation/simulator.ts'
 
 const ORDER = { provider: 'local', region: 'r', size: 's', image: 'i', service: 'shop', minimum: 1, maximum: 40 }
 const MIX = { baselineMs: 50, calibrated: null }

@@ -8,7 +8,7 @@ import type { Demand } from '../src/demand/demand-policy.ts'
 import type { Change } from '../src/scaling/decision.ts'
 import { decide, type Policy, type ScaledMachine, type Statistic } from '../src/scaling/policy.ts'
 import type { Growth, Waits } from '../src/waits/wait-policy.ts'
-import { simulateService } from '../src/waits/wait-simulation.ts'
+import { simulate } from '../src/simulation/simulator.ts'
 
 const POLICY: Policy = {
   minimum: 1, maximum: 6, connections: 50, freeLow: 25, freeHigh: 50, idleSeconds: 60, price: 0, budget: 0,
@@ -126,7 +126,7 @@ t.test('a large machine goes for good when the budget is lowered, unless it hold
 t.test('a steady load leads to a steady pool that carries it, from above and from below', async t => {
   const service = { route: 'shop', baselineMs: 50, perMachine: 100 }
   for (let load = 10; load <= 600; load += 35) {
-    const steps = simulateService(POLICY, service, [load, 600, load, load, load, 0, load, load, load])
+    const steps = simulate(POLICY, [load, 600, load, load, load, 0, load, load, load], service)
     const counts = [3, 4, 7, 8].map(at => steps[at]?.machines ?? 0)
     t.equal(new Set(counts.slice(0, 2)).size + new Set(counts.slice(2)).size, 2, `${load} requests: ${counts.join()}`)
     t.ok(counts.every(machines => machines * 100 >= load), `${load} requests: ${counts.join()}`)

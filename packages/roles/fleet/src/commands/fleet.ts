@@ -9,7 +9,7 @@ import { orphansOf } from '../machines/provisioner.ts'
 import { changeText } from '../scaling/decision.ts'
 import { roomOf } from '../scaling/growth.ts'
 import { isLost, limitOf } from '../scaling/policy.ts'
-import { simulate } from '../scaling/simulation.ts'
+import { simulate } from '../simulation/simulator.ts'
 import type { FleetView } from '../view.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
 

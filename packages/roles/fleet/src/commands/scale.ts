@@ -11,10 +11,9 @@ import type { FleetHolder } from '../holder.ts'
 import { type PoolRow, poolProblem } from '../pool.ts'
 import { changeText, type Decision } from '../scaling/decision.ts'
 import { decideOn, growthIn, type Inputs } from '../scaling/decision-log.ts'
-import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
+import { type Replay, type ReplayedStep, replayTrace, simulate, type SimulatedStep } from '../simulation/simulator.ts'
+import { type SimulatedService, TICK_SECONDS } from '../simulation/workloads.ts'
 import { START_MS, usualStartMs } from '../waits/service-load.ts'
-import { type Replay, type ReplayedStep, replayTrace, TICK_SECONDS } from '../waits/trace-replay.ts'
-import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
 import { explain, explanationLines } from './explanation.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import {
@@ -169,7 +168,7 @@ async function simulateChanged (
   if (problem !== null) throw new Error(`there can be no such pool: ${problem}`)
   if (pool.service === '') return simulate(changed, given)
   const service = simulatedService(pool, history, capacity)
-  if (everySeconds === undefined) return simulateService(changed, service, given)
+  if (everySeconds === undefined) return simulate(changed, given, service)
   const price = holder.find(context)?.scaler.priceOf(pool) ?? pool.price
   return await replayInTime(holder.needs.now, {
     policy: { ...changed, price }, service, loads: given, everySeconds,
