@@ -9,7 +9,7 @@ import { type RequestListener, request } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import type { Instance } from '../packages/roles/nginx/src/view.ts'
+import type { Instance } from '../packages/roles/nginx/src/routes/instance.ts'
 import { Nginx, route } from '../packages/roles/nginx/test/nginx.ts'
 
 const PERCENT_MAX = { GET: 2, POST: 5 }

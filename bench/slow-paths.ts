@@ -10,7 +10,7 @@
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { draw, prng } from '@hivemind/base'
-import { instanceAt } from '../packages/roles/nginx/src/view.ts'
+import { instanceAt } from '../packages/roles/nginx/src/routes/instance.ts'
 import { Nginx, route } from '../packages/roles/nginx/test/nginx.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'

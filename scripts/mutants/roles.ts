@@ -49,19 +49,19 @@ export const ROLES: readonly Mutant[] = [
     becomes: 'if (this.#since.length'
   },
   {
-    id: 'role-dns-rounds-client-ranges', rows: ['R1'], file: 'queries/clients.ts',
+    id: 'role-dns-rounds-client-ranges', rows: ['R1'], file: 'addresses.ts',
     bug: 'a range of clients such as /12 admits all of /8',
     text: 'mask: (0xff00 >> (bits & 7)) & 0xff',
     becomes: 'mask: 0'
   },
   {
-    id: 'role-fleet-buys-at-an-unknown-price', rows: ['R4'], file: 'budgets/spending.ts',
+    id: 'role-fleet-buys-at-an-unknown-price', rows: ['R4'], file: 'spending.ts',
     bug: 'a budget allows any number of machines while their price is unknown',
     text: 'if (price === null) return 0',
     becomes: 'if (price === null) return Infinity'
   },
   {
-    id: 'role-fleet-counts-a-machine-twice', rows: ['R4'], file: 'budgets/spending.ts',
+    id: 'role-fleet-counts-a-machine-twice', rows: ['R4'], file: 'spending.ts',
     bug: 'after a crash, the cost of a deleted machine is added again',
     text: '  if (before.counted.includes(machine.name)) return null\n',
     becomes: ''
@@ -110,7 +110,7 @@ export const ROLES: readonly Mutant[] = [
     becomes: "name === 'deny'))"
   },
   {
-    id: 'role-nginx-believes-any-node-about-clients', rows: ['R1'], file: 'limits/shared-limits.ts',
+    id: 'role-nginx-believes-any-node-about-clients', rows: ['R1'], file: 'control/shared-limits.ts',
     bug: 'a node that is no balancer uses up the rate limits of clients',
     text: ' || !balancers.some(({ name }) => name === from.name)',
     becomes: ''

@@ -13,7 +13,7 @@ const TESTS = {
   raft: 'packages/core/raft/test/text.test.ts',
   kernel: 'packages/core/kernel/test/text.test.ts',
   wal: 'packages/core/wal/test/truncated-file.test.ts',
-  answers: 'packages/roles/dns/test/answers.test.ts',
+  answers: 'packages/roles/dns/test/queries/answers.test.ts',
   dns: 'test/dns/dns.test.ts',
   ssh: 'test/ssh/ssh-proxy.test.ts',
   manual: 'test/manual/traffic.test.ts'

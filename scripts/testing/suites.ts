@@ -23,10 +23,11 @@ const inPackage = (name: string, files: string): string[] =>
 /** They need a program that is not among `QUICK_PACKAGES` (scripts/setup/debian.js). */
 const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('cli', 'completion'),
-  ...inPackage('role-dns', 'challenges dynamic-update resolver resolvers secondary'),
+  ...inPackage('role-dns', `zone/challenges other-servers/dynamic-update other-servers/resolver resolvers
+    other-servers/secondary`),
   ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images hypervisor/qemu/machines hypervisor/qemu/migration
     hypervisor/containers/journald hypervisor/networks/network-site hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer hypervisor/volumes/volume-copies`),
-  ...inPackage('role-nginx', 'grpc')
+  ...inPackage('role-nginx', 'proxying/grpc')
 ]
 
 /** Sweeps, simulations, random inputs and large inputs, which compute for several seconds. */
@@ -43,8 +44,8 @@ const COMPUTING: readonly string[] = [
   ...inPackage('raft', 'partitions.property random-inputs.property leader-lease.property'),
   ...inPackage('role-backup', 'crashes'),
   ...inPackage('role-deployer', 'rollout/crashes rollout/shadows'),
-  ...inPackage('role-dns', 'answers workers'),
-  ...inPackage('role-fleet', 'crashes computed-pool'),
+  ...inPackage('role-dns', 'queries/answers workers'),
+  ...inPackage('role-fleet', 'crashes policy/computed-pool'),
   ...inPackage('swim', 'step.property probe-set.property'),
   ...inPackage('wire', 'fuzz fast-path.property')
 ]
@@ -57,12 +58,12 @@ const WAITING: readonly string[] = [
   ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),
   ...inPackage('role', 'scaffold lease'),
   ...inPackage('role-dns', 'name-server'),
-  ...inPackage('role-fleet', 'user-data machine-namespaces'),
+  ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),
   ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks hypervisor/guests/node-trouble
     hypervisor/volumes/volume-moves hypervisor/volumes/volumes hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers hypervisor/standbys/forged-streams`),
   ...inPackage('role-backup', 'store'),
-  ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
-    websockets`)
+  ...inPackage('role-nginx', `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
+    replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets`)
 ]
 
 export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ...WITH_MORE_PROGRAMS]

@@ -1,8 +1,9 @@
 /** The problems of pools, backups and notices. */
 import { problemsOf } from '../../packages/roles/backup/src/problems.ts'
 import { World } from '../../packages/roles/backup/test/model.ts'
-import { fleetProblems, uncheckedProblems } from '../../packages/roles/fleet/src/problems.ts'
-import { dataProblems, obstacleProblems } from '../../packages/roles/fleet/src/scaling/obstacles.ts'
+import {
+  dataProblems, fleetProblems, obstacleProblems, uncheckedProblems
+} from '../../packages/roles/fleet/src/problems.ts'
 import { channelProblems } from '../../packages/roles/notifier/src/problems.ts'
 import { packageProblems } from '../../packages/roles/package-server/src/problems.ts'
 import { until } from '../support/fleet.ts'

@@ -4,12 +4,12 @@ import { NEW } from '../../packages/roles/certificates/src/certificate.ts'
 import { certificateProblems } from '../../packages/roles/certificates/src/problems.ts'
 import { serverProblems } from '../../packages/roles/dns/src/problems.ts'
 import { addressProblems } from '../../packages/roles/floating-ip/src/problems.ts'
-import { clusterProblems } from '../../packages/roles/nginx/src/clusters/figures.ts'
+import { clusterProblems } from '../../packages/roles/nginx/src/clusters/monitoring.ts'
 import {
-  idleShadowProblem, proxyProblems, type RouteSituation, routeProblem
+  idleShadowProblem, proxyProblems, type RouteStatus, routeProblem
 } from '../../packages/roles/nginx/src/problems.ts'
-import { TargetGuard } from '../../packages/roles/nginx/src/targets/guard.ts'
-import { instanceAt } from '../../packages/roles/nginx/src/view.ts'
+import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
+import { instanceAt } from '../../packages/roles/nginx/src/routes/instance.ts'
 import { route } from '../../packages/roles/nginx/test/nginx.ts'
 import { usageProblems } from '../../packages/roles/ssh-proxy/src/accounts/problems.ts'
 import { proxyProblems as sshProblems } from '../../packages/roles/ssh-proxy/src/ssh-proxy/problems.ts'
@@ -18,7 +18,7 @@ import { casesOf, dryRun } from './case.ts'
 import { SERVER_PORT } from './site.ts'
 
 const INSTANCE = { ...instanceAt('127.0.0.1', SERVER_PORT, 'a'), failure: '' }
-const SHOP: RouteSituation = {
+const SHOP: RouteStatus = {
   route: { ...route('shop.test', '/', 'service:shop-web'), name: 'shop.test' }, application: 'shop',
   instances: [INSTANCE], untested: '', errors: null, ejected: []
 }

@@ -5,7 +5,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, sta
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { type Instance, instanceAt } from '../../packages/roles/nginx/src/view.ts'
+import { type Instance, instanceAt } from '../../packages/roles/nginx/src/routes/instance.ts'
 import { type Release, SOURCES, shop, sourceOf } from './release.ts'
 
 const POSTGRESQL = '/usr/lib/postgresql'

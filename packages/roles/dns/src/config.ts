@@ -1,8 +1,7 @@
 /** Settings of the role. They are stored in the log, so they have no secrets: keys are files on each node. */
 import { type HostPort, ipFamily, parseHostPort, type RolePort } from '@hivemind/role'
 import * as z from 'zod'
-import { LOCAL } from './queries/clients.ts'
-import { isAnyAddress } from './serving/libc.ts'
+import { isAnyAddress, LOCAL } from './addresses.ts'
 import { parseName } from './wire/name.ts'
 
 const zoneName = z.string().min(1).max(253)

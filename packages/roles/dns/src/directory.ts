@@ -12,7 +12,7 @@ import {
 import { ChallengeRecords } from './challenges/records.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
-import { ServiceAvailability } from './service-availability.ts'
+import { ServiceAvailability } from './zone/service-availability.ts'
 import { type Host, SERVERS, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'

@@ -2,14 +2,14 @@
 import type { Problem } from '@hivemind/role'
 import type { DynamicUpdateStatus } from './dynamic-update/client.ts'
 
-export interface Situation {
+export interface ServerHealth {
   readonly zone: string
   /** Why records are left out. */
   readonly leftOut: readonly string[]
   readonly update: Pick<DynamicUpdateStatus, 'server' | 'zone' | 'state' | 'problem'> | null
 }
 
-export function serverProblems ({ zone, leftOut: [first, ...others], update }: Situation): readonly Problem[] {
+export function serverProblems ({ zone, leftOut: [first, ...others], update }: ServerHealth): readonly Problem[] {
   const problems: Problem[] = []
   if (first !== undefined) {
     problems.push({

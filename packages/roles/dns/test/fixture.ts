@@ -2,7 +2,7 @@
 import type { PublishedService } from '@hivemind/role'
 import { config as schema } from '../src/config.ts'
 import { Responder, type ResponderOptions } from '../src/queries/responder.ts'
-import { ServiceAvailability } from '../src/service-availability.ts'
+import { ServiceAvailability } from '../src/zone/service-availability.ts'
 import type { Host, StaticRecord } from '../src/view.ts'
 import { type Name, type NameKey, parseName } from '../src/wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from '../src/zone/builder.ts'

@@ -1,10 +1,10 @@
 /** The problems of a name server, as a table. */
 import t from 'tap'
-import { type Situation, serverProblems } from '../src/problems.ts'
+import { type ServerHealth, serverProblems } from '../src/problems.ts'
 
 const update = { server: '10.0.0.53', zone: 'example.com', state: 'behind', problem: null } as const
 
-const CASES: ReadonlyArray<readonly [string, Partial<Situation>, RegExp]> = [
+const CASES: ReadonlyArray<readonly [string, Partial<ServerHealth>, RegExp]> = [
   ['an update on its way', { update }, /^$/],
   ['a refused update', { update: { ...update, problem: 'NOTAUTH' } }, /^update-fails zone\/example.com: .*NOTAUTH$/],
   [

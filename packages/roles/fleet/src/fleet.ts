@@ -1,73 +1,68 @@
 /** The fleet: provisions machines at all providers, and has the pools grow and shrink. */
 
 import { type Provider, ProviderError } from '@hivemind/clouds'
-import { isLeaving, type MachineState } from '@hivemind/contracts'
+import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { BudgetWatch, usesOf } from './budgets/budget-watch.ts'
-import type { Notifier } from './budgets/notifier.ts'
+import { BudgetWatch, type Notifier, usesOf } from './budgets/budget-watch.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { PriceList } from './machines/price-list.ts'
-import { type FleetContext, Provisioner } from './machines/provisioner.ts'
+import { Provisioner } from './machines/provisioner.ts'
+import type { FleetContext, FleetView } from './view.ts'
 import { followsConnections, type MachineRow, type PoolRow, type ProviderName } from './pool.ts'
-import { type Failure, type PoolSituation, poolProblems, type Situation, uncheckedProblems } from './problems.ts'
-import { DECISION_EVENT, readDecision } from './scaling/decision-log.ts'
-import { dataProblems, obstacleProblems } from './scaling/obstacles.ts'
-import { isLost, type Statistic } from './scaling/policy.ts'
-import { Presence } from './scaling/presence.ts'
-import { ReportLog } from './scaling/report-log.ts'
-import { Scaler, scaledMachine } from './scaling/scaler.ts'
-import type { FleetView } from './view.ts'
-import { WaitLog } from './waits/wait-log.ts'
+import {
+  type Condition, dataProblems, type Failure, type FleetStatus, obstacleProblems, poolProblems, type PoolStatus,
+  uncheckedProblems
+} from './problems.ts'
+import { DECISION_EVENT, readDecision } from './policy/decision-log.ts'
+import { isLost, type Statistic } from './policy/load-policy.ts'
+import { Presence, ReportLog } from './reports/connection-reports.ts'
+import { Scaler, scaledMachine } from './scaler.ts'
+import { WaitLog } from './reports/wait-log.ts'
 
-export interface FleetNeeds {
+export interface FleetEnvironment {
   /** Milliseconds since 1970. */
   readonly now: () => number
   readonly openProvider: (name: ProviderName, context: FleetContext) => Promise<Provider>
   readonly notify: Notifier
 }
 
-/** State of a machine, since when, and why. */
-export interface Condition extends Pick<MachineRow, 'since' | 'reason'> {
-  readonly state: MachineState | 'spare' | 'unreachable'
-}
-
 /** Decisions that a new holder learns from. */
 const HISTORY_MAX = 1_000
 
-interface Supply { readonly provisioner: Provisioner, readonly prices: PriceList }
+interface ProviderState { readonly provisioner: Provisioner, readonly prices: PriceList }
 
 export class Fleet {
-  readonly #needs: FleetNeeds
+  readonly #environment: FleetEnvironment
   readonly scaler: Scaler
   readonly loads: LoadLog
   readonly #reports: ReportLog
   readonly #waits: WaitLog
   readonly #presence = new Presence()
-  readonly #supplies: ReadonlyMap<ProviderName, Supply>
+  readonly #providers: ReadonlyMap<ProviderName, ProviderState>
   readonly #budgetWatch: BudgetWatch
   /** Why the last turn at a provider has failed. */
   readonly #failures = new Map<ProviderName, Failure>()
 
-  constructor (needs: FleetNeeds, { reportSeconds, budget, providers }: Config) {
-    this.#needs = needs
+  constructor (environment: FleetEnvironment, { reportSeconds, budget, providers }: Config) {
+    this.#environment = environment
     this.#reports = new ReportLog(reportSeconds * 1_000)
-    this.loads = new LoadLog(needs.now)
+    this.loads = new LoadLog(environment.now)
     this.#waits = new WaitLog(reportSeconds * 1_000, this.loads)
-    this.#supplies = new Map(Object.keys(providers).map(name => {
-      const prices = new PriceList(needs.now)
-      return [name, { provisioner: new Provisioner(needs.now, this.#reports, prices), prices }]
+    this.#providers = new Map(Object.keys(providers).map(name => {
+      const prices = new PriceList(environment.now)
+      return [name, { provisioner: new Provisioner(environment.now, this.#reports, prices), prices }]
     }))
-    this.#budgetWatch = new BudgetWatch(needs)
+    this.#budgetWatch = new BudgetWatch(environment)
     this.scaler = new Scaler({
-      now: needs.now, budget, reports: this.#reports, waits: this.#waits,
-      pricesOf: pool => this.#supplies.get(pool.provider)?.prices
+      now: environment.now, budget, reports: this.#reports, waits: this.#waits,
+      pricesOf: pool => this.#providers.get(pool.provider)?.prices
     })
   }
 
   /** Begin with what earlier holders of the role have learned, as far as it is in the log. */
-  static async start (needs: FleetNeeds, { config, history }: FleetContext): Promise<Fleet> {
-    const fleet = new Fleet(needs, config)
+  static async start (environment: FleetEnvironment, { config, history }: FleetContext): Promise<Fleet> {
+    const fleet = new Fleet(environment, config)
     for (const { payload } of await history(DECISION_EVENT, HISTORY_MAX)) {
       const record = readDecision(payload)
       if (record !== null) fleet.#waits.learn(record)
@@ -78,14 +73,14 @@ export class Fleet {
   /** @throws the first error, when everything else has been done */
   async reconcile (context: FleetContext): Promise<void> {
     const { view, config: { reportSeconds } } = context
-    context.again(this.#needs.now() + reportSeconds * 1_000)
-    const now = this.#needs.now()
+    context.again(this.#environment.now() + reportSeconds * 1_000)
+    const now = this.#environment.now()
     this.#waits.update(view, now)
     const reports = this.#presence.addTo({ ...view, reports: this.#waits.addRequests(view, now) }, now)
     this.#reports.update({ ...view, reports }, now)
     for (const pool of view.pools.filter(followsConnections)) this.#recordConnections(pool, view, now)
     const results = await Promise.allSettled(
-      [...this.#supplies].map(async ([name, supply]) => await this.#supply(name, supply, context))
+      [...this.#providers].map(async ([name, state]) => await this.#provision(name, state, context))
     )
     const exhausted = await this.scaler.scale(context)
     const problem = await this.#budgetWatch.notify(exhausted, context)
@@ -113,7 +108,7 @@ export class Fleet {
     this.loads.of(pool, view).history.add(point, now)
   }
 
-  async #supply (name: ProviderName, { provisioner, prices }: Supply, context: FleetContext): Promise<void> {
+  async #provision (name: ProviderName, { provisioner, prices }: ProviderState, context: FleetContext): Promise<void> {
     const { view } = context
     const machines = view.machines.filter(({ provider }) => provider === name)
     const pools = view.pools.filter(({ provider }) => provider === name)
@@ -122,7 +117,7 @@ export class Fleet {
       this.#failures.set(name, { message: error.message, isProviders })
       throw error
     }
-    const provider = await this.#needs.openProvider(name, context).catch((error: Error) => fail(error, true))
+    const provider = await this.#environment.openProvider(name, context).catch((error: Error) => fail(error, true))
     await prices.read(provider, pools)
       .catch((error: Error) => context.log('warn', `the prices of ${name} cannot be read: ${error.message}`))
     await provisioner.advance(machines, provider, context).catch(fail)
@@ -131,8 +126,8 @@ export class Fleet {
   }
 
   /** All that problems and metrics are made from. */
-  situation ({ view, config }: Pick<FleetContext, 'view' | 'config'>): Situation {
-    const now = this.#needs.now()
+  status ({ view, config }: Pick<FleetContext, 'view' | 'config'>): FleetStatus {
+    const now = this.#environment.now()
     const isServed = ({ provider }: PoolRow): boolean => hasProvider(config, provider)
     const pools = view.pools.filter(isServed)
     const exhausted = pools.filter(pool => this.scaler.decide(pool, view).decision.isOverBudget)
@@ -140,7 +135,7 @@ export class Fleet {
     const unserved = view.pools.filter(pool => !isServed(pool))
       .map(({ name, provider }) => ({ name, problem: `the settings of the role have no provider ${provider}` }))
     return {
-      pools: pools.map(pool => this.#situationOf(pool, view)), invalid: [...view.invalid, ...unserved],
+      pools: pools.map(pool => this.#statusOf(pool, view)), invalid: [...view.invalid, ...unserved],
       budgets: usesOf({ view, config }, new Set(exhausted), now), now
     }
   }
@@ -163,25 +158,25 @@ export class Fleet {
 
   /** The first problem of a pool, for lists; empty for none. */
   problemOf (pool: PoolRow, view: FleetView): string {
-    const problems = poolProblems(this.#situationOf(pool, view), this.#needs.now())
+    const problems = poolProblems(this.#statusOf(pool, view), this.#environment.now())
     return (problems[0] ?? this.#obstaclesOf(pool, view)[0])?.cause ?? ''
   }
 
-  #situationOf (pool: PoolRow, view: FleetView): PoolSituation {
+  #statusOf (pool: PoolRow, view: FleetView): PoolStatus {
     const { name, provider, minimum } = pool
     return {
       name, provider, minimum, reasons: this.scaler.decide(pool, view).decision.reasons,
       machines: view.machines.filter(one => one.pool === name)
         .map(one => ({ name: one.name, ...this.conditionOf(one, view) })),
       failure: this.#failures.get(provider) ?? null,
-      startFailure: this.#supplies.get(provider)?.provisioner.startFailureOf(pool) ?? null
+      startFailure: this.#providers.get(provider)?.provisioner.startFailureOf(pool) ?? null
     }
   }
 
   /** How a machine is, which the log does not say of one whose node does not answer. */
   conditionOf (machine: MachineRow, view: FleetView): Condition {
     const { name, state, since, reason } = machine
-    const now = this.#needs.now()
+    const now = this.#environment.now()
     if (!isLost(scaledMachine(machine, view), this.statistic(name), now))
       return { state: state === 'ready' && machine.spare ? 'spare' : state, since, reason }
     return {
@@ -191,7 +186,7 @@ export class Fleet {
     }
   }
 
-  statistic (node: string): Statistic { return this.#reports.statistic(node, this.#needs.now()) }
+  statistic (node: string): Statistic { return this.#reports.statistic(node, this.#environment.now()) }
 }
 
 function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config }: FleetContext): string {

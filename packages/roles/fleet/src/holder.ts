@@ -1,13 +1,13 @@
 /** The state of the role's process: the fleet while this node holds the role, and the real clock and providers. */
 import { type CloudName, openModule, openServers } from '@hivemind/clouds'
-import { notify } from './budgets/notifier.ts'
+import { notify } from './budgets/budget-watch.ts'
 import { moduleOf } from './config.ts'
-import { Fleet, type FleetNeeds } from './fleet.ts'
+import { Fleet, type FleetEnvironment } from './fleet.ts'
 import { local } from './local/local.ts'
-import type { FleetContext } from './machines/provisioner.ts'
-import type { Situation } from './problems.ts'
+import type { FleetContext } from './view.ts'
+import type { FleetStatus } from './problems.ts'
 
-const REAL: FleetNeeds = {
+const REAL: FleetEnvironment = {
   now: Date.now,
   notify,
   async openProvider (name, context) {
@@ -21,15 +21,15 @@ const REAL: FleetNeeds = {
 }
 
 export class FleetHolder {
-  readonly needs: FleetNeeds
+  readonly environment: FleetEnvironment
   #fleet: Fleet | null = null
   #fence = 0
 
-  constructor (needs = REAL) { this.needs = needs }
+  constructor (environment = REAL) { this.environment = environment }
 
   async reconcile (context: FleetContext): Promise<void> {
     // A new holder knows no reports yet, and so decides nothing before each node has reported.
-    if (this.#fleet === null || this.#fence !== context.fence) this.#fleet = await Fleet.start(this.needs, context)
+    if (this.#fleet === null || this.#fence !== context.fence) this.#fleet = await Fleet.start(this.environment, context)
     this.#fence = context.fence
     await this.#fleet.reconcile(context)
   }
@@ -38,7 +38,7 @@ export class FleetHolder {
   find ({ isHolder }: { readonly isHolder: boolean }): Fleet | null { return isHolder ? this.#fleet : null }
 
   /** @returns null while it is starting */
-  situation (context: FleetContext): Situation | null { return this.#fleet?.situation(context) ?? null }
+  status (context: FleetContext): FleetStatus | null { return this.#fleet?.status(context) ?? null }
 
   require (): Fleet {
     if (this.#fleet === null) throw new Error('the fleet is starting; try again in a moment')

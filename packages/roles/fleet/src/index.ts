@@ -8,16 +8,14 @@ import {
 import { defineRole } from '@hivemind/role'
 import { announceAsks, announceCommands } from './commands/announce.ts'
 import { fleetAsks, fleetCommands } from './commands/fleet.ts'
-import { loadAsks, loadCommands } from './commands/load.ts'
-import { poolAsks, poolCommands } from './commands/pool.ts'
-import { refreshAsks, refreshCommands } from './commands/refresh.ts'
-import { scaleAsks, scaleCommands } from './commands/scale.ts'
+import { loadAsks, loadCommands, scaleAsks, scaleCommands } from './commands/scale.ts'
+import { poolAsks, poolCommands, refreshAsks, refreshCommands } from './commands/pool.ts'
 import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
 import { fleetMetrics } from './metrics.ts'
 import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem } from './pool.ts'
 import { fleetProblems } from './problems.ts'
-import { DECISION_EVENT } from './scaling/decision-log.ts'
+import { DECISION_EVENT } from './policy/decision-log.ts'
 import { LOAD_KIND, SPENDING_KIND, selectView } from './view.ts'
 
 const asksOf = (holder: FleetHolder) => ({
@@ -56,12 +54,12 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
     row.kind === POOLS.name ? providerProblem(row, config) ?? poolRowProblem(row, pools) : null,
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems (context) {
-    const situation = holder.situation(context)
-    return situation === null ? [] : [...fleetProblems(situation), ...holder.require().obstacles(context.view)]
+    const status = holder.status(context)
+    return status === null ? [] : [...fleetProblems(status), ...holder.require().obstacles(context.view)]
   },
   metrics (context) {
-    const situation = holder.situation(context)
-    return situation === null ? [] : fleetMetrics(situation, context.view)
+    const status = holder.status(context)
+    return status === null ? [] : fleetMetrics(status, context.view)
   },
   asks: asksOf(holder),
   commands,

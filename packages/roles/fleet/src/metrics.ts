@@ -1,8 +1,8 @@
 /** Machines, spending and budgets as metrics. Amounts are in the provider's currency. Pure. */
 import { MACHINE_STATES } from '@hivemind/contracts'
 import { gauge, type Metric } from '@hivemind/role'
-import { spendingOf } from './budgets/spending.ts'
-import type { Situation } from './problems.ts'
+import { spendingOf } from './spending.ts'
+import type { FleetStatus } from './problems.ts'
 import type { FleetView } from './view.ts'
 
 const STATES = [...MACHINE_STATES, 'spare', 'unreachable']
@@ -10,7 +10,7 @@ const STATES = [...MACHINE_STATES, 'spare', 'unreachable']
 const ALL = '*'
 
 export function fleetMetrics (
-  { pools, budgets, now }: Situation, { machines, ledger }: Pick<FleetView, 'machines' | 'ledger'>
+  { pools, budgets, now }: FleetStatus, { machines, ledger }: Pick<FleetView, 'machines' | 'ledger'>
 ): readonly Metric[] {
   const costs = [null, ...pools.map(({ name }) => name)]
     .map(pool => [{ pool: pool ?? ALL }, spendingOf(pool, machines, ledger, now)] as const)

@@ -1,9 +1,9 @@
 /** The resources of the fleet, `pool` and `machine`, and their schemas. */
 import { CLOUD_NAMES, type Order } from '@hivemind/clouds'
-import { type DefinitionOf, MACHINE, POOL } from '@hivemind/contracts'
+import { type Announcement, type DefinitionOf, MACHINE, POOL } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { type Config, hasProvider } from './config.ts'
-import { nextStart } from './scaling/announcements.ts'
+import { parseSchedule } from '@hivemind/role/cron'
 
 /** The providers that are shipped. The settings of the role may have further ones. */
 export const PROVIDERS: readonly string[] = [...CLOUD_NAMES, 'local']
@@ -124,4 +124,24 @@ export function providerProblem (
 ): string | null {
   const isKnown = typeof provider !== 'string' || PROVIDERS.includes(provider) || hasProvider(config, provider)
   return isKnown ? null : unknownProvider(provider, config)
+}
+
+/** How long a machine may take to boot, join and report, unless its pool says otherwise. */
+export const PROVISION_MS = 900_000
+
+export const bootMsOf = (pool?: { readonly bootSeconds?: number | undefined }): number =>
+  pool?.bootSeconds === undefined ? PROVISION_MS : pool.bootSeconds * 1_000
+
+const MINUTE_MS = 60_000
+
+/** ISO 8601 with a time zone, so that all nodes read the same. */
+const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)$/
+
+/** The first start that has not ended, in milliseconds since 1970; null when there is none. @throws for invalid text */
+export function nextStart ({ at, zone, minutes }: Announcement, now: number): number | null {
+  const before = now - minutes * MINUTE_MS
+  if (!/^\d{4}-/.test(at)) return parseSchedule(at, zone).nextRun(before)
+  const start = TIME.test(at) ? Date.parse(at) : Number.NaN
+  if (Number.isNaN(start)) throw new Error(`"${at}" is no time; expected one such as 2027-01-05T08:00Z, or a schedule`)
+  return start > before ? start : null
 }

@@ -1,12 +1,20 @@
-/** What is wrong with pools, providers and budgets. Pure. */
-import { isLeaving } from '@hivemind/contracts'
+/**
+ * The problems of the role: with providers, machines that do not start or cannot be deleted, budgets, spares and
+ * refreshes. Pure.
+ */
+import { isLeaving, type MachineState } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
-import { amountText, monthOf } from './budgets/spending.ts'
-import type { Condition } from './fleet.ts'
+import { amountText, monthOf } from './spending.ts'
 import { REFUSED } from './machines/provisioner.ts'
 import { type MachineRow, type PoolRow, PROVIDERS } from './pool.ts'
-import type { InvalidPool } from './view.ts'
+import type { FleetView, InvalidPool } from './view.ts'
+import type { Obstacles } from './policy/change.ts'
+
+/** State of a machine, since when, and why. */
+export interface Condition extends Pick<MachineRow, 'since' | 'reason'> {
+  readonly state: MachineState | 'spare' | 'unreachable'
+}
 
 /** Why the machines at a provider did not advance the last time. */
 export interface Failure {
@@ -15,7 +23,7 @@ export interface Failure {
   readonly isProviders: boolean
 }
 
-export interface PoolSituation extends Pick<PoolRow, 'name' | 'provider' | 'minimum'> {
+export interface PoolStatus extends Pick<PoolRow, 'name' | 'provider' | 'minimum'> {
   readonly machines: ReadonlyArray<Condition & { readonly name: string }>
   readonly failure: Failure | null
   /** Why its last machine did not start; null if one has started since. */
@@ -24,8 +32,8 @@ export interface PoolSituation extends Pick<PoolRow, 'name' | 'provider' | 'mini
   readonly reasons: readonly string[]
 }
 
-export interface Situation {
-  readonly pools: readonly PoolSituation[]
+export interface FleetStatus {
+  readonly pools: readonly PoolStatus[]
   readonly invalid: readonly InvalidPool[]
   readonly budgets: readonly BudgetUse[]
   readonly now: number
@@ -40,7 +48,7 @@ const BUDGET_STEPS = [
   [50, { type: 'budget-50', severity: 'info' }]
 ] as const
 
-export const fleetProblems = ({ pools, invalid, budgets, now }: Situation): readonly Problem[] => [
+export const fleetProblems = ({ pools, invalid, budgets, now }: FleetStatus): readonly Problem[] => [
   ...pools.flatMap(pool => poolProblems(pool, now)),
   ...invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-pool', object: `pool/${name}`, severity: 'warning',
@@ -52,13 +60,13 @@ export const fleetProblems = ({ pools, invalid, budgets, now }: Situation): read
 ]
 
 /** Causes come before their effects. */
-export function poolProblems (pool: PoolSituation, now: number): readonly Problem[] {
+export function poolProblems (pool: PoolStatus, now: number): readonly Problem[] {
   const causes = [...refusals(pool), ...lateMachines(pool, now), ...undeletedMachines(pool, now)]
   const obstacle = causes[0]?.cause ?? pool.failure?.message ?? null
   return [...causes, ...shortage(pool, obstacle), ...unreachableMachines(pool)]
 }
 
-function refusals ({ name, provider, machines, failure }: PoolSituation): readonly Problem[] {
+function refusals ({ name, provider, machines, failure }: PoolStatus): readonly Problem[] {
   const waiting = machines.filter(({ state }) => state === 'wanted')
   const message = failure?.isProviders === true ? failure.message
     : waiting.find(({ reason }) => reason.startsWith(REFUSED))?.reason.slice(REFUSED.length)
@@ -71,7 +79,7 @@ function refusals ({ name, provider, machines, failure }: PoolSituation): readon
   }]
 }
 
-function lateMachines ({ name, machines, startFailure }: PoolSituation, now: number): readonly Problem[] {
+function lateMachines ({ name, machines, startFailure }: PoolStatus, now: number): readonly Problem[] {
   const late = machines.find(({ state, since }) =>
     (state === 'booting' || state === 'joined') && now - since >= LATE_MINUTES * 60_000)
   const isNeeded = machines.some(({ state }) => STARTING.has(state))
@@ -86,7 +94,7 @@ function lateMachines ({ name, machines, startFailure }: PoolSituation, now: num
   }]
 }
 
-function undeletedMachines ({ name, provider, machines }: PoolSituation, now: number): readonly Problem[] {
+function undeletedMachines ({ name, provider, machines }: PoolStatus, now: number): readonly Problem[] {
   const left = machines.find(({ state, since }) => state === 'deleting' && now - since >= LATE_MINUTES * 60_000)
   return left === undefined ? [] : [{
     type: 'machine-not-deleted', object: `pool/${name}`, severity: 'warning',
@@ -96,7 +104,7 @@ function undeletedMachines ({ name, provider, machines }: PoolSituation, now: nu
 }
 
 /** Machines that are on their way count, unless something is in their way. */
-function shortage ({ name, minimum, machines, reasons }: PoolSituation, obstacle: string | null): readonly Problem[] {
+function shortage ({ name, minimum, machines, reasons }: PoolStatus, obstacle: string | null): readonly Problem[] {
   const ready = machines.filter(({ state }) => state === 'ready').length
   const expected = obstacle === null ? machines.filter(({ state }) => STARTING.has(state)).length : 0
   return ready + expected >= minimum ? [] : [{
@@ -106,7 +114,7 @@ function shortage ({ name, minimum, machines, reasons }: PoolSituation, obstacle
   }]
 }
 
-function unreachableMachines ({ name, machines }: PoolSituation): readonly Problem[] {
+function unreachableMachines ({ name, machines }: PoolStatus): readonly Problem[] {
   const lost = machines.filter(({ state }) => state === 'unreachable').map(machine => machine.name)
   return lost.length === 0 ? [] : [{
     type: 'machine-unreachable', object: `pool/${name}`, severity: 'warning',
@@ -147,3 +155,38 @@ function budgetProblems ({ pool, spent, budget, isExhausted }: BudgetUse, now: n
   const cause = `${percent} % of ${what} is spent in ${monthOf(now)}`
   return step === undefined ? [] : [{ ...about, ...step, cause }]
 }
+
+export function obstacleProblems ({ name, refresh }: PoolRow, obstacles: Obstacles): readonly Problem[] {
+  const about = { object: `pool/${name}`, severity: 'warning' } as const
+  const raise = `Raise the maximum or the budget (hivemind pool change ${name} OPTIONS)`
+  const cancel = `hivemind pool refresh ${name} --cancel`
+  const failure = refresh?.cancelled === true ? undefined : refresh?.failure
+  return [
+    ...obstacles.spares === undefined ? [] : [{
+      ...about, type: 'spares-missing', cause: `pool ${name} has ${obstacles.spares}`,
+      remedy: `${raise}, or lower --spares.`
+    }],
+    ...obstacles.refresh === undefined ? [] : [{
+      ...about, type: 'refresh-stopped', cause: `the refresh of pool ${name} waits: ${obstacles.refresh}`,
+      remedy: `${raise}, or end it: ${cancel}`
+    }],
+    ...failure === undefined ? [] : [{
+      ...about, type: 'refresh-stopped', cause: `the refresh of pool ${name} has stopped: ${failure}`,
+      remedy: `New machines will fail alike. Correct the image or package, and begin again (hivemind pool refresh ${name}), ` +
+        `or end it: ${cancel}`
+    }]
+  ]
+}
+
+/** @param wanted - machines that the fleet would delete, and why */
+export const dataProblems = (
+  wanted: ReadonlyArray<{ readonly name: string, readonly why: string }>, { nodes }: Pick<FleetView, 'nodes'>
+): readonly Problem[] => wanted.flatMap(({ name, why }) => {
+  const contents = nodes.find(node => node.name === name)?.contents ?? ''
+  return contents === '' ? [] : [{
+    type: 'machine-holds-data', object: `machine/${name}`, severity: 'warning',
+    cause: `machine ${name} is not deleted (${why}), and still costs money: it holds ${contents}`,
+    remedy: `Move its guests to other nodes (hivemind node drain ${name}), or delete them and their disks: ` +
+      'hivemind vm disks'
+  }]
+})

@@ -17,9 +17,14 @@ import {
   WAITS,
   type WaitReport
 } from '@hivemind/contracts'
-import { addressesOf, type FeedRow, type MemberRow, type ResourceRow, type RoleState } from '@hivemind/role'
-import { type Ledger, ledger } from './budgets/spending.ts'
+import {
+  addressesOf, type Context, type FeedRow, type MemberRow, type ResourceRow, type RoleState
+} from '@hivemind/role'
+import { type Ledger, ledger } from './spending.ts'
 import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
+import type { Config } from './config.ts'
+
+export type FleetContext = Context<Config, FleetView>
 
 /** A node that sends requests to services. */
 export interface Balancer {

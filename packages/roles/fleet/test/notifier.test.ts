@@ -3,10 +3,9 @@ import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import t from 'tap'
 import type { BudgetNotice } from '../src/budgets/budget-notices.ts'
-import { BudgetWatch } from '../src/budgets/budget-watch.ts'
-import { notify } from '../src/budgets/notifier.ts'
-import { ledger } from '../src/budgets/spending.ts'
-import type { FleetContext } from '../src/machines/provisioner.ts'
+import { BudgetWatch, notify } from '../src/budgets/budget-watch.ts'
+import { ledger } from '../src/spending.ts'
+import type { FleetContext } from '../src/view.ts'
 
 const NOTICE: BudgetNotice = {
   id: 'C1.2026-12.px.80', cluster: 'prod', month: '2026-12', pool: 'px', percent: 80, spent: 800, budget: 1_000,

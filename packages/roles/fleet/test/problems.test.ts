@@ -1,22 +1,22 @@
 /** The problems of pools and budgets, as tables. */
 import t from 'tap'
 import type { BudgetUse } from '../src/budgets/budget-notices.ts'
-import { fleetProblems, type PoolSituation } from '../src/problems.ts'
+import { fleetProblems, type PoolStatus } from '../src/problems.ts'
 
 const NOW = Date.UTC(2030, 0, 15)
-const machine = (state: PoolSituation['machines'][number]['state'], minutes = 1, reason = '') =>
+const machine = (state: PoolStatus['machines'][number]['state'], minutes = 1, reason = '') =>
   ({ name: `px-${state}`, state, since: NOW - minutes * 60_000, reason })
-const POOL: PoolSituation = {
+const POOL: PoolStatus = {
   name: 'px', provider: 'hetzner', minimum: 1, machines: [], failure: null, startFailure: null,
   reasons: ['paused: night']
 }
 const failure = { message: 'GET /servers: 401 unauthorized', isProviders: true }
 
-const linesOf = (pools: readonly PoolSituation[], budgets: readonly BudgetUse[]): string =>
+const linesOf = (pools: readonly PoolStatus[], budgets: readonly BudgetUse[]): string =>
   fleetProblems({ pools, invalid: [], budgets, now: NOW })
     .map(({ severity, type, object, cause }) => `${severity} ${type} ${object}: ${cause}`).join('\n')
 
-const POOLS: ReadonlyArray<readonly [string, Partial<PoolSituation>, RegExp]> = [
+const POOLS: ReadonlyArray<readonly [string, Partial<PoolStatus>, RegExp]> = [
   ['a ready machine', { machines: [machine('ready', 60)] }, /^$/],
   ['a machine that is being deleted', { minimum: 0, machines: [machine('deleting')] }, /^$/],
   [

@@ -27,7 +27,7 @@ t.test('a pool at the provider of the example gets a machine, at its price, and 
   await once(api, 'listening')
   const settings = { url: `http://127.0.0.1:${(api.address() as AddressInfo).port}` }
   let now = Date.UTC(2090, 5, 1)
-  const cluster = harness(fleetRole(new FleetHolder({ ...new FleetHolder().needs, now: () => now })), {
+  const cluster = harness(fleetRole(new FleetHolder({ ...new FleetHolder().environment, now: () => now })), {
     config: { providers: { acme: { module: EXAMPLE, settings } } },
     secrets: { 'fleet-provider-acme': 'key\n', 'fleet-user-data': '{{token}}' }
   })

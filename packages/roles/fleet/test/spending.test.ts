@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { dueNotices, withNotified } from '../src/budgets/budget-notices.ts'
-import { affordable, type BilledMachine, countMachine, ledger, spendingOf } from '../src/budgets/spending.ts'
+import { affordable, type BilledMachine, countMachine, ledger, spendingOf } from '../src/spending.ts'
 
 const DAY = 86_400_000
 const START = Date.UTC(2026, 10, 1)

@@ -1,11 +1,10 @@
 /** Checks settings beyond their schema on a node that runs the role: nginx with its modules, and the ports. */
 import { existsSync } from 'node:fs'
 import type { ConfigCheck, RolePort } from '@hivemind/role'
-import { addressOf, type Config, portOf } from './config.ts'
+import { addressOf, type Config, httpsPortOf, portOf } from './config.ts'
 import { hostsOf, isWildcard, Ports } from './listeners/ports.ts'
 import { type ListeningSocket, listeningSockets } from './listeners/sockets.ts'
-import { CERTIFICATES, MODULES, NGINX } from './nginx/files.ts'
-import { httpsPortOf } from './tls/listener.ts'
+import { CERTIFICATES, MODULES, NGINX } from './files.ts'
 
 /** Debian's packages without which nginx does not start, with a file of each. */
 const REQUIRED = {

@@ -50,3 +50,6 @@ export function addressOf ({ address }: Pick<Config, 'address'>, node: string): 
   if (typeof address !== 'object') return address
   return Object.hasOwn(address, node) ? address[node] : address['*']
 }
+
+export const httpsPortOf = ({ httpsPort }: Pick<Config, 'httpsPort'>): number =>
+  httpsPort ?? (process.getuid?.() === 0 ? 443 : 8_443)

@@ -12,8 +12,8 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectSecurely, createSecureContext, type SecureContext } from 'node:tls'
 import type { Endpoint } from '@hivemind/system'
-import { CERTIFICATES } from './nginx/files.ts'
-import type { Encryption } from './tls/settings.ts'
+import { CERTIFICATES } from './files.ts'
+import type { Encryption } from './routes/encryption.ts'
 
 type Address = Endpoint | { readonly socketPath: string }
 type TlsOptions = Pick<ConnectionOptions, 'servername' | 'ca' | 'secureContext' | 'rejectUnauthorized'>

@@ -1,6 +1,6 @@
 /** Requests, errors and times of routes as metrics, from what nginx counts anyway. Pure. */
 import { counter, type Distribution, gauge, histogram, type Metric } from '@hivemind/role'
-import type { Counts, Statistics } from './routes/inspection.ts'
+import type { Counts, Statistics } from './control/statistics.ts'
 
 /** The classes of times at which buckets end: every second one, from 5 ms to 7.5 s. Each is a series for each route. */
 const BUCKET_CLASSES = [4, 6, 8, 10, 12, 14, 16, 18, 20, 22]

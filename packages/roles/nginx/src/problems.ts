@@ -1,20 +1,28 @@
 /** What is wrong with routes, their instances, and HTTPS. Pure. */
 
+/** Requests, those with a status of 500 or more, and the last such status. */
+export interface Errors {
+  readonly requests: number
+  readonly errors: number
+  readonly status: number
+  /** Requests whose clients gave up waiting. */
+  readonly abandoned?: number
+}
+
 import { isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { substitutesOf } from './clusters/figures.ts'
+import { substitutesOf } from './clusters/monitoring.ts'
 import type { Exchange } from './clusters/other-clusters.ts'
-import { heldPools } from './groups/hold.ts'
-import { admitsByName } from './groups/membership.ts'
-import type { Offer } from './instances/offers.ts'
-import type { Errors } from './monitoring/error-window.ts'
+import { admitsByName, heldPools } from './routes/groups.ts'
+import type { Offer } from './selection/offers.ts'
 import type { Route } from './routes/route.ts'
 import { isProxied } from './routes/target.ts'
-import { permitFor } from './targets/rule.ts'
-import type { Instance, InvalidRoute } from './view.ts'
+import { permitFor } from './routes/target-rule.ts'
+import type { InvalidRoute } from './view.ts'
+import type { Instance } from './routes/instance.ts'
 
 /** A route that nginx serves. */
-export interface RouteSituation {
+export interface RouteStatus {
   readonly route: Route
   /** Those that get its requests, and why one takes no connections; empty if it does. */
   readonly instances: ReadonlyArray<Instance & { readonly failure: string }>
@@ -30,8 +38,8 @@ export interface RouteSituation {
   readonly closed?: Omit<Problem, 'object'> | undefined
 }
 
-export interface Situation {
-  readonly routes: readonly RouteSituation[]
+export interface ProxyStatus {
+  readonly routes: readonly RouteStatus[]
   readonly invalid: readonly InvalidRoute[]
   /** Why HTTPS does not work, and why private buckets do not; empty if they do. */
   readonly https: string
@@ -52,7 +60,7 @@ const SHARES = { warning: 0.1, critical: 0.5 } as const
 const UNANSWERED_SHARE = 0.9
 
 export const proxyProblems = (
-  { routes, invalid, https, buckets, address, auth, exaggerating }: Situation
+  { routes, invalid, https, buckets, address, auth, exaggerating }: ProxyStatus
 ): readonly Problem[] => [
   ...routes.flatMap(route => routeProblem(route) ?? []),
   ...invalid.map(({ name, match, reason }): Problem => ({
@@ -92,20 +100,20 @@ const ofRole = (type: string, cause: string, remedy: string): readonly Problem[]
   cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
 
 /** The one that explains the others; null if all is well. */
-export function routeProblem (situation: RouteSituation): Problem | null {
-  const { route, closed = null } = situation
+export function routeProblem (status: RouteStatus): Problem | null {
+  const { route, closed = null } = status
   const found = route.maintenance !== '' ? null : closed?.severity === 'critical' ? closed
-    : outage(situation) ?? serverErrors(situation) ?? ejections(situation) ?? failedTests(situation) ?? closed
+    : outage(status) ?? serverErrors(status) ?? ejections(status) ?? failedTests(status) ?? closed
   return found === null ? null : { ...found, object: `route/${route.name}` }
 }
 
 type Finding = Omit<Problem, 'object'> | null
 
 /** Why requests of a route do not even reach an instance. */
-export const outage = (situation: RouteSituation): Finding => noInstance(situation) ?? refusedConnections(situation)
+export const outage = (status: RouteStatus): Finding => noInstance(status) ?? refusedConnections(status)
 
-function noInstance (situation: RouteSituation): Finding {
-  const { route, instances, untested, exchange } = situation
+function noInstance (status: RouteStatus): Finding {
+  const { route, instances, untested, exchange } = status
   const { host, targets: [target], to, groups } = route
   if (instances.length > 0 || target === undefined || !isProxied(target)) return null
   const isService = target.type === 'service'
@@ -123,17 +131,17 @@ function noInstance (situation: RouteSituation): Finding {
   return {
     type: 'no-instance', severity: substitutes === '' && !isHeld ? 'critical' : 'warning',
     cause: `the route has no instance, and ${effect}: ${untested || why}`,
-    dependsOn: providersOf(situation), remedy: noInstanceRemedy(situation)
+    dependsOn: providersOf(status), remedy: noInstanceRemedy(status)
   }
 }
 
 /** The objects from which a route gets its instances. */
-function providersOf ({ route: { targets: [target] }, application }: RouteSituation): readonly string[] {
+function providersOf ({ route: { targets: [target] }, application }: RouteStatus): readonly string[] {
   if (application !== undefined) return [`app/${application}`]
   return target?.type === 'service' ? [`service/${target.service}`] : []
 }
 
-function noInstanceRemedy ({ route, untested, application }: RouteSituation): string {
+function noInstanceRemedy ({ route, untested, application }: RouteStatus): string {
   const show = `hivemind route show ${route.name}`
   if (application !== undefined || admitsByName(route)) {
     const replicas = application === undefined ? '' : `See whether its replicas run (hivemind app show ${application}). `
@@ -146,8 +154,8 @@ function noInstanceRemedy ({ route, untested, application }: RouteSituation): st
 
 const HANG_ADVICE = 'If the application hangs, restart it. A replica with a healthcheck is restarted automatically.'
 
-function refusedConnections (situation: RouteSituation): Finding {
-  const { instances } = situation
+function refusedConnections (status: RouteStatus): Finding {
+  const { instances } = status
   const failing = instances.filter(({ failure }) => failure !== '')
   const [first] = failing
   if (first === undefined) return null
@@ -159,7 +167,7 @@ function refusedConnections (situation: RouteSituation): Finding {
   return {
     type: 'connection-refused', severity: failing.length === instances.length ? 'critical' : 'warning',
     cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}`,
-    dependsOn: [...isRefused ? [] : [`node/${first.node}`], ...providersOf(situation)],
+    dependsOn: [...isRefused ? [] : [`node/${first.node}`], ...providersOf(status)],
     remedy: isRefused
       ? `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
         'the nodes with the role nginx.'
@@ -170,7 +178,7 @@ function refusedConnections (situation: RouteSituation): Finding {
 const logAdvice = (application: string | undefined): string =>
   `See the log of the application${application === undefined ? '' : ` (hivemind app logs ${application})`}`
 
-function serverErrors ({ errors: counted, application }: RouteSituation): Finding {
+function serverErrors ({ errors: counted, application }: RouteStatus): Finding {
   if (counted === null) return null
   const { requests, errors, status, abandoned = 0 } = counted
   if (abandoned >= ERRORS_MIN && abandoned > errors && abandoned + errors >= requests * UNANSWERED_SHARE) {
@@ -190,7 +198,7 @@ function serverErrors ({ errors: counted, application }: RouteSituation): Findin
   }
 }
 
-function ejections ({ ejected: [first, ...others], application }: RouteSituation): Finding {
+function ejections ({ ejected: [first, ...others], application }: RouteStatus): Finding {
   if (first === undefined) return null
   const more = others.length === 0 ? '' : `; ${others.length} more instances are ejected too`
   return {
@@ -201,5 +209,5 @@ function ejections ({ ejected: [first, ...others], application }: RouteSituation
   }
 }
 
-const failedTests = ({ route: { name }, untested }: RouteSituation): Finding => untested === '' ? null
+const failedTests = ({ route: { name }, untested }: RouteStatus): Finding => untested === '' ? null
   : { type: 'test-fails', severity: 'warning', cause: untested, remedy: `See hivemind route show ${name}` }

@@ -1,50 +1,57 @@
 /** Applies routes to the nginx of this node: instances at once, and changed routes with a new configuration. */
 
+/** What a node does with a TCP route. */
+export interface TcpRoutes {
+  readonly refusal: (route: Route) => string | null
+  readonly instancesOf: (route: Route) => readonly Instance[]
+}
+
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isStream, publishFacts, ROUTE, ROUTE_KEY_PREFIX, ROUTES } from '@hivemind/contracts'
 import type { Metric, Problem } from '@hivemind/role'
-import { writeUserFiles } from './auth/user-files.ts'
-import { InstanceTests } from './baselines/instance-tests.ts'
-import { WaitReporter } from './baselines/wait-reporter.ts'
-import { BucketKeySender } from './buckets/bucket-keys.ts'
-import { CachePurge } from './cache/purge.ts'
-import { purgePatterns } from './cache/purge-list.ts'
-import { clusterMetrics, clusterProblems } from './clusters/figures.ts'
+import { writeUserFiles } from './secrets/user-files.ts'
+import { InstanceTests } from './instances/instance-tests.ts'
+import { WaitReporter } from './monitoring/wait-reporter.ts'
+import { BucketKeySender } from './secrets/bucket-keys.ts'
+import { CachePurge } from './control/cache-purge.ts'
+import { purgePatterns } from './control/cache-purge.ts'
+import { clusterMetrics, clusterProblems } from './clusters/monitoring.ts'
 import { OtherClusters } from './clusters/other-clusters.ts'
 import { addressOf, portOf } from './config.ts'
-import { type Balancing, instanceStates } from './groups/instance-states.ts'
-import { withGroups } from './groups/membership.ts'
-import { GroupReporter } from './groups/reporter.ts'
-import { RouteHistory } from './history/route-history.ts'
+import { type Balancing, instanceStates } from './monitoring/group-reports.ts'
+import { instancesOf, withGroups } from './routes/groups.ts'
+import { GroupReporter } from './monitoring/group-reporter.ts'
+import { RouteHistory } from './monitoring/route-history.ts'
 import { KeptInstances, preferListed } from './instances/kept-instances.ts'
-import { BALANCER_TAG } from './instances/offers.ts'
+import { BALANCER_TAG } from './selection/offers.ts'
 import { readinessObstacle } from './instances/readiness.ts'
-import { AdmittedElsewhere } from './limits/shared-limits.ts'
+import { AdmittedElsewhere } from './control/shared-limits.ts'
 import { Listeners } from './listeners/listeners.ts'
 import { singleAddress } from './listeners/ports.ts'
 import { proxyMetrics } from './metrics.ts'
 import { RouteMonitor } from './monitoring/route-monitor.ts'
-import { ConfigLoader } from './nginx/config-loader.ts'
+import { ConfigLoader } from './control/config-loader.ts'
 import { installedVersion, testConfig } from './nginx/config-test.ts'
 import { renderConfig, type Settings } from './nginx/config-text.ts'
-import { askGeneration } from './nginx/control-client.ts'
+import { askGeneration } from './control/client.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
-import { FILES } from './nginx/files.ts'
-import { InstanceSender, keepUnknown, readSaved } from './nginx/instance-sender.ts'
-import { ServerAddresses } from './nginx/server-addresses.ts'
-import { offerProblems, proxyProblems, type Situation } from './problems.ts'
-import { ROUTE_FORMAT } from './routes/format.ts'
-import { readCounts, type TcpRoutes } from './routes/inspection.ts'
+import { FILES } from './files.ts'
+import { InstanceSender, keepUnknown, readSaved } from './control/instance-sender.ts'
+import { ServerAddresses } from './instances/server-addresses.ts'
+import { offerProblems, proxyProblems, type ProxyStatus } from './problems.ts'
+import { ROUTE_FORMAT } from './compat.ts'
+import { readCounts } from './control/statistics.ts'
 import { keyOf } from './routes/match.ts'
-import { definitionText, type Route, readRoute } from './routes/route.ts'
+import { definitionText, readRoute, type Route } from './routes/route.ts'
 import { isProxied, poolOf } from './routes/target.ts'
-import { routesWithBodies } from './taps/config-lines.ts'
-import { TargetGuard } from './targets/guard.ts'
-import { portFacts } from './tcp/local-port.ts'
-import { Https } from './tls/https.ts'
-import { type Instance, type InvalidRoute, instancesOf, type Pools, type ProxyContext, type View } from './view.ts'
+import { routesWithBodies } from './nginx/location.ts'
+import { TargetGuard } from './instances/target-guard.ts'
+import { portFacts } from './listeners/port-conflicts.ts'
+import { Https } from './secrets/https.ts'
+import type { InvalidRoute, ProxyContext, View } from './view.ts'
+import type { Instance, Pools } from './routes/instance.ts'
 
 /** The program in `processes`. */
 export const PROGRAM = 'nginx'
@@ -179,13 +186,13 @@ export class WebProxy {
   }
 
   /** All that problems are made from. */
-  situation (view: View): Situation {
+  status (view: View): ProxyStatus {
     const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
     const poolsFor = (route: Route): Pools =>
       isStream(route) ? { [poolOf(route.targets.filter(isProxied))]: this.#tcpInstances(route, pools, view) } : pools
     return {
       routes: this.#servedRoutes(view)
-        .map(route => this.#monitor.situationOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))
+        .map(route => this.#monitor.statusOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))
         .map(one => ({
           ...one,
           application: view.applications[one.route.id],
@@ -199,14 +206,14 @@ export class WebProxy {
 
   async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
     await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
-    const situation = this.situation(view)
+    const status = this.status(view)
     // After its boot, a drained balancer reaches nothing for some seconds. The others report what clients meet.
     const harmless = view.isRelieved ? ['no-instance', 'connection-refused'] : []
-    const own = proxyProblems(situation)
+    const own = proxyProblems(status)
       .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
     return [
       ...own, ...offerProblems(view.refusedOffers, view.targetRule.behind === 'manifest'),
-      ...clusterProblems(situation.routes, this.clusters.problem)
+      ...clusterProblems(status.routes, this.clusters.problem)
     ]
   }
 

@@ -2,11 +2,10 @@
 import { isStream, ROUTE, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
 import type { Config } from './config.ts'
-import { pathProblem } from './routes/local-paths.ts'
+import { pathProblem, permissionProblem } from './routes/permissions.ts'
 import { type Route, readRoute } from './routes/route.ts'
-import { readShadow, targetsOf } from './shadow/selection.ts'
-import { addedServers, type Targets, withChosenTargets, writeProblem } from './targets/rule.ts'
-import { permissionProblem } from './tcp/permission.ts'
+import { readShadow, targetsOf } from './selection/shadows.ts'
+import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import type { View } from './view.ts'
 
 /** A client need not know these lists, so they stay if it leaves them out. */

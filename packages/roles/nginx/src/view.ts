@@ -15,41 +15,22 @@ import {
   SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
-import type { Endpoint } from '@hivemind/system'
-import { clustersOf } from './clusters/settings.ts'
+import { clustersOf } from './routes/clusters.ts'
 import type { Config } from './config.ts'
-import { admitsByName, inheritGroups, membersOf, targetPool } from './groups/membership.ts'
-import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './instances/machines.ts'
-import { type Offer, type OwnOffer, selectOffers } from './instances/offers.ts'
-import { closedRoute } from './routes/closed-route.ts'
-import { ROUTE_FORMAT } from './routes/format.ts'
-import { type LocalPaths, pathProblem } from './routes/local-paths.ts'
+import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/groups.ts'
+import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './selection/machines.ts'
+import { type Offer, type OwnOffer, selectOffers } from './selection/offers.ts'
+import { closedRoute, definitionText, readRoute, type Route } from './routes/route.ts'
+import { pendingUpgrade } from './compat.ts'
+import { type LocalPaths, pathProblem } from './routes/permissions.ts'
 import { keyOf } from './routes/match.ts'
-import { definitionText, type Route, readRoute } from './routes/route.ts'
-import { hostText, isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
-import { type SelectedShadow, selectShadows } from './shadow/selection.ts'
-import { TARGET_RULE, type TargetRule } from './targets/rule.ts'
-import { type Certificates, selectCertificates } from './tls/certificates.ts'
+import { isProxied, poolOf, type ProxiedTarget } from './routes/target.ts'
+import { type SelectedShadow, selectShadows } from './selection/shadows.ts'
+import type { TargetRule } from './routes/target-rule.ts'
+import { type Certificates, selectCertificates } from './selection/certificates.ts'
+import { type Instance, instanceAt, type Pools, socketAt } from './routes/instance.ts'
 
 const ADDRESS_IP = pickFields(ADDRESS, 'ip')
-
-/** An instance as the balancer uses it. */
-export interface Instance {
-  /** Address and port: one process has one id, whatever pools it is in. */
-  readonly id: string
-  /** As nginx takes it: an IPv6 address in brackets. */
-  readonly address: string
-  readonly port: number
-  /** Its node, or the name of a server outside the cluster. */
-  readonly node: string
-  /** What groups know it by, if a route to its service has any. */
-  readonly name?: string
-  readonly tags?: readonly string[]
-  /** It takes datagrams, so no connection shows whether it works. */
-  readonly udp?: true
-}
-/** Instances by the name of their pool. */
-export type Pools = Readonly<Record<string, readonly Instance[]>>
 
 /** A server outside the cluster, whose address may have to be looked up. */
 export interface Server { readonly host: string, readonly port: number, readonly isExempt?: boolean }
@@ -131,7 +112,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
   const targetRule = {
     permitted: config.tcpPermitted,
     networks: adminNetworksIn(state.resources),
-    behind: behind(state)
+    behind: pendingUpgrade(state)
   }
   const all = selectOffers(state, config, targetRule)
   const offers = all.filter(({ refusal }) => refusal === null || targetRule.behind === 'manifest')
@@ -159,15 +140,6 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     refusedOffers: refused.filter(({ service }) =>
       routes.some(({ targets: [target] }) => target?.type === 'service' && target.service === service))
   }
-}
-
-function behind (state: RoleState): TargetRule['behind'] {
-  const [balancers, published] = [balancersOf(state), readFacts(ROUTES, state.feeds)]
-  if (balancers.length > 0 && state.capabilities?.includes(TARGET_RULE) !== true) return 'manifest'
-  const isOld = (id: string): boolean =>
-    published.has(id) && (published.get(id)?.facts.routes?.format ?? 1) < ROUTE_FORMAT
-  // What this node has published may be from before its upgrade.
-  return balancers.some(({ id }) => id !== state.self.id && isOld(id)) ? 'balancers' : null
 }
 
 function selectPools (
@@ -263,30 +235,14 @@ function selectAgents (state: RoleState): View['agents'] {
   }))
 }
 
-/** The instances that a route sends requests to. */
-export function instancesOf (route: Pick<Route, 'targets' | 'groups'>, pools: Pools): readonly Instance[] {
-  const all = route.targets.some(isProxied) ? pools[targetPool(route)] ?? [] : []
-  return route.groups === undefined ? all : membersOf(route, all)
-}
-
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
   'host' in target ? [{ host: target.host, port: target.port, ...target.isExempt && { isExempt: true } }] : []
-
-export function instanceAt (host: string, port: number, node: string): Instance {
-  const address = hostText(host)
-  return { id: `${address}:${port}`, address, port, node }
-}
-
-export const socketAt = (path: string, node: string): Instance =>
-  ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
 
 const instanceOf = ({ host, port, node, udp }: Offer): Instance => ({
   ...instanceAt(host, port, node),
   ...(udp && { udp })
 })
 const namedInstanceOf = (offer: Offer): Instance => ({ ...instanceOf(offer), name: offer.name, tags: offer.tags })
-
-export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
 
 /** The nodes that run the role. */
 const balancersOf = ({ members }: RoleState): RoleState['members'] =>

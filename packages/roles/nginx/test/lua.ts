@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { MODULES, NGINX } from '../src/nginx/files.ts'
+import { MODULES, NGINX } from '../src/files.ts'
 
 const pathOf = (folder: string): string => `${fileURLToPath(new URL(`${folder}/`, import.meta.url))}?.lua`
 

@@ -1,14 +1,14 @@
 import t from 'tap'
 import type { Link } from '../src/machine/reachability.ts'
 import type { Survey } from '../src/machine/survey.ts'
-import { linkRefusals, planSetup, type Situation } from '../src/setup/plan.ts'
+import { linkRefusals, planSetup, type Inventory } from '../src/setup/plan.ts'
 import { empty, installed, member, SOURCE } from './machines.ts'
 
-const USUAL: Situation = { named: [], cluster: null, links: [], source: SOURCE, packages: [], needsContext: true }
-const plan = (change: Partial<Situation>) => planSetup({ ...USUAL, ...change })
+const USUAL: Inventory = { named: [], cluster: null, links: [], source: SOURCE, packages: [], needsContext: true }
+const plan = (change: Partial<Inventory>) => planSetup({ ...USUAL, ...change })
 
 /** Capital letters are voters. */
-const clusterOf = (letters: string, change: Partial<Survey> = {}): NonNullable<Situation['cluster']> => ({
+const clusterOf = (letters: string, change: Partial<Survey> = {}): NonNullable<Inventory['cluster']> => ({
   id: 'ours',
   members: [...letters].map(one => member(one.toLowerCase(), { wanted: one < 'a' ? 'voter' : 'member' })),
   machines: [...letters.toLowerCase()].map(name => installed(name, change))
@@ -70,9 +70,9 @@ t.test('the plan warns of what an agent can do without', async t => {
 })
 
 t.test('a new node needs a package of the release that its cluster runs', async t => {
-  const situation = { named: [empty('b')], cluster: clusterOf('A') }
-  t.match(plan({ ...situation, source: null }).refusals, [/add --package/])
-  t.match(plan({ ...situation, source: { ...SOURCE, version: '0.1.4' } }).refusals, [/the cluster runs 0.1.3/])
+  const inventory = { named: [empty('b')], cluster: clusterOf('A') }
+  t.match(plan({ ...inventory, source: null }).refusals, [/add --package/])
+  t.match(plan({ ...inventory, source: { ...SOURCE, version: '0.1.4' } }).refusals, [/the cluster runs 0.1.3/])
 })
 
 t.test('hosts of one name become nodes with different ones', async t => {
@@ -98,8 +98,8 @@ t.test('a public address is used only if the private one leads nowhere', async t
 
 t.test('a member with ufw admits the new node, and its port must be open afterwards', async t => {
   const links = [{ from: 'b', to: 'a', address: '10.0.0.1', state: 'filtered' } as const]
-  const situation = { ...USUAL, named: [empty('b')], cluster: clusterOf('A', { hasUfw: true }), links }
-  const { refusals, firewalls, nodes } = planSetup(situation)
+  const inventory = { ...USUAL, named: [empty('b')], cluster: clusterOf('A', { hasUfw: true }), links }
+  const { refusals, firewalls, nodes } = planSetup(inventory)
   t.same([refusals, firewalls.map(({ peers }) => peers)], [[], [['10.0.0.2']]])
-  t.match(linkRefusals(nodes, situation, false), [/^node a: 10.0.0.1:7400 cannot be reached from b/])
+  t.match(linkRefusals(nodes, inventory, false), [/^node a: 10.0.0.1:7400 cannot be reached from b/])
 })

@@ -11,9 +11,9 @@ import { type Query, readQuery } from '../wire/query-reader.ts'
 import { type Answer, writeAnswer, writeError, writeTruncated } from '../wire/response-writer.ts'
 import type { ZoneHistory } from '../zone/history.ts'
 import type { Zone } from '../zone/zone.ts'
-import { transferPackets } from '../zone-transfer.ts'
+import { transferPackets } from './zone-transfer.ts'
 import { answer, errorAnswer, type StatusLookup } from './answer.ts'
-import { ClientFilter } from './clients.ts'
+import { ClientFilter } from '../addresses.ts'
 import { COUNTER, type CounterArray, createCounters, increment, incrementRcode } from './counters.ts'
 import { RecordOrder } from './record-order.ts'
 import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory, ORDERS_MAX, ResponseCache } from './response-cache.ts'
@@ -261,7 +261,7 @@ const isTransfer = ({ type, opcode, class: of }: Query): boolean =>
   (type === TYPE.AXFR || type === TYPE.IXFR) && opcode === OPCODE.query && of === 1
 
 /** Allocate memory for one message. */
-export function allocateMessage (maxBytes: number): MessageMemory {
+function allocateMessage (maxBytes: number): MessageMemory {
   const words = new Int32Array((MESSAGE_OFFSET + maxBytes + MESSAGE_PADDING + 3) >> 2)
   return { words, bytes: Buffer.from(words.buffer) }
 }

@@ -56,7 +56,7 @@ export class StatusTable implements ServerStatus {
 }
 
 /** `_age.ZONE`: whether there is a quorum, and when the zone last changed. */
-export function ageTexts ({ degradedSince, changedAt }: ServerStatus, serial: number, now: number): readonly string[] {
+function ageTexts ({ degradedSince, changedAt }: ServerStatus, serial: number, now: number): readonly string[] {
   const seconds = (since: number): number => Math.max(0, Math.round((now - since) / 1_000))
   return [
     degradedSince === null
@@ -67,7 +67,7 @@ export function ageTexts ({ degradedSince, changedAt }: ServerStatus, serial: nu
 }
 
 /** `_seq.NODE.node.ZONE`: the version of the node's services that this server has. */
-export function seqText ({ hosts }: ServerStatus, host: string, now: number): string | null {
+function seqText ({ hosts }: ServerStatus, host: string, now: number): string | null {
   const seq = hosts.get(host)?.seq
   if (seq === undefined) return null
   if (seq === null) return 'boot 0 seq 0'

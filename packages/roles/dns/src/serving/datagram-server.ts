@@ -1,6 +1,6 @@
 /** Receives, answers and sends the datagrams of one socket in batches, whenever the socket is readable. */
 
-import type { ClientFilter } from '../queries/clients.ts'
+import type { ClientFilter } from '../addresses.ts'
 import type { MessageMemory } from '../queries/response-cache.ts'
 import { BATCH_SIZE, DatagramBatch } from './datagram-batch.ts'
 import type { Libc } from './libc.ts'

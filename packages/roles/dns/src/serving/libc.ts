@@ -6,6 +6,7 @@
  */
 import { getSystemErrorName } from 'node:util'
 import { addressRdata } from '../wire/rdata.ts'
+import { isAnyAddress } from '../addresses.ts'
 
 const NET = { inet: 2, inet6: 10, datagram: 2, nonBlocking: 0x800, closeOnExec: 0x8_0000 } as const
 /** Level and name of socket options. */
@@ -82,7 +83,7 @@ function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 
   const setsockopt =
     library.func('int setsockopt(int socket, int level, int name, const void *value, unsigned int bytes)')
   const close = library.func('int close(int socket)')
-  const fine = (call: string, result: number): number => {
+  const checked = (call: string, result: number): number => {
     if (result >= 0) return result
     const code = getSystemErrorName(-koffi.errno())
     throw Object.assign(new Error(`${call} ${code}`), { code, syscall: call })
@@ -92,14 +93,14 @@ function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 
   return {
     open (host, port, shared) {
       const type = NET.datagram | NET.nonBlocking | NET.closeOnExec
-      const opened = fine('socket', socket(host.includes(':') ? NET.inet6 : NET.inet, type, 0))
+      const opened = checked('socket', socket(host.includes(':') ? NET.inet6 : NET.inet, type, 0))
       try {
         set(opened, OPTION.receiveBytes, RECEIVE_BYTES) // The kernel may allow less.
-        if (shared) fine('setsockopt', set(opened, OPTION.reusePort, 1))
+        if (shared) checked('setsockopt', set(opened, OPTION.reusePort, 1))
         const receivedAddress = host.includes(':') ? OPTION.receivedAddress6 : OPTION.receivedAddress4
-        if (isAnyAddress(host)) fine('setsockopt', set(opened, receivedAddress, 1))
+        if (isAnyAddress(host)) checked('setsockopt', set(opened, receivedAddress, 1))
         const address = socketAddress(host, port)
-        fine('bind', bind(opened, address, address.length))
+        checked('bind', bind(opened, address, address.length))
         return opened
       } catch (error) {
         close(opened)
@@ -109,14 +110,11 @@ function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 
     close (of) { close(of) },
     portOf (of) {
       const address = Buffer.alloc(ADDRESS_BYTES_MAX)
-      fine('getsockname', getsockname(of, address, [address.length]))
+      checked('getsockname', getsockname(of, address, [address.length]))
       return address.readUInt16BE(2)
     }
   }
 }
-
-/** Whether a socket with this address receives what is sent to any address of the node. */
-export const isAnyAddress = (host: string): boolean => /^[0.:]+$/.test(host)
 
 /** `struct sockaddr_in` or `sockaddr_in6`. */
 export function socketAddress (host: string, port: number): Buffer {

@@ -63,12 +63,12 @@ export class Listener {
   /** Open both sockets. @throws {Error} when the address is in use or not available */
   static async open (options: ListenerOptions): Promise<Listener> {
     for (let tries = 1; ; tries++) {
-      const doors = new Listener(options)
+      const listener = new Listener(options)
       try {
-        await doors.#listen()
-        return doors
+        await listener.#listen()
+        return listener
       } catch (error) {
-        doors.close()
+        listener.close()
         // The port that the system chose for TCP may be in use for UDP.
         if (options.port !== 0 || tries === TRIES) throw error
       }

@@ -6,13 +6,13 @@
  * arrives after a change is answered with the new zones.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
-import { nodesOf, rangesOf } from '../queries/clients.ts'
+import { isAnyAddress, nodesOf, rangesOf } from '../addresses.ts'
 import { Responder } from '../queries/responder.ts'
 import { StatusTable, statusRecord } from '../queries/status-records.ts'
 import { keyOf, type Name, type NameKey, parseName } from '../wire/name.ts'
 import { Zone } from '../zone/zone.ts'
 import { DatagramServer, selfTest } from './datagram-server.ts'
-import { isAnyAddress, type Libc, loadLibc } from './libc.ts'
+import { type Libc, loadLibc } from './libc.ts'
 import {
   SIGNAL,
   type WorkerOptions,

@@ -13,8 +13,8 @@ export type Name = string & { readonly [unit]: 'wire-name' }
 export type NameKey = string & { readonly [unit]: 'name-key' }
 
 export const ROOT = '\0' as Name
-export const NAME_BYTES_MAX = 255
-export const LABEL_BYTES_MAX = 63
+const NAME_BYTES_MAX = 255
+const LABEL_BYTES_MAX = 63
 
 const CAPITALS = /[A-Z]/
 

@@ -8,7 +8,7 @@
 import { isIPv4 } from 'node:net'
 import { type PublishedService, rankOf, serviceAddresses } from '@hivemind/role'
 import type { Config } from '../config.ts'
-import type { ServiceAvailability } from '../service-availability.ts'
+import type { ServiceAvailability } from './service-availability.ts'
 import type { Host, StaticRecord } from '../view.ts'
 import { parseType, TYPE } from '../wire/constants.ts'
 import { flat, joined, keyOf, label, type Name, nameProblem, parseName } from '../wire/name.ts'

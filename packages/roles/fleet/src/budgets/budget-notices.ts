@@ -1,5 +1,5 @@
 /** Notices about budgets: which are due, and their text. Pure. */
-import type { Ledger } from './spending.ts'
+import type { Ledger } from '../spending.ts'
 
 export const CHANNELS = ['webhook', 'mail'] as const
 export type Channel = typeof CHANNELS[number]

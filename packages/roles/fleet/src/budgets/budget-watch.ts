@@ -1,20 +1,29 @@
-/** Watches the budgets, and sends each notice once a month, whoever holds the role. */
-
-import type { FleetNeeds } from '../fleet.ts'
+/**
+ * Watches the budgets, and sends each notice once a month, even if the role moves to another node. The notices go to
+ * the web hook and the mail server in the fleet's own secrets, independently of the role `notifier`.
+ */
 import { changeLedger } from '../machines/machine-records.ts'
-import type { FleetContext } from '../machines/provisioner.ts'
-import { type BudgetUse, CHANNELS, dueNotices, withNotified } from './budget-notices.ts'
-import { budgetsOf, presentLedger, spendingOf } from './spending.ts'
+import type { FleetContext } from '../view.ts'
+import {
+  type BudgetNotice, type BudgetUse, type Channel, CHANNELS, dueNotices, withNotified
+} from './budget-notices.ts'
+import { budgetsOf, presentLedger, spendingOf } from '../spending.ts'
+import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
+import { MAIL_SECRET, WEBHOOK_SECRET } from '../config.ts'
 
 /** After a notice could not be sent. */
 const RETRY_MS = 60_000
 
 export class BudgetWatch {
-  readonly #needs: Pick<FleetNeeds, 'now' | 'notify'>
+  readonly #now: () => number
+  readonly #notify: Notifier
   #retryAt = 0
   #problem: string | null = null
 
-  constructor (needs: Pick<FleetNeeds, 'now' | 'notify'>) { this.#needs = needs }
+  constructor (environment: { readonly now: () => number, readonly notify: Notifier }) {
+    this.#now = environment.now
+    this.#notify = environment.notify
+  }
 
   /**
    * Send what is due. A notice is remembered in the log after it was accepted, so a crash in between sends it twice,
@@ -24,14 +33,14 @@ export class BudgetWatch {
    * @returns why a notice could not be sent, or null
    */
   async notify (exhausted: ReadonlySet<string | null>, context: FleetContext): Promise<string | null> {
-    const now = this.#needs.now()
+    const now = this.#now()
     if (now < this.#retryAt) return this.#problem
     this.#problem = null
     const uses = usesOf(context, exhausted, now)
     for (const channel of CHANNELS) {
       for (const notice of dueNotices(channel, context.cluster, uses, presentLedger(context.view.ledger, now))) {
         try {
-          if (!await this.#needs.notify(channel, notice, context)) break // The channel is not set up.
+          if (!await this.#notify(channel, notice, context)) break // The channel is not set up.
           await changeLedger(known => withNotified(presentLedger(known, now), channel, notice), context, {
             reason: `a notice was sent: ${notice.text}`
           })
@@ -59,4 +68,16 @@ export function usesOf (
     pool, budget, spent: spendingOf(pool, machines, ledger, now).spent,
     isExhausted: exhausted.has(pool)
   }))
+}
+
+export type Notifier = (channel: Channel, notice: BudgetNotice, context: FleetContext) => Promise<boolean>
+
+/** @returns false when the channel is not set up. @throws when the notice was not accepted */
+export const notify: Notifier = async (channel, notice, { secret, config: { mail }, signal }) => {
+  const url = await urlIn(secret, channel === 'mail' ? MAIL_SECRET : WEBHOOK_SECRET)
+  if (url === null) return false
+  if (channel === 'webhook') await postJson(url, notice, signal)
+  else if (mail === undefined) return false
+  else await sendMail(url, { ...mail, id: notice.id, subject: notice.text, text: notice.text })
+  return true
 }

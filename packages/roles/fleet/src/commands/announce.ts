@@ -4,8 +4,8 @@ import { type Announcement, announcement } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import type { FleetHolder } from '../holder.ts'
-import type { PoolRow } from '../pool.ts'
-import { nextStart, startMsOf } from '../scaling/announcements.ts'
+import { nextStart, type PoolRow } from '../pool.ts'
+import { startMsOf } from '../policy/announcements.ts'
 import type { FleetView } from '../view.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
@@ -22,7 +22,7 @@ const announceInput = z.strictObject({
   zone: zone.default('UTC').describe('Time zone of the schedule, such as Europe/Amsterdam.')
 })
 
-export const announceAsks = ({ needs: { now } }: FleetHolder): FleetAsks => ({
+export const announceAsks = ({ environment: { now } }: FleetHolder): FleetAsks => ({
   'scale-announce': defineAsk(announceInput, async (input, context) => await announce(input, now(), context),
     { needs: 'operator', dryRun: true, audit: ({ pool, name }) => `${pool} ${name}` }),
   'scale-withdraw': defineAsk(z.strictObject({ pool: poolName, name: what }), async ({ pool, name }, context) =>

@@ -6,9 +6,9 @@ import type { Fleet } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
 import { deletionStateOf, enterState } from '../machines/machine-records.ts'
 import { orphansOf } from '../machines/provisioner.ts'
-import { changeText } from '../scaling/decision.ts'
-import { roomOf } from '../scaling/growth.ts'
-import { isLost, limitOf } from '../scaling/policy.ts'
+import { changeText } from '../policy/change.ts'
+import { roomOf } from '../policy/growth.ts'
+import { isLost, limitOf } from '../policy/load-policy.ts'
 import { simulate } from '../simulation/simulator.ts'
 import type { FleetView } from '../view.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
@@ -45,7 +45,7 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
   ),
   delete: defineAsk(
     deleteInput,
-    async (input, context) => await retireMachine(input, holder.needs.now(), context),
+    async (input, context) => await retireMachine(input, holder.environment.now(), context),
     { needs: 'operator', dryRun: true, audit: ({ machine }) => machine }
   )
 })
@@ -113,10 +113,10 @@ const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.poo
   }
 })
 
-async function listOrphans ({ needs }: FleetHolder, context: CommandContext): Promise<readonly object[]> {
+async function listOrphans ({ environment }: FleetHolder, context: CommandContext): Promise<readonly object[]> {
   const used = Object.keys(context.config.providers).sort()
   const found = await Promise.all(used.map(async provider => {
-    const instances = await (await needs.openProvider(provider, context)).list(context.cluster.id)
+    const instances = await (await environment.openProvider(provider, context)).list(context.cluster.id)
     return orphansOf(instances, context.view.machines).map(({ id, machine }) => ({ provider, id, machine }))
   }))
   return found.flat()

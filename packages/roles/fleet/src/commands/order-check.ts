@@ -1,7 +1,7 @@
 /** Asks the provider whether it has all that a pool orders, before the pool is written. */
 import { setTimeout } from 'node:timers/promises'
 import type { Attachment, Provider, Size } from '@hivemind/clouds'
-import type { FleetNeeds } from '../fleet.ts'
+import type { FleetEnvironment } from '../fleet.ts'
 import { PriceList } from '../machines/price-list.ts'
 import { allOffersOf, attachmentsOf, type Offer, offersOf, type Pool } from '../pool.ts'
 import type { CommandContext } from './shared.ts'
@@ -25,7 +25,7 @@ interface Attached { readonly kind: Attachment, readonly id: string }
  * @throws when it lacks something
  */
 export async function checkOrder (
-  pool: Pool, { openProvider }: FleetNeeds, context: CommandContext, before?: Pool
+  pool: Pool, { openProvider }: FleetEnvironment, context: CommandContext, before?: Pool
 ): Promise<readonly string[]> {
   const added = additionsOf(pool, before?.provider === pool.provider ? before : undefined)
   if (!added.image && !hasOffers(added) && added.attachments.length === 0) return []
@@ -44,11 +44,11 @@ export async function checkOrder (
 }
 
 /** What budgets reckon with for a machine of a pool; null if the provider does not say in time. */
-export async function askPrice (pool: Pool, needs: FleetNeeds, context: CommandContext): Promise<number | null> {
+export async function askPrice (pool: Pool, environment: FleetEnvironment, context: CommandContext): Promise<number | null> {
   if (pool.price > 0) return pool.price
-  const prices = new PriceList(needs.now)
+  const prices = new PriceList(environment.now)
   await Promise.race([
-    needs.openProvider(pool.provider, context).then(async provider => await prices.read(provider, [pool])),
+    environment.openProvider(pool.provider, context).then(async provider => await prices.read(provider, [pool])),
     setTimeout(TIMEOUT_MS, null, { ref: false })
   ]).catch(() => null) // It is only for a warning.
   return prices.highest(pool)

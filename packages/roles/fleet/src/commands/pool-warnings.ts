@@ -1,5 +1,5 @@
 /** Settings of a pool that are allowed, and probably not what was meant. Pure. */
-import { amountText } from '../budgets/spending.ts'
+import { amountText } from '../spending.ts'
 import type { Pool } from '../pool.ts'
 
 /** Times are measured in steps of 5 %, and vary by more than that on an idle machine. */

@@ -1,33 +1,25 @@
-/** `hivemind pool`: commands that add, change, show and remove pools. */
-
+/** `hivemind pool`: commands that add, change, show, refresh and remove pools. */
 import { isDeepStrictEqual } from 'node:util'
 import { CLOUD_NAMES, publicUrl } from '@hivemind/clouds'
 import { isLeaving, readDefinition, withoutDefaults } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { amountText } from '../budgets/spending.ts'
+import { amountText } from '../spending.ts'
 import { hasProvider } from '../config.ts'
-import type { FleetNeeds } from '../fleet.ts'
+import type { FleetEnvironment } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
-import { withNewFields } from '../machines/first-boot.ts'
+import { withNewFields } from '../compat.ts'
 import {
-  ADMIN_FIELDS,
-  type MachineRow,
-  POOLS,
-  type Pool,
-  type PoolRow,
-  poolProblem,
-  poolRowProblem,
-  unknownProvider
+  ADMIN_FIELDS, type MachineRow, type Pool, poolProblem, type PoolRow, poolRowProblem, POOLS, unknownProvider
 } from '../pool.ts'
-import { limitOf } from '../scaling/policy.ts'
+import { limitOf } from '../policy/load-policy.ts'
 import { listMachines } from './fleet.ts'
 import { askPrice, checkOrder } from './order-check.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
-import { refreshText } from './refresh.ts'
 import { statusInput, statusOf } from './scale.ts'
-import { type CommandContext, type FleetAsks, longestBaselineMs, poolName, unknownPool } from './shared.ts'
+import { type CommandContext, findPool, type FleetAsks, longestBaselineMs, poolName, unknownPool } from './shared.ts'
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
+import { isOutdated } from '../policy/refresh.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
 const amount = (mostCents: number, about: string) => z.number().min(0).max(mostCents / 100)
@@ -50,10 +42,10 @@ const ORDERED = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', '
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   // The image of a machine is code that runs on a node of the cluster.
-  'pool-add': defineAsk(addInput, async (input, context) => await addPool(input, holder.needs, context), {
+  'pool-add': defineAsk(addInput, async (input, context) => await addPool(input, holder.environment, context), {
     needs: 'admin', dryRun: true, audit: ({ name }) => name
   }),
-  'pool-change': defineAsk(changeInput, async (input, context) => await changePool(input, holder.needs, context), {
+  'pool-change': defineAsk(changeInput, async (input, context) => await changePool(input, holder.environment, context), {
     needs: 'operator', dryRun: true, audit: ({ name }) => name,
     stricter: {
       needs: 'admin', about: 'with a provider, an image, ssh keys, a firewall, a network or ports',
@@ -182,14 +174,14 @@ function orderAt (
 }
 
 async function addPool (
-  { name, ...input }: z.output<typeof addInput>, needs: FleetNeeds, context: CommandContext
+  { name, ...input }: z.output<typeof addInput>, environment: FleetEnvironment, context: CommandContext
 ): Promise<object> {
   const pool = checkPool(name, { ...orderAt(input.provider, input, context), ...given(input) }, context)
   const present = context.view.pools.find(pool => pool.name === name)
   if (present !== undefined && differences(present, { ...present.portCheck && NEW_POOL_FIELDS, ...pool }).length > 0)
     throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
   if (present !== undefined) return { ...describe(present, context), notes: [] }
-  const notes = await review(pool, needs, context)
+  const notes = await review(pool, environment, context)
   const written = await withNewFields(NEW_POOL_FIELDS, async fields => {
     const definition = { ...fields, ...pool }
     await context.resources.create(POOLS.name, name, { definition })
@@ -199,7 +191,7 @@ async function addPool (
 }
 
 async function changePool (
-  { name, ...input }: z.output<typeof changeInput>, needs: FleetNeeds, context: CommandContext
+  { name, ...input }: z.output<typeof changeInput>, environment: FleetEnvironment, context: CommandContext
 ): Promise<object> {
   const changes = given(input)
   if (Object.keys(changes).length === 0) throw new Error('expected a setting to change, such as --maximum 8')
@@ -211,7 +203,7 @@ async function changePool (
     const order = provider === undefined || provider === before['provider'] ? {} : orderAt(provider, input, context)
     return checkPool(name, { ...before, ...order, ...changes }, context)
   }
-  const unchecked = await review(changeOf(row), needs, context, POOLS.schema.safeParse(row.definition).data)
+  const unchecked = await review(changeOf(row), environment, context, POOLS.schema.safeParse(row.definition).data)
   const { definition } = await context.resources.change({ id: row.id }, present => ({ definition: changeOf(present) }))
   const pool = POOLS.schema.parse(definition)
   const changed = differences(before, pool)
@@ -232,13 +224,13 @@ const PAID = ['budget', 'price', 'provider', 'size', 'region', 'fallbackSizes', 
 
 /** @returns notes and warnings on a pool before it is written @throws when its provider could not serve it */
 async function review (
-  pool: Pool, needs: FleetNeeds, context: CommandContext, before?: Pool
+  pool: Pool, environment: FleetEnvironment, context: CommandContext, before?: Pool
 ): Promise<readonly string[]> {
   const { budget: total } = context.config
   const isPriced = pool.budget + total > 0 && PAID.some(field => !isDeepStrictEqual(pool[field], before?.[field]))
   const [notes, price] = await Promise.all([
-    checkOrder(pool, needs, context, before),
-    isPriced ? askPrice(pool, needs, context) : null
+    checkOrder(pool, environment, context, before),
+    isPriced ? askPrice(pool, environment, context) : null
   ])
   return [
     ...notes,
@@ -283,4 +275,49 @@ async function removePool ({ name }: z.output<typeof nameInput>, context: Comman
       : state === 'wanted' ? 'are not created' : 'are drained, and deleted when nobody is connected')
   const notes = [...groups].map(([fate, some]) => `these machines ${fate}: ${some.map(({ name }) => name).join(', ')}`)
   return { name, machines: machines.length, state: 'removed', notes }
+}
+
+const refreshInput = z.strictObject({
+  name: poolName, cancel: z.boolean().default(false).describe('Replace no further machine.')
+})
+
+export const refreshAsks: FleetAsks = {
+  'pool-refresh': defineAsk(refreshInput, refreshPool, { needs: 'operator', dryRun: true, audit: ({ name }) => name })
+}
+
+export const refreshCommands: Readonly<Record<string, CommandInput>> = {
+  'pool refresh': {
+    about: 'Replace the machines of a pool one by one, for a new image, size or package.',
+    details: 'An old machine is drained when its new one is ready. For that, the pool may exceed its maximum by one, ' +
+      'but no budget. It stops if a new machine does not start. hivemind pool show says how far it is.',
+    examples: ['hivemind pool refresh px', 'hivemind pool refresh px --cancel'], arguments: ['name'],
+    columns: ['name', 'refresh'], notes: 'notes'
+  }
+}
+
+/** How far the last refresh of a pool is. @param machines - those of the pool */
+function refreshText (pool: Pick<Pool, 'refresh'>, machines: readonly MachineRow[]): string {
+  const { refresh } = pool
+  if (refresh === undefined) return 'never'
+  const left = machines.filter(machine => !isLeaving(machine) && isOutdated(machine, pool)).length
+  if (refresh.cancelled === true) return `cancelled, ${left} old machines are left`
+  if (refresh.failure !== undefined) return `stopped: ${refresh.failure}`
+  return left === 0 ? 'finished' : `${left} machines to replace`
+}
+
+async function refreshPool ({ name, cancel }: z.output<typeof refreshInput>, context: CommandContext): Promise<object> {
+  const { view, resources } = context
+  const pool = findPool(view, name)
+  const machines = view.machines.filter(machine => machine.pool === name)
+  if (cancel && pool.refresh === undefined) throw new Error(`pool ${name} was never refreshed`)
+  // A pool of that name may have been removed, and have left machines.
+  const last = Math.max(pool.refresh?.generation ?? 0, ...machines.map(({ generation = 0 }) => generation))
+  const refresh = cancel ? { generation: last, cancelled: true } : { generation: last + 1 }
+  await resources.change({ id: pool.id }, ({ definition }) => ({ definition: { ...definition, refresh } }))
+  const holding = view.nodes.filter(({ name, contents }) => contents !== '' && machines.some(one => one.name === name))
+  const notes = [
+    ...holding.map(({ name, contents }) => `machine ${name} is not replaced while it holds ${contents}`),
+    ...pool.paused === '' ? [] : [`it begins when the pool is resumed: hivemind scale resume ${name}`]
+  ]
+  return { name, refresh: refreshText({ refresh }, machines), notes: cancel ? [] : notes }
 }

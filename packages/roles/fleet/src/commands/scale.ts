@@ -1,25 +1,26 @@
-/** `hivemind scale`: commands about the decisions and budgets of pools. */
-
+/** `hivemind scale`: commands that show the decisions, load and budgets of pools, simulate them, and pause them. */
 import { setImmediate } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { usesOf } from '../budgets/budget-watch.ts'
-import { amountText, spendingOf } from '../budgets/spending.ts'
+import { amountText, spendingOf } from '../spending.ts'
 import type { Fleet } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
 import { type PoolRow, poolProblem } from '../pool.ts'
-import { changeText, type Decision } from '../scaling/decision.ts'
-import { decideOn, growthIn, type Inputs } from '../scaling/decision-log.ts'
+import { changeText, type Decision, isChange } from '../policy/change.ts'
+import { decideOn, growthIn, type Inputs } from '../policy/decision-log.ts'
 import { type Replay, type ReplayedStep, replayTrace, simulate, type SimulatedStep } from '../simulation/simulator.ts'
 import { type SimulatedService, TICK_SECONDS } from '../simulation/workloads.ts'
-import { START_MS, usualStartMs } from '../waits/service-load.ts'
+import { START_MS, usualStartMs } from '../reports/service-load.ts'
 import { explain, explanationLines } from './explanation.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import {
-  type CommandContext, type FleetAsks, findPool, HISTORY_MAX, type HistoryRow, longestBaselineMs, poolName, readHistory,
+  type CommandContext, findPool, type FleetAsks, HISTORY_MAX, type HistoryRow, longestBaselineMs, poolName, readHistory,
   simulatedPool
 } from './shared.ts'
+import { DAYS_KEPT, LoadHistory, SLOT_MS } from '../demand/load-history.ts'
+import { storedDays } from '../demand/load-log.ts'
 
 /** Days of a pool with a thousand machines would keep the holder busy long after the caller has left. */
 const REPLAY_SECONDS = 20
@@ -71,7 +72,7 @@ export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
   { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }),
   'scale-resume': defineAsk(z.strictObject({ pool: poolName }), async ({ pool }, context) =>
     await setPaused(pool, '', context), { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }),
-  'scale-budget': defineAsk(z.strictObject({}), (_input, context) => listBudgets(context, holder.needs.now()),
+  'scale-budget': defineAsk(z.strictObject({}), (_input, context) => listBudgets(context, holder.environment.now()),
     { fromLog: true })
 })
 
@@ -170,7 +171,7 @@ async function simulateChanged (
   const service = simulatedService(pool, history, capacity)
   if (everySeconds === undefined) return simulate(changed, given, service)
   const price = holder.find(context)?.scaler.priceOf(pool) ?? pool.price
-  return await replayInTime(holder.needs.now, {
+  return await replayInTime(holder.environment.now, {
     policy: { ...changed, price }, service, loads: given, everySeconds,
     isCoarse: given.length * everySeconds > EXACT_SECONDS_MAX,
     startSeconds: startSeconds ?? (usualStartMs(pool, context.view.machines) ?? START_MS) / 1_000
@@ -266,3 +267,41 @@ const defined = <Fields extends object> (fields: Fields) =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
     [Key in keyof Fields]?: NonNullable<Fields[Key]>
   }
+
+const HOUR_MS = 3_600_000
+
+const loadInput = z.strictObject({
+  pool: poolName,
+  lastHours: z.int().min(1).max((DAYS_KEPT - 1) * 24).default(24).describe('How far back.')
+})
+
+export const loadAsks = (holder: FleetHolder): FleetAsks => ({
+  'scale-load': defineAsk(loadInput, async (input, context) => await listLoad(input, holder, context), {
+    fromLog: true
+  })
+})
+
+export const loadCommands: Readonly<Record<string, CommandInput>> = {
+  'scale load': {
+    about: 'Show the load of a pool, its capacity, the forecast and its changes, for every five minutes.',
+    details: 'The load is requests a second for a pool with a service, and connections otherwise. With -o json, ' +
+      'decisions has the time and the reason of each change.',
+    examples: ['hivemind scale load web', 'hivemind scale load web --last 2h'], arguments: ['pool'],
+    columns: ['at', 'load', 'forecast', 'capacity', 'machines', 'change']
+  }
+}
+
+async function listLoad (
+  { pool: name, lastHours }: z.output<typeof loadInput>, holder: FleetHolder, context: CommandContext
+): Promise<readonly object[]> {
+  const pool = findPool(context.view, name)
+  const history = holder.find(context)?.loads.of(pool, context.view).history ??
+    new LoadHistory(storedDays(pool, context.view))
+  const changes = (await readHistory(context, name)).filter(({ change }) => isChange(change))
+  const bySlot = Map.groupBy(changes, ({ at }) => at - (at % SLOT_MS))
+  return history.since(holder.environment.now() - lastHours * HOUR_MS).map(({ at, ...point }) => {
+    const decisions = (bySlot.get(at) ?? []).map(({ at, index, change, reasons }) =>
+      ({ at: new Date(at).toISOString(), index, change: changeText(change), reason: reasons.join('; ') }))
+    return { at: new Date(at).toISOString(), ...point, change: decisions.map(one => one.change).join(', '), decisions }
+  })
+}

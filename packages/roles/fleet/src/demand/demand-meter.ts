@@ -3,11 +3,10 @@
  */
 import type { RouteReport } from '@hivemind/contracts'
 import * as z from 'zod'
-import { hasHelped, REPORTED_MS, type Target, targetMsOf, type Waits } from '../waits/wait-policy.ts'
+import { type Demand, hasHelped, REPORTED_MS, type Target, targetMsOf, type Waits } from '../policy/wait-policy.ts'
 import {
   capacityOf, doubt, type LearnedCapacity, learnedCapacity, learnFast, learnSlow, type Mix, RouteMix, UNLEARNED
 } from './capacity.ts'
-import type { Demand } from './demand-policy.ts'
 import { type Forecast, Forecaster, highestOf, scores } from './forecast.ts'
 import { type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
 

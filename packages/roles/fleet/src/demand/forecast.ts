@@ -9,8 +9,8 @@
  */
 import * as z from 'zod'
 import { DAY_MS, type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
+import { METHODS } from '../policy/wait-policy.ts'
 
-export const METHODS = ['trend', 'days', 'weeks'] as const
 export type Method = typeof METHODS[number]
 
 /** Moving means of the squared errors of a method and of the naive forecast, and how many forecasts are in them. */

@@ -5,9 +5,8 @@
  */
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import type { FleetContext } from '../machines/provisioner.ts'
+import { type FleetContext, type FleetView, LOAD_KIND } from '../view.ts'
 import type { PoolRow } from '../pool.ts'
-import { type FleetView, LOAD_KIND } from '../view.ts'
 import { DemandMeter, learned } from './demand-meter.ts'
 import { DAYS_KEPT, dayOf, LoadHistory, loadDay, SLOT_MS } from './load-history.ts'
 
@@ -24,10 +23,10 @@ interface PoolLoad {
   size: string
   savedAt: number
   /** When the capacity was measured or doubted, as it was saved. */
-  savedNews: string
+  savedVersion: string
 }
 
-const newsOf = ({ learned: { capacity } }: DemandMeter): string => `${capacity.limit?.at} ${capacity.doubtedAt}`
+const capacityVersionOf = ({ learned: { capacity } }: DemandMeter): string => `${capacity.limit?.at} ${capacity.doubtedAt}`
 
 /** The history of a pool as the log has it, the oldest day first. */
 export const storedDays = ({ name, service }: PoolRow, { loadRows }: FleetView): readonly StoredDay[] =>
@@ -57,7 +56,7 @@ export class LoadLog {
     const history = new LoadHistory(days)
     const meter = new DemandMeter(history, days.at(-1)?.learned)
     const size = days.at(-1)?.size ?? pool.size
-    return { service: pool.service, history, meter, size, savedAt: this.#now(), savedNews: newsOf(meter) }
+    return { service: pool.service, history, meter, size, savedAt: this.#now(), savedVersion: capacityVersionOf(meter) }
   }
 
   /** A failure is only logged: scaling goes on without it, as it must until `upgrade finish` lets the role write. */
@@ -67,7 +66,7 @@ export class LoadLog {
     for (const [id, load] of this.#pools) {
       const pool = view.pools.find(one => one.id === id)
       if (pool?.service !== load.service) this.#pools.delete(id)
-      else if (now - load.savedAt >= (newsOf(load.meter) === load.savedNews ? SAVE_MS : SLOT_MS)) {
+      else if (now - load.savedAt >= (capacityVersionOf(load.meter) === load.savedVersion ? SAVE_MS : SLOT_MS)) {
         await saveDays(pool, load, now, context)
           .catch((error: Error) => log('warn', `the load of pool ${pool.name} is not saved: ${error.message}`))
       }
@@ -93,7 +92,7 @@ const MEASURED = { reason: 'the balancers have reported this load' }
 async function saveDays (pool: PoolRow, load: PoolLoad, now: number, { resources }: FleetContext): Promise<void> {
   const changed = load.history.days.filter(({ day }) => day >= dayOf(load.savedAt - SLOT_MS))
   load.savedAt = now
-  load.savedNews = newsOf(load.meter)
+  load.savedVersion = capacityVersionOf(load.meter)
   for (const day of changed) {
     const name = `${pool.name}.${day.day}`
     const definition = { ...day, pool: pool.name, service: load.service, size: load.size, learned: load.meter.learned }

@@ -1,18 +1,21 @@
 /**
- * Machines for tests and demos: each is an agent of this installation, with an address of its own. If possible, each
- * also has a network, an /etc and a host name of its own, so that roles may create accounts there.
+ * The provider `local`, for tests and demos: each machine is an agent of this installation, with an address of its own.
+ * If possible, it also has its own network, /etc and host name, so that roles may create accounts there. The provider
+ * can be told to fail as real ones do.
  *
- * The user data is not run, because it is meant for a new machine: only its `hivemind join` counts. So a pool that
- * names this provider by mistake changes nothing on the node that holds the role.
+ * User data is meant for a new machine, so it is not run: only its `hivemind join` is used. Thus a pool that names this
+ * provider by mistake changes nothing on the node that holds the role.
  */
 import { randomInt } from 'node:crypto'
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
-import { type Faults, withFaults } from './faults.ts'
 import { chooseIsolation, type IsolationSetting } from './isolation.ts'
 import { joinIn } from './join-command.ts'
 import { MachineDirectory, type MachineRecord } from './machine-directory.ts'
 import { killProcesses, startMachine } from './machine-processes.ts'
 import { type Bridge, loopbackAddresses, makeBridge, networkOf, planBridge, removeBridge } from './network.ts'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { readIfAny, replaceFileSync } from '@hivemind/system'
 
 export interface LocalOptions extends Faults {
   /** Where the machines are. All nodes that may hold the role are on this computer, and use the same. */
@@ -73,4 +76,41 @@ function freeAddress (present: readonly MachineRecord[], network: Bridge | null)
     ? `127.${randomInt(64, 128)}.${randomInt(256)}.${randomInt(1, 255)}`
     : `${networkOf(network.gateway)}.${randomInt(2, 255)}`
   return present.some(record => record.address === address) ? freeAddress(present, network) : address
+}
+
+export interface Faults {
+  readonly soldOut?: readonly string[] | undefined
+  readonly failEvery?: number | undefined
+}
+
+const RETRY_MS = 1_000
+
+/** Failures are 429 and 500 in turn. Every other call that is answered with 500 has been carried out all the same. */
+export function withFaults (provider: Provider, directory: string, { soldOut = [], failEvery }: Faults): Provider {
+  async function call<Value> (request: () => Promise<Value>): Promise<Value> {
+    const failure = failEvery === undefined ? 0 : countCall(directory) / failEvery
+    if (failure === 0 || !Number.isInteger(failure)) return await request()
+    if (failure % 2 === 1)
+      throw new ProviderError('local: 429 too many requests', { refused: true, status: 429, retryMs: RETRY_MS })
+    if (failure % 4 === 0) await request()
+    throw new ProviderError('local: 500 internal error', { status: 500 })
+  }
+  return {
+    ...provider,
+    list: async cluster => await call(async () => await provider.list(cluster)),
+    delete: async id => await call(async () => await provider.delete(id)),
+    create: async order => await call(async () => {
+      if (!soldOut.includes(order.size)) return await provider.create(order)
+      throw new ProviderError(`local: size ${order.size} is sold out`, { refused: true })
+    })
+  }
+}
+
+/** In a file, as the provider is opened anew for each round, and by each holder. */
+function countCall (directory: string): number {
+  const file = join(directory, 'calls')
+  const calls = (Number(readIfAny(file)) || 0) + 1
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  replaceFileSync(file, String(calls), { durable: false })
+  return calls
 }

@@ -2,11 +2,11 @@
 import { createHash, randomBytes } from 'node:crypto'
 import type { Instance, Provider } from '@hivemind/clouds'
 import { isUnreached } from '@hivemind/contracts'
-import { MACHINES, type MachineDefinition, type MachineRow, type Offer } from '../pool.ts'
-import { bootMsOf } from './machine-lifecycle.ts'
+import { bootMsOf, type MachineDefinition, type MachineRow, MACHINES, type Offer } from '../pool.ts'
 import { PortChecks } from './port-checks.ts'
 import type { ProviderAccess } from './provider-access.ts'
-import type { FleetContext } from './provisioner.ts'
+import type { FleetContext } from '../view.ts'
+import { withNewFields } from '../compat.ts'
 
 /** How the reason of a machine begins that has reported on its first boot. */
 const REPORTED = 'first boot: '
@@ -16,27 +16,13 @@ const NOTE_MS = 15_000
 const ALIKE_MS = 60_000
 const ACTION_MS = 5_000
 /** How long a machine waits for a check that its pool does not demand. */
-const PATIENCE_MS = 90_000
-/** Until an upgrade is finished, the log refuses new fields. */
-const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
+const OPTIONAL_CHECK_MS = 90_000
 
 /** The work that a provider does for an order after it has accepted it. */
 interface Creation { readonly action: number, readonly offer: Offer, askedAt: number }
 type Checks = Pick<MachineDefinition, 'bootKey' | 'reached'>
 
 export const newBootKey = (): string => randomBytes(24).toString('base64url')
-
-/** Write something with fields that are new in this release, or without them if the log does not know them yet. */
-export async function withNewFields<Fields extends object, Written> (
-  fields: Fields, write: (fields: Partial<Fields>) => Promise<Written>
-): Promise<Written> {
-  try {
-    return await write(fields)
-  } catch (error) {
-    if (!UNKNOWN_FIELD.includes((error as { readonly code?: string }).code ?? '')) throw error
-    return await write({})
-  }
-}
 
 /** Write that a machine is ordered, with its key, and that it must be reached, if the log takes that. */
 export async function withChecks<Written> (key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
@@ -89,7 +75,7 @@ export class FirstBoot {
   ): Promise<string | null | undefined> {
     if (!isUnreached(machine) || !['joined', 'ready', 'draining'].includes(machine.state)) return null
     const bootMs = bootMsOf(context.view.pools.find(({ name }) => name === machine.pool))
-    const hasWaited = this.#now() >= machine.since + Math.min(PATIENCE_MS, bootMs / 2)
+    const hasWaited = this.#now() >= machine.since + Math.min(OPTIONAL_CHECK_MS, bootMs / 2)
     const result = await this.#ports.check({ machine, instance, hasWaited }, context)
     if (typeof result === 'string') return result
     const reason = machine.state === 'joined' ? { reason: 'its node has joined, and may get clients' } : {}

@@ -5,7 +5,7 @@
  * is found by its label, or given up.
  */
 import type { MachineState } from '@hivemind/contracts'
-import type { MachineDefinition } from '../pool.ts'
+import { type MachineDefinition, PROVISION_MS } from '../pool.ts'
 
 export interface OrderError { readonly message: string, readonly at: number }
 
@@ -56,11 +56,6 @@ export const REQUEST_MS = 120_000
 const ANSWERED_MS = 15_000
 /** How long a machine that did not appear stays in the log, so that it is deleted if it appears after all. */
 export const FORGET_MS = 900_000
-/** How long a machine may take to boot, join and report, unless its pool says otherwise. */
-export const PROVISION_MS = 900_000
-
-export const bootMsOf = (pool?: { readonly bootSeconds?: number | undefined }): number =>
-  pool?.bootSeconds === undefined ? PROVISION_MS : pool.bootSeconds * 1_000
 
 const enter = (state: MachineState, reason: string, instance?: string): Step =>
   ({ type: 'enter', state, reason, ...instance === undefined ? {} : { instance } })

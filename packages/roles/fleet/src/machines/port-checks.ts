@@ -10,7 +10,7 @@ import type { NeedsOfRoles } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
 import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
 import { unreadyRoles } from './machine-records.ts'
-import type { FleetContext } from './provisioner.ts'
+import type { FleetContext } from '../view.ts'
 
 /** How the reason of a machine begins whose ports do not answer. */
 export const UNREACHED = 'not reached: '

@@ -1,6 +1,6 @@
 /** Prices of machines at a provider, as its API lists them. They are read again every day. */
 import type { Provider, Size } from '@hivemind/clouds'
-import type { PricedSize } from '../demand/size-mix.ts'
+import type { PricedSize } from '../policy/growth.ts'
 import { allOffersOf, type Offer, offersIn, offersOf, type Pool, weightsOf } from '../pool.ts'
 
 const KNOWN_MS = 86_400_000

@@ -1,37 +1,25 @@
 /**
- * Provisioning at one provider: brings each of its machines one step further.
+ * Provisioning at one provider: observes each machine, asks `machine-lifecycle.ts` for its next step, and performs that
+ * step.
  *
- * An order whose answer was lost is given up within two minutes, unless its machine is found by its label. If that
- * appears in the next 15 minutes, it is deleted, and its first hour counts towards the budgets.
+ * If the answer to an order is lost, the machine is searched by its label, and given up within two minutes. If it
+ * appears in the next 15 minutes after all, it is deleted, and its first hour counts towards the budgets.
  */
-
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { isUnreached, type MachineState } from '@hivemind/contracts'
-import type { Context } from '@hivemind/role'
-import type { Config } from '../config.ts'
 import {
-  attachmentsOf,
-  type MachineRow,
-  type Offer,
-  offersIn,
-  offersOf,
-  POOLS,
-  type PoolRow,
-  weightsOf
+  attachmentsOf, bootMsOf, type MachineRow, type Offer, offersIn, offersOf, type PoolRow, POOLS, weightsOf
 } from '../pool.ts'
-import type { ReportLog } from '../scaling/report-log.ts'
-import type { FleetView } from '../view.ts'
-import { serviceProblem } from '../waits/service-load.ts'
-import { DataGuard } from './data-guard.ts'
+import type { ReportLog } from '../reports/connection-reports.ts'
+import type { FleetContext, FleetView, NodeRow } from '../view.ts'
+import { serviceProblem } from '../reports/service-load.ts'
 import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
-import { bootMsOf, nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
+import { nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
 import type { PriceList } from './price-list.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
 import { StartBackoff } from './start-backoff.ts'
 import { userDataOf } from './user-data.ts'
-
-export type FleetContext = Context<Config, FleetView>
 
 /** States in which the provider's list decides what comes next. */
 const NEEDS_LISTING: ReadonlySet<MachineState> = new Set(['requested', 'failed', 'deleting'])
@@ -248,3 +236,29 @@ const versionOf = ({ name, changedIndex }: PoolRow): string => `${name}@${change
 export const orphansOf = (instances: readonly Instance[], machines: readonly MachineRow[]): readonly Instance[] =>
   instances.filter(({ id, machine }) =>
     !machines.some(({ name, instance }) => name === machine && (instance === '' || instance === id)))
+
+const EMPTY_MS = 30_000
+
+interface Cluster { readonly view: Pick<FleetView, 'nodes'>, readonly refresh: () => Promise<unknown> }
+
+/** The last check for data of users before a machine is deleted. The role `placement` may have chosen the machine for a guest just before its drain began. And the log knows of a removed guest before the node reports the disks that it keeps. So a hypervisor is deleted only after it has been empty for a while. */
+export class DataGuard {
+  /** Since when nothing else has kept each hypervisor from being deleted. A new holder begins again. */
+  readonly #emptySince = new Map<string, number>()
+
+  /** The machine is not to be deleted now. */
+  reset (machine: string): void { this.#emptySince.delete(machine) }
+
+  async allows (machine: string, cluster: Cluster, now: number): Promise<boolean> {
+    const find = (): NodeRow | undefined => cluster.view.nodes.find(({ name }) => name === machine)
+    const node = find()
+    if (node === undefined) return true
+    if (node.isHypervisor) {
+      const since = this.#emptySince.get(machine) ?? now
+      this.#emptySince.set(machine, since)
+      if (now < since + EMPTY_MS) return false
+    }
+    await cluster.refresh()
+    return (find()?.contents ?? '') === ''
+  }
+}

@@ -5,11 +5,10 @@
 
 import { parseHostPort } from '@hivemind/role'
 import { USER_DATA_SECRET } from '../config.ts'
-import type { MachineRow, PoolRow } from '../pool.ts'
+import { bootMsOf, type MachineRow, type PoolRow } from '../pool.ts'
 import { BOOT_SCRIPT } from './boot-script.ts'
-import { bootMsOf } from './machine-lifecycle.ts'
 import { portText } from './port-checks.ts'
-import type { FleetContext } from './provisioner.ts'
+import type { FleetContext } from '../view.ts'
 
 /** Where the agent of a new machine listens. */
 const AGENT_PORT = '7400'

@@ -7,11 +7,11 @@
  */
 import {
   affordable, type BilledMachine, countMachine, type Ledger, ledger, monthStart, type Spending, spendingOf
-} from '../budgets/spending.ts'
-import { type Change, isChange } from '../scaling/decision.ts'
-import { decideOn, growthIn, type Inputs } from '../scaling/decision-log.ts'
-import { decide, type Policy, type ScaledMachine } from '../scaling/policy.ts'
-import type { Growth } from '../waits/wait-policy.ts'
+} from '../spending.ts'
+import { type Change, isChange } from '../policy/change.ts'
+import { decideOn, growthIn, type Inputs } from '../policy/decision-log.ts'
+import { decide, type Policy, type ScaledMachine } from '../policy/load-policy.ts'
+import type { Growth } from '../policy/wait-policy.ts'
 import {
   connectionWorkload, type PoolUsage, QueueWorkload, type SimulatedService, TICK_SECONDS, thresholdWorkload,
   type Workload

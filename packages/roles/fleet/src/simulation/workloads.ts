@@ -4,9 +4,9 @@
  */
 import { DemandMeter } from '../demand/demand-meter.ts'
 import { LoadHistory } from '../demand/load-history.ts'
-import type { Policy } from '../scaling/policy.ts'
-import { OutageWatch } from '../waits/outage-watch.ts'
-import { type Growth, isSlow, type Waits } from '../waits/wait-policy.ts'
+import type { Policy } from '../policy/load-policy.ts'
+import { OutageWatch } from '../reports/outage-watch.ts'
+import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
 
 export interface SimulatedService {
   readonly route: string

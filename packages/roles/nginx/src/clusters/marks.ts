@@ -4,7 +4,6 @@ import type { ProxyContext } from '../view.ts'
 
 /** The role may read secrets that begin with its name. */
 export const CLUSTERS_SECRET = 'nginx.clusters'
-export const MARK = 'X-Hivemind-Cluster'
 
 const KEY = /^[!-~]{32,256}$/
 const KEYS_MAX = 4

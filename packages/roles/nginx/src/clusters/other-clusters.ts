@@ -1,12 +1,13 @@
 /** Watches the other clusters that routes name, and gives nginx the secret and those that take requests. */
-import { askNginx } from '../nginx/control-client.ts'
+import { askNginx } from '../control/client.ts'
 import type { Route } from '../routes/route.ts'
 import { poolOf } from '../routes/target.ts'
-import { endpointOf, type Instance, type Pools, type ProxyContext } from '../view.ts'
+import type { ProxyContext } from '../view.ts'
+import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import { readKeys } from './marks.ts'
 import { type ClusterState, clusterState, PROBES_KEPT, peerOf, usablePeers } from './peers.ts'
 import { type Probe, Prober } from './prober.ts'
-import { type Cluster, clustersOf, exchanges } from './settings.ts'
+import { type Cluster, clustersOf, exchanges } from '../routes/clusters.ts'
 
 /** A voter may be reachable again. */
 const RETRY_MS = 10_000

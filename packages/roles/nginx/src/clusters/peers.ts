@@ -1,7 +1,7 @@
 /** What the probes of the balancers of another cluster, the peers, mean for a route. Pure. */
-import type { Instance } from '../view.ts'
+import type { Instance } from '../routes/instance.ts'
 import type { Probe } from './prober.ts'
-import type { Cluster } from './settings.ts'
+import type { Cluster } from '../routes/clusters.ts'
 
 /** The latest probes that count. */
 export const PROBES_KEPT = 5

@@ -2,8 +2,8 @@
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
 import type { Route } from '../routes/route.ts'
-import { CLUSTERS_SECRET, MARK, markOf } from './marks.ts'
-import { type Cluster, isPrivate } from './settings.ts'
+import { CLUSTERS_SECRET, markOf } from './marks.ts'
+import { type Cluster, isPrivate, MARK } from '../routes/clusters.ts'
 import type { IncomingMessage } from 'node:http'
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 

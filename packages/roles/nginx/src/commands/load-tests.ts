@@ -1,8 +1,10 @@
-/** The asks of `hivemind route replay` and `route calibrate`. Those run in the client, which reads the files. */
+/**
+ * The asks behind `hivemind route replay`, `route calibrate` and `route record`. The commands themselves run in the
+ * client, because they read or write the file of requests there.
+ */
 import { type Calibration, calibrationInput, replayInput, replayPart } from '@hivemind/contracts'
 import { type AskContext, defineAsk, ipFamily } from '@hivemind/role'
-import type * as z from 'zod'
-import { addressOf, type Config, portOf } from '../config.ts'
+import { addressOf, type Config, httpsPortOf, portOf } from '../config.ts'
 import { isWildcard } from '../listeners/ports.ts'
 import type { WebProxy } from '../proxy.ts'
 import { calibrate, doubtAbout, type Measured, planCalibration } from '../replay/calibration.ts'
@@ -11,11 +13,13 @@ import { Replay } from '../replay/replay.ts'
 import type { Reservations } from '../replay/reservation.ts'
 import type { Destination } from '../http-sender.ts'
 import { LoadGenerator } from '../replay/load-generator.ts'
-import { formatProblem } from '../routes/format.ts'
-import type { Route } from '../routes/route.ts'
-import { httpsPortOf } from '../tls/listener.ts'
+import { formatProblem } from '../compat.ts'
+import { canBeTapped, type Route } from '../routes/route.ts'
 import type { ProxyContext, View } from '../view.ts'
-import { findRow, type RouteAsks } from './lookup.ts'
+import { findRow, type RouteAsks, routeOption } from './lookup.ts'
+import * as z from 'zod'
+import { recordRequests } from '../taps/recording.ts'
+import type { TapQueue } from '../taps/tap-queue.ts'
 
 type Context = AskContext<Config, View>
 
@@ -76,7 +80,7 @@ async function prepareReplay (
 }
 
 /** Where clients reach the nginx of this node: with HTTPS if the host has a certificate, since HTTP may redirect. */
-export function entranceOf (
+function entranceOf (
   { https, host: pattern }: Route, name: string, { config, self, view }: Pick<ProxyContext, 'config' | 'self' | 'view'>
 ): Destination {
   const address = addressOf(config, self.name) ?? '0.0.0.0'
@@ -121,3 +125,23 @@ async function * calibrateRoute (
   const isSaved = !dryRun && doubt === null
   yield { route: route.name, instance, node, ...measured, isSaved, previous: route.capacity ?? null, notes }
 }
+
+const recordInput = z.strictObject({
+  route: routeOption,
+  percent: z.number().min(0.01).max(100).default(100),
+  credentials: z.boolean().default(false),
+  keepQuery: z.array(z.string().min(1).max(200)).max(64).default([])
+})
+
+export const recordingAsks = (queue: TapQueue): RouteAsks => ({
+  'route-record': defineAsk(recordInput, async function * ({ route: text, ...options }, context) {
+    const { id, name } = await findRow(text, context)
+    const route = context.view.routes.find(route => route.id === id)
+    if (route === undefined || !canBeTapped(route))
+      throw new Error(`route ${name} passes no requests of HTTP to instances, so it cannot be recorded`)
+    yield * recordRequests(queue, route, options, context.signal)
+  }, {
+    needs: 'operator', local: true, audit: ({ route }) => route,
+    stricter: { needs: 'admin', about: 'with credentials', when: ({ credentials }) => credentials }
+  })
+})

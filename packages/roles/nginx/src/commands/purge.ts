@@ -1,10 +1,9 @@
 /** `hivemind route purge`: what is in the caches of all balancers is not used any more. */
 
-import type { Purge } from '@hivemind/contracts'
-import { parseMatch } from '@hivemind/contracts'
+import { parseMatch, type Purge } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { addPurge, overlap } from '../cache/purge-list.ts'
+import { addPurge, overlap } from '../control/cache-purge.ts'
 import { readInput } from '../commands/lookup.ts'
 import type { WebProxy } from '../proxy.ts'
 import { hostsOverlap } from '../routes/match.ts'

@@ -4,23 +4,23 @@ import { isDeepStrictEqual } from 'node:util'
 import { isStream, isUdp, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS } from '@hivemind/contracts'
 import { type AskContext, type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { readUsers } from '../auth/user-files.ts'
+import { readUsers } from '../secrets/user-files.ts'
 import { readKeys } from '../clusters/marks.ts'
 import type { Config } from '../config.ts'
-import { parseWeights } from '../groups/membership.ts'
+import { instancesOf, parseWeights } from '../routes/groups.ts'
 import { routeProblem } from '../problems.ts'
 import type { WebProxy } from '../proxy.ts'
 import { splitDirectives } from '../routes/directive.ts'
-import { formatProblem } from '../routes/format.ts'
-import { explainConnection, explainRequest, readStatistics } from '../routes/inspection.ts'
-import { pathProblem } from '../routes/local-paths.ts'
+import { formatProblem } from '../compat.ts'
+import { explainConnection, explainRequest } from './route-test.ts'
+import { readStatistics } from '../control/statistics.ts'
+import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import { keyOf, nameFor } from '../routes/match.ts'
 import { definitionText, readRoute, settings } from '../routes/route.ts'
-import { checkServers } from '../targets/lookup.ts'
-import { addedServers, withChosenTargets } from '../targets/rule.ts'
-import { ownPortProblem } from '../tcp/local-port.ts'
-import { permissionProblem } from '../tcp/permission.ts'
-import { instancesOf, type View } from '../view.ts'
+import { checkServers } from '../instances/server-addresses.ts'
+import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
+import { ownPortProblem } from '../listeners/port-conflicts.ts'
+import type { View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
 import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
@@ -122,12 +122,12 @@ function testsOf (name: string, proxy: WebProxy, { view, isHolder }: RouteContex
 }
 
 function listRoutes (proxy: WebProxy, { view, isHolder }: RouteContext) {
-  const { routes, invalid } = proxy.situation(view)
-  const served = routes.map(situation => ({
-    name: situation.route.name,
-    ...definitionText({ ...situation.route }),
-    instances: isHolder ? situation.instances.length : null,
-    problem: isHolder ? (routeProblem(situation)?.cause ?? '') : ''
+  const { routes, invalid } = proxy.status(view)
+  const served = routes.map(status => ({
+    name: status.route.name,
+    ...definitionText({ ...status.route }),
+    instances: isHolder ? status.instances.length : null,
+    problem: isHolder ? (routeProblem(status)?.cause ?? '') : ''
   }))
   const others = invalid.map(({ name, match, to, reason }) => ({ name, match, to, instances: 0, problem: reason }))
   return [...served, ...others].sort((one, other) => one.match < other.match ? -1 : 1)

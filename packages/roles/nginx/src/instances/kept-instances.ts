@@ -4,15 +4,9 @@
  */
 import { runProbe } from '@hivemind/system'
 import type { Route } from '../routes/route.ts'
-import {
-  type Agent,
-  endpointOf,
-  type Instance,
-  instancesOf,
-  type Pools,
-  type ServiceReport,
-  type View
-} from '../view.ts'
+import type { Agent, ServiceReport, View } from '../view.ts'
+import { instancesOf } from '../routes/groups.ts'
+import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 
 /** Longer than an upgrade of an agent takes. Meanwhile nobody runs the check of the instance. */
 const AWAY_MS = 900_000
@@ -23,7 +17,7 @@ const PROBE_MS = 2_000
 type Reports = Pick<View, 'services' | 'reports' | 'agents' | 'unknownNodes'>
 
 /** An instance of a pool, as it was when its agent last confirmed it. */
-interface Known {
+interface KnownInstance {
   readonly instance: Instance
   readonly boot: number | undefined
   readonly isStandby: boolean
@@ -38,7 +32,7 @@ const takesConnections = async (instance: Instance): Promise<boolean> =>
 
 export class KeptInstances {
   /** By pool and id. */
-  #known: ReadonlyMap<string, ReadonlyMap<string, Known>> = new Map()
+  #known: ReadonlyMap<string, ReadonlyMap<string, KnownInstance>> = new Map()
 
   /**
    * The instances of services, with those that are kept. Those of unknown nodes are left to `keepUnknown`.
@@ -47,11 +41,11 @@ export class KeptInstances {
    */
   pools (view: Reports, present: Pools, nowMs = performance.now()): Pools {
     const before = this.#known
-    const known = new Map<string, ReadonlyMap<string, Known>>()
+    const known = new Map<string, ReadonlyMap<string, KnownInstance>>()
     const pools = Object.entries(view.reports).map(([pool, report]) => {
       const { isStandby } = report
       const listed = view.services[pool] ?? []
-      const all = new Map(listed.map((instance): [string, Known] =>
+      const all = new Map(listed.map((instance): [string, KnownInstance] =>
         [instance.id, { instance, boot: view.agents[instance.node]?.boot, isStandby }]))
       const absent = (present[pool] ?? []).filter(({ id, node }) => !all.has(id) && !view.unknownNodes.includes(node))
         .map(instance => before.get(pool)?.get(instance.id) ?? { instance, boot: undefined, isStandby: false })
@@ -72,7 +66,7 @@ export class KeptInstances {
 
   get isEmpty (): boolean { return this.#kept.length === 0 }
 
-  get #kept (): readonly Known[] {
+  get #kept (): readonly KnownInstance[] {
     return [...this.#known.values()].flatMap(all => [...all.values()]).filter(one => one.keptSinceMs !== undefined)
   }
 }
@@ -82,7 +76,7 @@ const inOrder = (instances: readonly Instance[]): readonly Instance[] =>
   instances.toSorted((one, other) => one.node < other.node ? -1 : 1)
 
 /** Whether an instance stays that is not listed. It notes since when. */
-function stays (known: Known, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
+function stays (known: KnownInstance, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
   known.keptSinceMs ??= nowMs
   const isReplaced = known.isStandby && !report.isStandby
   if (agent === undefined || isReplaced || known.isSilent || nowMs - known.keptSinceMs >= AWAY_MS) return false

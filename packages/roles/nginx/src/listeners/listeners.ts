@@ -1,25 +1,26 @@
 /**
- * All that nginx listens on: HTTP, gRPC, HTTPS, and the ports of TCP and UDP routes.
+ * Plans every address and port on which nginx listens: for HTTP, gRPC and HTTPS, and for TCP and UDP routes.
  *
- * The address and the ports can change while nginx runs. With an address that the node lacks, the update of the role
- * fails after a minute, and nginx continues as before.
+ * The address and the ports can change while nginx runs. If the node lacks the address, the update of the role fails
+ * after a minute, and nginx continues as before.
  */
-
 import { isDeepStrictEqual } from 'node:util'
 import { isStream, isUdp, streamPortOf } from '@hivemind/contracts'
-import { addressOf, portOf } from '../config.ts'
-import { tcpWeights } from '../groups/membership.ts'
+import { addressOf, httpsPortOf, portOf } from '../config.ts'
+import { tcpWeights } from '../routes/groups.ts'
 import type { Settings } from '../nginx/config-text.ts'
 import type { Route } from '../routes/route.ts'
-import { InstanceBackoff } from '../tcp/backoff.ts'
-import type { TcpServer } from '../tcp/config-lines.ts'
-import { guestAddresses, isSharedPort, isUsable, localProblem } from '../tcp/local-port.ts'
-import { permissionProblem } from '../tcp/permission.ts'
-import { httpsPortOf } from '../tls/listener.ts'
-import { endpointOf, type Instance, type ProxyContext, type View } from '../view.ts'
-import { FloatingAddress } from './floating.ts'
-import { type Listener, type PortProblem, Ports } from './ports.ts'
-import type { ListeningSocket, Protocol } from './sockets.ts'
+import { InstanceBackoff } from './instance-backoff.ts'
+import type { Listener, TcpServer } from '../nginx/stream-lines.ts'
+import { guestAddresses, isSharedPort, isUsable, localProblem } from './port-conflicts.ts'
+import { permissionProblem } from '../routes/permissions.ts'
+import type { ProxyContext, View } from '../view.ts'
+import { endpointOf, type Instance } from '../routes/instance.ts'
+import { type PortProblem, Ports, singleAddress } from './ports.ts'
+import { type ListeningSocket, ownAddresses, type Protocol } from './sockets.ts'
+import { existsSync, readFileSync } from 'node:fs'
+import { FILES } from '../files.ts'
+import { canonicalAddress, serverId } from '../routes/target.ts'
 
 /** A port may be free again, or a package installed. */
 const RETRY_MS = 5_000
@@ -127,4 +128,30 @@ export function withoutPorts (settings: Settings, sockets: readonly ListeningSoc
     ...settings, listen: listen.filter(stays), grpcListen: grpcListen.filter(stays), closed: closed.filter(stays),
     tls: tls && { ...tls, listen: tls.listen.filter(stays) }, tcp: tcp.filter(({ listen }) => listen.every(stays))
   }
+}
+
+export class FloatingAddress {
+  /** The address that was floating at the last plan; null for none, and undefined before the first plan. */
+  #known: string | null | undefined
+  /** Why no client reaches nginx; empty if all is well. */
+  problem = ''
+
+  /** @param port - that for HTTP */
+  isFloating (address: string | undefined, port: number, floating: readonly string[]): boolean {
+    const host = singleAddress(address)
+    const isListed = floating.some(one => canonicalAddress(one) === host)
+    const isRemoved = host !== null && !isListed &&
+      (this.#known === undefined ? wasLoadedAsFloating(host, port) : this.#known === host)
+    this.#known = isListed || isRemoved ? host : null
+    this.problem = isRemoved && !ownAddresses().includes(host)
+      ? `the setting "address" is ${host}, which is no floating address any more` : ''
+    return isListed || isRemoved
+  }
+}
+
+/** By the configuration of an earlier process: it serves the address, and has a wildcard for it. */
+function wasLoadedAsFloating (host: string, port: number): boolean {
+  const text = existsSync(FILES.config) ? readFileSync(FILES.config, 'utf8') : ''
+  return text.includes(`listen ${serverId({ host, port })} default_server`) &&
+    ['0.0.0.0', '[::]'].some(wildcard => text.includes(`listen ${wildcard}:${port};`))
 }

@@ -7,16 +7,9 @@ import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Endpoint } from '@hivemind/system'
-import { serverId } from '../routes/target.ts'
-import { canonicalAddress, type ListeningSocket, listeningSockets, type Protocol } from './sockets.ts'
-
-/** How nginx listens on one port, each as `address:port`. */
-export interface Listener {
-  /** Where clients are served. */
-  readonly listen: readonly string[]
-  /** A wildcard that nginx binds instead of those, and at which it closes the connections to other addresses. */
-  readonly closed: readonly string[]
-}
+import { canonicalAddress, serverId } from '../routes/target.ts'
+import { type ListeningSocket, listeningSockets, type Protocol } from './sockets.ts'
+import type { Listener } from '../nginx/stream-lines.ts'
 
 /** Why nginx cannot listen somewhere. */
 export interface PortProblem {

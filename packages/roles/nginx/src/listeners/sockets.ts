@@ -2,10 +2,10 @@
 
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { SocketAddress } from 'node:net'
 import { endianness, networkInterfaces } from 'node:os'
 import { commandLineOf, type Endpoint, processIds } from '@hivemind/system'
-import { FILES, NGINX } from '../nginx/files.ts'
+import { FILES, NGINX } from '../files.ts'
+import { canonicalAddress } from '../routes/target.ts'
 
 export interface ListeningSocket extends Endpoint {
   readonly inode: string
@@ -23,10 +23,6 @@ const OPEN = /^ *\d+: \S+ (\w+):(\w+) \w\w(?: +\S+){5} +[1-9]/gm
 const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
 const UDP_TABLES = ['/proc/net/udp', '/proc/net/udp6']
 const CONNECTED = /^ *\d+: \S+ \S+ (?!0A)\w\w /m
-
-/** One spelling of each address, also of IPv4 in IPv6. */
-export const canonicalAddress = (address: string): string => address.includes(':')
-  ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
 
 export const ownAddresses = (): readonly string[] =>
   Object.values(networkInterfaces()).flatMap(all => all ?? []).map(({ address }) => canonicalAddress(address))

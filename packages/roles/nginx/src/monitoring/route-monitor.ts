@@ -1,12 +1,13 @@
-/** Watches routes from outside the path of requests: reads the counts of nginx, and connects to instances. */
-
+/**
+ * Collects the status of each route, from which `problems.ts` derives its problems: the share of recent requests that
+ * failed, the instances that nginx has ejected, and whether instances accept connections.
+ */
 import { ConnectProbes, type Endpoint } from '@hivemind/system'
-import { balancedPool } from '../groups/membership.ts'
-import { askNginx } from '../nginx/control-client.ts'
-import { outage, type RouteSituation } from '../problems.ts'
+import { balancedPool, instancesOf } from '../routes/groups.ts'
+import { askNginx } from '../control/client.ts'
+import { type Errors, outage, type RouteStatus } from '../problems.ts'
 import type { Route } from '../routes/route.ts'
-import { endpointOf, instancesOf, type Pools } from '../view.ts'
-import { type Errors, ErrorWindow } from './error-window.ts'
+import { endpointOf, type Pools } from '../routes/instance.ts'
 
 /** By route and id. */
 type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number, ejections: number }>>>>
@@ -30,11 +31,11 @@ export class RouteMonitor {
     const failing = routes.filter(({ name }) => (this.#errors.of(name)?.errors ?? 0) > 0)
     await this.#probes.update(endpoints(routes), endpoints(failing))
     for (const route of routes)
-      if (route.maintenance !== '' || outage(this.situationOf(route, pools, '')) !== null)
+      if (route.maintenance !== '' || outage(this.statusOf(route, pools, '')) !== null)
         this.#errors.forget(route.name)
   }
 
-  situationOf (route: Route, pools: Pools, untested: string): RouteSituation {
+  statusOf (route: Route, pools: Pools, untested: string): RouteStatus {
     const instances = instancesOf(route, pools).map(one => ({
       ...one,
       failure: one.udp ? '' : this.#probes.failureOf(endpointOf(one))
@@ -52,4 +53,41 @@ export class RouteMonitor {
     const answer = await askNginx('PUT', '/ejections', JSON.stringify(pools)).catch(() => null)
     this.#ejections = new Map(answer?.status === 200 ? Object.entries(JSON.parse(answer.text) as Ejections) : [])
   }
+}
+
+/** The window is as short as it can be with so many requests, so that a busy route shows a change at once. */
+const REQUESTS_MIN = 20
+const WINDOW_MS = 300_000
+
+interface Reading extends Errors { readonly atMs: number }
+
+export class ErrorWindow {
+  /** By route, the oldest first. Each has the last time at which the counts were so. */
+  #readings = new Map<string, readonly Reading[]>()
+
+  /** @param counts - since nginx has started, by route; other routes are forgotten */
+  add (counts: Readonly<Record<string, Errors>>, atMs: number): void {
+    this.#readings = new Map(Object.entries(counts).map(([route, now]) => {
+      const before = (this.#readings.get(route) ?? [])
+        .filter(one => one.requests < now.requests && atMs - one.atMs <= WINDOW_MS)
+      const first = before.findLastIndex(({ requests }) => now.requests - requests >= REQUESTS_MIN)
+      const hasRestarted = now.requests < (this.#readings.get(route)?.at(-1)?.requests ?? 0)
+      return [route, [...hasRestarted ? [] : before.slice(Math.max(0, first)), { ...now, atMs }]]
+    }))
+  }
+
+  /** @returns null when the route had no requests in the window */
+  of (route: string): Errors | null {
+    const readings = this.#readings.get(route) ?? []
+    const [first, last] = [readings[0], readings.at(-1)]
+    if (first === undefined || last === undefined || first === last) return null
+    const abandoned = (last.abandoned ?? 0) - (first.abandoned ?? 0)
+    return {
+      requests: last.requests - first.requests, errors: last.errors - first.errors, status: last.status,
+      ...abandoned > 0 && { abandoned }
+    }
+  }
+
+  /** Its errors until the next reading have a known cause, and must not outlast it. */
+  forget (route: string): void { this.#readings.delete(route) }
 }

@@ -1,23 +1,22 @@
 /**
- * The configuration of nginx. Pure.
+ * Renders `nginx.conf`: its global parts, and a server with HTTPS for each host. `location.ts` renders the routes.
+ * Pure.
  *
- * Text of users gets here in forms that have no meaning for nginx (`matchProblem`, `routes/target.ts`), encoded, or
- * quoted (`routes/directive.ts`).
+ * Text of users cannot inject configuration. It either has no character with a meaning for nginx (`matchProblem`,
+ * `routes/target.ts`), or it is encoded, or it is quoted (`routes/directive.ts`).
  */
-
 import { createHash } from 'node:crypto'
 import { cacheSeconds, isStream } from '@hivemind/contracts'
-import { cacheStorage } from '../cache/settings.ts'
-import { visitorLines } from '../clusters/config-lines.ts'
-import { limitLines } from '../limits/settings.ts'
+import { cacheStorage } from './cache-lines.ts'
+import { visitorLines } from './cluster-lines.ts'
+import { limitLines } from '../routes/rate-limit.ts'
 import { ambiguousPathLines, dotSegmentLines } from '../routes/access.ts'
 import { directiveText } from '../routes/directive.ts'
 import { ANSWER_HEADERS, errorPage, HEADER_VARIABLES } from '../routes/headers.ts'
 import { bySpecificity } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
-import { STREAM_MODULE, streamPart, type TcpServer } from '../tcp/config-lines.ts'
-import { httpsLines, type TlsSettings, tlsHttpPart } from '../tls/config-lines.ts'
-import { FILES, MODULES } from './files.ts'
+import { STREAM_MODULE, streamPart, type TcpServer } from './stream-lines.ts'
+import { FILES, MODULES } from '../files.ts'
 import { type ForwardingSettings, forwardingPart, REQUEST_HEADERS } from './forwarding.ts'
 import { clusterLocationsOf, errorLocationsOf, locationsOf } from './location.ts'
 import { UPSTREAM_DEFAULTS, upstreamsPart } from './upstreams.ts'
@@ -206,4 +205,52 @@ ${listenLines(settings, isDefault)}    server_name ${isDefault ? '_' : host};
 ${dotSegmentLines(routes)}${limitLines(routes)}${visitorLines(routes)}${https.server}    ${directiveText(errorPage([]))}
 ${errorLocationsOf(routes)}${locations.join('')}${root}  }
 `
+}
+
+export interface TlsSettings {
+  /** `address:port` as nginx takes it. Empty if this node cannot have HTTPS: it answers the CA nevertheless. */
+  readonly listen: readonly string[]
+  /** The port that clients are sent to. */
+  readonly port: number
+}
+
+/** The certificate in the files is the last resort; all others are chosen by Lua. Protocols as of Mozilla. */
+export const tlsHttpPart = (tls: TlsSettings | null): string => tls === null || tls.listen.length === 0 ? '' : `
+  ssl_certificate ${FILES.defaultCertificate};
+  ssl_certificate_key ${FILES.defaultKey};
+  ssl_certificate_by_lua_block { require('certificates').choose() }
+  ssl_protocols TLSv1.2 TLSv1.3;
+  ssl_ciphers ECDHE+AESGCM:ECDHE+CHACHA20;
+  ssl_prefer_server_ciphers off;
+  ssl_session_cache shared:hive_tls:10m;
+  ssl_session_timeout 1d;
+  ssl_session_tickets off;
+`
+
+const REDIRECT = 'if ($hive_secure) { return 308 $hive_secure$request_uri; }'
+
+type HttpsRoute = Pick<Route, 'https' | 'protocol'>
+
+/** Clients of gRPC follow no redirect, and come without encryption only to a port that was opened for that. */
+const redirects = ({ https, protocol }: HttpsRoute): boolean => https === 'redirect' && protocol !== 'grpc'
+
+/** Lines of a server, and of the locations of a route. */
+export interface HttpsLines { readonly server: string, readonly redirect: (route: HttpsRoute) => string }
+
+/** An `if` in each location would slow down reloads, so there is one for the whole host when its routes agree. */
+export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | null): HttpsLines {
+  if (tls === null) return { server: '', redirect: () => '' }
+  const port = tls.port === 443 ? '' : `:${tls.port}`
+  const hasListener = tls.listen.length > 0
+  const isMixed = !routes.every(redirects)
+  const redirectsAll = hasListener && !isMixed && routes.length > 0
+  const lines = [
+    'set $hive_challenge "";',
+    `set_by_lua_block $hive_secure { return require('certificates').secure_origin('${port}') }`,
+    'if ($hive_challenge) { return 200 $hive_challenge; }', ...redirectsAll ? [REDIRECT] : []
+  ]
+  return {
+    server: lines.map(line => `    ${line}\n`).join(''),
+    redirect: route => hasListener && isMixed && redirects(route) ? `      ${REDIRECT}\n` : ''
+  }
 }

@@ -10,7 +10,7 @@ import { runSync } from '@hivemind/system'
 import { type Config, portOf } from '../config.ts'
 import { hasHttp2Directive, installedVersion } from './config-test.ts'
 import type { Settings } from './config-text.ts'
-import { FILES } from './files.ts'
+import { FILES } from '../files.ts'
 
 const LUA = fileURLToPath(new URL('../../lua/', import.meta.url))
 

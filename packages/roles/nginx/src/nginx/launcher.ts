@@ -2,8 +2,8 @@
  * Becomes nginx, after it has removed what a killed one left: workers that still have the port, and its sockets.
  */
 import { rmSync } from 'node:fs'
-import { emptyCache } from '../cache/empty-cache.ts'
-import { FILES, NGINX } from './files.ts'
+import { emptyCache } from './empty-cache.ts'
+import { FILES, NGINX } from '../files.ts'
 import { quitWorkers } from './workers.ts'
 
 quitWorkers()

@@ -1,25 +1,25 @@
-/** The locations of a route in the configuration of nginx. Pure. */
+/**
+ * Renders the `location` blocks of a route in `nginx.conf`: the directives for its target and options, and the calls
+ * into Lua for each phase of a request. A location for gRPC is rendered as for HTTP, and then translated. Pure.
+ */
 import { cacheSeconds } from '@hivemind/contracts'
-import { cacheCheck, cacheDirectives, cacheFilter } from '../cache/settings.ts'
+import { cacheCheck, cacheDirectives, cacheFilter } from './cache-lines.ts'
 import {
   clusterChoice, exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck
-} from '../clusters/config-lines.ts'
-import { holdCheck } from '../groups/hold.ts'
-import { limitCheck } from '../limits/settings.ts'
+} from './cluster-lines.ts'
+import { limitCheck } from '../routes/rate-limit.ts'
 import { accessLines } from '../routes/access.ts'
-import { type Directive, directiveText, type Line } from '../routes/directive.ts'
+import { buffersBodies, type Directive, directiveText, type Line } from '../routes/directive.ts'
 import { ANSWER_HEADERS, errorHeaders, errorLocation, errorPage, headerLines, hstsLines } from '../routes/headers.ts'
 import { depthOf, pathPattern, prefixPattern } from '../routes/match.ts'
-import { prefixFilter, prefixLines, targetVariable } from '../routes/prefix.ts'
-import type { Route } from '../routes/route.ts'
-import {
-  type BucketTarget, hostText, isProxied, type ProxiedTarget, type RedirectTarget, type ServerTarget
-} from '../routes/target.ts'
-import { bodyLine, canBeTapped } from '../taps/config-lines.ts'
-import { encryptionOf, hasCertificate, secureConnection } from '../tls/settings.ts'
+import { prefixFilter, prefixLines, targetVariable } from './prefix-lines.ts'
+import { canBeTapped, type Route } from '../routes/route.ts'
+import { type BucketTarget, hostHeader, isProxied, type ProxiedTarget, type RedirectTarget } from '../routes/target.ts'
+import { encryptionOf, hasCertificate, secureConnection } from '../routes/encryption.ts'
 import { REQUEST_HEADERS } from './forwarding.ts'
-import { forGrpc } from './grpc.ts'
 import { bufferLines, entryLine, STREAMING_SECONDS, upstreamOf } from './upstreams.ts'
+import { canHold } from '../routes/groups.ts'
+import type { View } from '../view.ts'
 
 /**
  * A path matches whole segments: `/api` and all below it, not `/apis`. nginx finds plain ones by a tree. With a `*` on
@@ -144,10 +144,6 @@ function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Lin
 
 const STREAMING: readonly Directive[] = [['proxy_buffering', 'off'], ['proxy_request_buffering', 'off']]
 
-/** Buckets and servers with a certificate get their own name as the host of the request. */
-export const hostHeader = ({ host, port, secure }: ServerTarget | BucketTarget): string =>
-  `${hostText(host)}${port === (secure ? 443 : 80) ? '' : `:${port}`}`
-
 /** Only reads, with our credentials or none, not with those of clients. */
 function bucket ({ path }: Route, target: BucketTarget): readonly Line[] {
   const [from, to] = [prefixPattern(path), target.base.replace(/\/$/, '')]
@@ -190,5 +186,58 @@ function withCustom (layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
   return [inherited, ...layers].flatMap((layer, at) => {
     const later = layers.slice(at).flat()
     return layer.filter(line => !isReplaced(line, later))
+  })
+}
+
+/** Clients, and proxies in front of the balancers, rarely wait longer. */
+const HOLD_SECONDS_MAX = 60
+
+/** The call in Lua; empty for none. It does not depend on `hold`, so that a hold begins and ends without a reload. */
+function holdCheck (route: Route): string {
+  if (!canHold(route)) return ''
+  const seconds = Math.min(route.timeoutSeconds, HOLD_SECONDS_MAX)
+  const call = `require('hold').admit(require('proxy').request(), ${seconds}, ${buffersBodies(route)})`
+  return route.cache === '' ? call : `if not require('cache').has_answer() then ${call} end`
+}
+
+/** An `if` takes as long to load as a location. */
+const PREPARED_ROUTES_MAX = 200
+
+/**
+ * Which routes can keep bodies. Without that, a tap gets no answer's body and no large body of a request, which only
+ * an isolated shadow cannot do without. So only that, and only among very many routes, causes a reload.
+ *
+ * @returns their names; undefined for all
+ */
+export const routesWithBodies = ({ routes, shadows }: Pick<View, 'routes' | 'shadows'>): string[] | undefined =>
+  routes.length <= PREPARED_ROUTES_MAX ? undefined
+    : shadows.flatMap(({ definition: { route, isolated, report } }) => isolated && report === undefined ? [route] : [])
+
+/**
+ * A filter costs time for every answer of its location. An `if` is a location of its own, which only tapped requests
+ * enter, and which inherits all else.
+ *
+ * @param checks - the calls of the location's own `rewrite_by_lua`, which this one replaces
+ */
+const bodyLine = (checks: string): string =>
+  `if ($hive_tapped) { rewrite_by_lua_block { ${checks} require('taps').keep_request_body() }
+        body_filter_by_lua_block { require('taps').keep_answer_body(require('proxy').request()) } }`
+
+/** Directives `proxy_*` that also exist as `grpc_*`. The others have no effect there. */
+const SHARED = /^proxy_(set_header|(hide|pass)_header|(connect|read|send)_timeout|next_upstream|ssl_|buffer_size$)/
+
+/** HTTP/2 forbids them. */
+const isConnectionHeader = ([name, header = '']: Directive): boolean =>
+  name === 'proxy_set_header' && /^(connection|upgrade)$/i.test(header)
+
+/** @param lines - of the same location for HTTP */
+function forGrpc (lines: readonly Line[]): readonly Line[] {
+  const hasHeaders = lines.some(line => typeof line !== 'string' && line[0] === 'proxy_set_header')
+  return [...hasHeaders ? [] : REQUEST_HEADERS, ...lines].flatMap((line): Line[] => {
+    if (typeof line === 'string') return [line]
+    const [name, ...values] = line
+    if (name === 'proxy_pass') return [['grpc_pass', ...values.map(url => url.replace(/^http/, 'grpc'))]]
+    if (isConnectionHeader(line)) return []
+    return [SHARED.test(name) ? [name.replace('proxy', 'grpc'), ...values] : line]
   })
 }

@@ -3,7 +3,7 @@
  * times.
  */
 import { type RecordedRequest, SAFE_METHODS } from '@hivemind/contracts'
-import { quantileOfCounts } from '../baselines/wait-reports.ts'
+import { quantileOfCounts } from '../monitoring/wait-reports.ts'
 import { type Destination, LoadTestAgent, RequestTimeout, sendRequest } from '../http-sender.ts'
 
 export type Outgoing = Pick<RecordedRequest, 'method' | 'path' | 'headers' | 'body'>

@@ -1,6 +1,6 @@
 /** Puts one load after the other on an instance, with requests at random times, as those of many clients come. */
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
-import { medianOf } from '../baselines/measurement.ts'
+import { medianOf } from '../instances/test-request.ts'
 import type { StepFigures } from './capacity-search.ts'
 import { type Outcome, type Outgoing, OWN_CAUSES, type LoadGenerator, Tally } from './load-generator.ts'
 

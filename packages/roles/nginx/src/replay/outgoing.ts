@@ -1,10 +1,10 @@
 /** Which recorded requests belong to a route, and in what form they are sent to it. Pure. */
 import { posix } from 'node:path'
 import { isStream, type RecordedRequest, SAFE_METHODS } from '@hivemind/contracts'
-import { testHeaders } from '../baselines/test-headers.ts'
+import { testHeaders } from '../instances/test-request.ts'
 import { findRoute, hostsOverlap } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
-import type { Instance } from '../view.ts'
+import type { Instance } from '../routes/instance.ts'
 import type { Outgoing } from './load-generator.ts'
 
 /** They are about the connection of that time, or what a balancer has said of it. */

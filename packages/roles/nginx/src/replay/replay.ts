@@ -14,7 +14,7 @@ const LATE_MS_MAX = 250
 /** Requests after which the other work of the role has its turn. */
 const BURST = 20
 
-export interface ReplayOrder {
+export interface ReplayOptions {
   readonly route: string
   readonly requests: RouteRequests
   /** Null for a dry run, which only counts. */
@@ -32,7 +32,7 @@ const isRefusal = (recorded: number, status: number): boolean =>
 
 export class Replay {
   readonly id = randomUUID()
-  readonly #order: ReplayOrder
+  readonly #options: ReplayOptions
   readonly #parts: Array<readonly RecordedRequest[]> = []
   readonly #tally = new Tally()
   readonly #skipped: Record<string, number> = {}
@@ -45,7 +45,7 @@ export class Replay {
   #firstDueMs: number | null = null
   #lastDueMs = 0
 
-  constructor (order: ReplayOrder) { this.#order = order }
+  constructor (options: ReplayOptions) { this.#options = options }
 
   /** @throws when it has not asked for one */
   add (requests: readonly RecordedRequest[], isLast: boolean): void {
@@ -72,12 +72,12 @@ export class Replay {
       yield this.#progress(false, true)
     } finally {
       ended.abort()
-      this.#order.sender?.close()
+      this.#options.sender?.close()
     }
   }
 
   async #sendAll (signal: AbortSignal): Promise<void> {
-    const { requests, sender } = this.#order
+    const { requests, sender } = this.#options
     while (this.#parts.length > 0 || !this.#hasAll) {
       const part = this.#parts.shift()
       if (part === undefined) await delay(POLL_MS, undefined, { signal })
@@ -91,7 +91,7 @@ export class Replay {
         if (sender !== null) await this.#waitUntil(request.at, signal)
         this.#firstDueMs ??= request.at
         this.#lastDueMs = request.at
-        const isDropped = sender !== null && (sender.open >= this.#order.maxOpen || sender.isFull)
+        const isDropped = sender !== null && (sender.open >= this.#options.maxOpen || sender.isFull)
         this.#counts[isDropped ? 'dropped' : 'sent']++
         if (!isDropped) void sender?.send(outgoing).then(outcome => this.#count(outcome, request.status))
       }
@@ -125,7 +125,7 @@ export class Replay {
     const [tally, tenths] = [this.#tally, (value: number): number => Math.round(value * 10) / 10]
     const seconds = (this.#lastDueMs - (this.#firstDueMs ?? 0) + this.#behindMs) / 1_000
     const summary = {
-      route: this.#order.route, seconds: tenths(seconds), ...this.#counts,
+      route: this.#options.route, seconds: tenths(seconds), ...this.#counts,
       perSecond: tenths(this.#counts.sent / Math.max(1, seconds)), statuses: { ...tally.statuses },
       medianMs: tally.quantile(0.5), p90Ms: tally.quantile(0.9), p99Ms: tally.quantile(0.99), maxMs: tally.quantile(1),
       skipped: { ...this.#skipped }, behindSeconds: tenths(this.#behindMs / 1_000)

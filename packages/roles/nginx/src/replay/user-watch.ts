@@ -1,7 +1,7 @@
 /** Tells from the counts of a balancer whether a calibration harms the users of its routes. Pure. */
 import { quantileOfTimes } from '@hivemind/contracts'
-import { BASELINE_MIN_MS } from '../baselines/wait-reports.ts'
-import { countsSince, type RequestCounts } from '../history/counts.ts'
+import { BASELINE_MIN_MS } from '../monitoring/wait-reports.ts'
+import { countsSince, type RequestCounts } from '../control/statistics.ts'
 
 /** Requests whose median is compared. */
 const WINDOW = 20

@@ -1,6 +1,6 @@
 /** Who may use a route: clients from some networks, and those with a password. Pure. */
 import { expectNetworks, type RouteDefinition } from '@hivemind/contracts'
-import { FILES } from '../nginx/files.ts'
+import { FILES } from '../files.ts'
 import type { Directive } from './directive.ts'
 import { depthOf } from './match.ts'
 

@@ -1,29 +1,25 @@
-/** The resource `route`: which requests it matches, where it sends them, and how. Pure. */
-
+/**
+ * Reads and validates the resource `route`: which requests it matches, where it sends them, and how. A route for plain
+ * TCP or UDP has `tcp:PORT` or `udp:PORT` as its host. Pure.
+ *
+ * An invalid route is left out of the configuration. A more general route would then serve its paths without its
+ * password or its list of networks, so a protected route is replaced by a closed route, which answers 503.
+ */
 import {
-  cacheSeconds,
-  isUdp,
-  matchProblem,
-  matchText,
-  parseTestRequest,
-  ROUTE,
-  type RouteDefinition,
-  readDefinition,
-  routeSettings,
-  settingsConflict,
-  withoutDefaults
+  cacheSeconds, isStream, isUdp, matchProblem, matchText, parseTestRequest, readDefinition, ROUTE, type RouteDefinition,
+  routeSettings, settingsConflict, withoutDefaults
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { clustersProblem } from '../clusters/settings.ts'
-import { groupsProblem } from '../groups/membership.ts'
-import { limitCheck } from '../limits/settings.ts'
-import { tcpProblem } from '../tcp/route.ts'
-import { tlsProblem } from '../tls/settings.ts'
+import { clustersProblem } from './clusters.ts'
+import { groupsProblem } from './groups.ts'
+import { limitCheck } from './rate-limit.ts'
+import { tlsProblem } from './encryption.ts'
 import { accessLines } from './access.ts'
 import { type Directive, parseDirective } from './directive.ts'
 import { headerLines, hstsLines } from './headers.ts'
 import { isProxied, parseTargetOf, type Target, targetsProblem } from './target.ts'
+import { isDeepStrictEqual } from 'node:util'
 
 /** What a route may say besides its match, as options of commands. */
 export const settings = z.strictObject(withoutDefaults(routeSettings))
@@ -85,3 +81,60 @@ export function definitionText (
   const match = matchText({ host: String(host), path: String(path ?? '/') })
   return { match, to: Array.isArray(to) ? to.join(', ').slice(0, 200) : '' }
 }
+
+/** Whether it passes requests of HTTP to instances. */
+export const canBeTapped = ({ host, targets, protocol }: Route): boolean => !isStream({ host }) &&
+  protocol !== 'grpc' && targets.every(target => isProxied(target) && target.type !== 'bucket')
+
+const DEFAULTS: Readonly<Record<string, unknown>> = ROUTE.schema.parse({ host: '*', to: [''] })
+/** The other fields are for HTTP, also those of later releases. */
+const FOR_TCP = [
+  'id',
+  'name',
+  'host',
+  'to',
+  'targets',
+  'sticky',
+  'timeoutSeconds',
+  'allow',
+  'groups',
+  'adminTargets',
+  'inheritedTargets'
+]
+
+const isTcpServer = (target: Target): boolean => target.type === 'server' && target.tcp === true
+const isService = (target: Target): boolean => target.type === 'service' && target.base === null
+
+/** Why targets or options do not fit to what the route matches; null when they do. */
+function tcpProblem (route: Route): string | null {
+  if (!isStream(route)) return route.targets.some(isTcpServer) ? 'a target tcp:// needs a route such as tcp:5432' : null
+  if (isUdp(route) && !route.targets.every(isService)) return 'a UDP route needs the target service:NAME without a path'
+  if (!route.targets.every(target => isTcpServer(target) || isService(target)))
+    return 'a TCP route needs the target service:NAME without a path, or tcp://HOST:PORT'
+  if (route.sticky === 'cookie') return 'sticky: this route sees no cookies; use "address"'
+  const [field] = Object.entries(route)
+    .find(([name, value]) => !FOR_TCP.includes(name) && !isDeepStrictEqual(value, DEFAULTS[name])) ?? []
+  return field === undefined ? null
+    : `${field}: this is for HTTP, and this route only passes bytes; it takes --allow, --sticky, --weights and --response-timeout`
+}
+
+const TEXT = 'This address is not available at the moment.'
+
+type Definition = Readonly<Record<string, unknown>>
+
+/** A field that this release does not know may restrict it as well. */
+const isProtected = (definition: Definition): boolean =>
+  Object.keys(definition).some(name => name === 'auth' || name === 'allow' || !(name in ROUTE.schema.shape)) ||
+  /\bdeny\b/.test(String(definition['directives']))
+
+/** @returns a route that answers 503; none if the other is open to all, or its match cannot be read */
+export function closedRoute (id: string, name: string, definition: Definition): readonly Route[] {
+  if (!isProtected(definition)) return []
+  const [host, path] = [String(definition['host']), String(definition['path'] ?? '/')]
+  const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: TEXT } })
+  return typeof route === 'string' || isStream(route) ? [] : [route]
+}
+
+/** The same for a route that nginx refuses. */
+export const closedInstead = ({ id, name, targets: _targets, ...definition }: Route): readonly Route[] =>
+  closedRoute(id, name, definition)

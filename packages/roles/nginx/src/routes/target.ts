@@ -1,6 +1,7 @@
 /** Where a route sends requests, as text such as `service:api`. Pure. */
 import { createHash } from 'node:crypto'
 import { ipFamily, NAMES } from '@hivemind/role'
+import { SocketAddress } from 'node:net'
 
 /** What follows the path of the route is appended to `base`; null to send the whole path as it is. */
 interface Proxied { readonly base: string | null }
@@ -42,7 +43,7 @@ export interface RedirectTarget extends Proxied {
 export type ProxiedTarget = ServiceTarget | ServerTarget | BucketTarget | SocketTarget
 export type Target = ProxiedTarget | FilesTarget | RedirectTarget
 
-export const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, tcp://HOST:PORT, unix:/SOCKET, ' +
+const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, tcp://HOST:PORT, unix:/SOCKET, ' +
   'bucket:https://HOST/PREFIX, files:/DIRECTORY, redirect:URL or temporary-redirect:URL'
 
 /** Only characters without a meaning for nginx. */
@@ -146,3 +147,11 @@ export function targetsProblem (targets: readonly Target[]): string | null {
   const isPlain = (target: Target): boolean => target.type === 'server' && !target.secure && target.base === null
   return targets.every(isPlain) ? null : 'several targets must all be of the form http://HOST:PORT, or tcp://HOST:PORT'
 }
+
+/** One spelling of each address, also of IPv4 in IPv6. */
+export const canonicalAddress = (address: string): string => address.includes(':')
+  ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
+
+/** Buckets and servers with a certificate get their own name as the host of the request. */
+export const hostHeader = ({ host, port, secure }: ServerTarget | BucketTarget): string =>
+  `${hostText(host)}${port === (secure ? 443 : 80) ? '' : `:${port}`}`

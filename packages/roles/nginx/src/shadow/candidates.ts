@@ -3,10 +3,10 @@
  */
 import { lookup } from 'node:dns/promises'
 import type { Endpoint } from '@hivemind/system'
-import { measureInstance } from '../baselines/measurement.ts'
+import { measureInstance } from '../instances/test-request.ts'
 import type { Route } from '../routes/route.ts'
-import { refusalText } from '../targets/rule.ts'
-import { endpointOf, type Instance, instanceAt } from '../view.ts'
+import { refusalText } from '../routes/target-rule.ts'
+import { endpointOf, type Instance, instanceAt } from '../routes/instance.ts'
 
 export class Candidates {
   /** By the id of an instance: it with the address that has passed, or why it has not; empty while it is tested. */

@@ -1,6 +1,6 @@
 /** Delivers the copies of a shadow to instances, and turns the responses into answers that can be compared. */
-import type { Encryption } from '../tls/settings.ts'
-import { endpointOf, type Instance } from '../view.ts'
+import type { Encryption } from '../routes/encryption.ts'
+import { endpointOf, type Instance } from '../routes/instance.ts'
 import { type Answer, BODY_BYTES_MAX, readAnswer, TOO_LARGE } from './comparison/answers.ts'
 import type { Copy } from './copy.ts'
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'

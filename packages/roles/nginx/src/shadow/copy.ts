@@ -1,13 +1,12 @@
 /** Makes the request that an instance has got out of what nginx has tapped, and reads the answer that it gave. Pure. */
 import { SHADOW_HEADER } from '@hivemind/contracts'
 import { REQUEST_HEADERS } from '../nginx/forwarding.ts'
-import { hostHeader } from '../nginx/location.ts'
+import { hostHeader, type Target } from '../routes/target.ts'
 import { headerLines } from '../routes/headers.ts'
 import type { Route } from '../routes/route.ts'
-import type { Target } from '../routes/target.ts'
 import { headersOfClient, isConnectionHeader } from '../taps/credentials.ts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
-import { hasCertificate } from '../tls/settings.ts'
+import { hasCertificate } from '../routes/encryption.ts'
 import type { OwnIds } from './clone/own-ids.ts'
 import { type Answer, readAnswer } from './comparison/answers.ts'
 

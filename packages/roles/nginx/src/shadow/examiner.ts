@@ -17,10 +17,9 @@ import {
 } from './comparison/answers.ts'
 import { Constants } from './comparison/constants.ts'
 import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } from './comparison/differences.ts'
-import { areCloseTimes } from './comparison/times.ts'
+import { areCloseTimes } from './comparison/shapes.ts'
 import { answerOf, editsCookies } from './copy.ts'
-import { excusing, type Finding, findingOf, isBeyondRaces } from './finding.ts'
-import { isIgnoredPath } from './paths.ts'
+import { excusing, type Finding, findingOf, isBeyondRaces, isIgnoredPath } from './finding.ts'
 import type { TimedAnswer } from './copy-client.ts'
 import type { Tally } from './tally.ts'
 

@@ -5,20 +5,20 @@ import type { Endpoint } from '@hivemind/system'
 import type { Route } from '../routes/route.ts'
 import { withoutCredentials } from '../taps/credentials.ts'
 import type { RequestHead, Tap, TapBatch, TappedRequest, TapQueue } from '../taps/tap-queue.ts'
-import { encryptionOf } from '../tls/settings.ts'
-import type { Instance } from '../view.ts'
+import { encryptionOf } from '../routes/encryption.ts'
+import type { Instance } from '../routes/instance.ts'
 import { Candidates } from './candidates.ts'
 import { EndOrder } from './clone/end-order.ts'
 import { type Copy, copyOf, givesToken, lasts, translated, variablesFor } from './copy.ts'
 import { CopyQueue } from './copy-queue.ts'
 import { comparedHeaders, Examiner } from './examiner.ts'
-import { isHealthCheck, isIgnoredPath, templateOf } from './paths.ts'
-import { hasEnded, routeProblem, type SelectedShadow } from './selection.ts'
+import { isHealthCheck, isIgnoredPath, templateOf } from './finding.ts'
+import { hasEnded, routeProblem, type SelectedShadow } from '../selection/shadows.ts'
 import { CopyClient, type TimedAnswer } from './copy-client.ts'
 import { Tally } from './tally.ts'
 
 /** An answer may take so long, and so many times as long as the client has waited. */
-const [PATIENCE_MS, PATIENCE_FACTOR] = [10_000, 3]
+const [TIMEOUT_MS, TIMEOUT_FACTOR] = [10_000, 3]
 const PROBLEM_MAX = 300
 
 export interface ShadowPlan {
@@ -174,7 +174,7 @@ export class ShadowRun {
     return await this.#sender.send({
       instance, encryption: encryptionOf({ tls: route.tls, targets }), isRead: request.isRead,
       copy: adapt(copyOf(request, route, targets[0], shadow.id)),
-      timeoutMs: PATIENCE_MS + PATIENCE_FACTOR * Math.min(request.endMs - request.startMs, PATIENCE_MS)
+      timeoutMs: TIMEOUT_MS + TIMEOUT_FACTOR * Math.min(request.endMs - request.startMs, TIMEOUT_MS)
     })
   }
 

@@ -7,10 +7,12 @@ import {
 import type { Problem } from '@hivemind/role'
 import { type Endpoint, replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
-import { FILES } from '../nginx/files.ts'
+import { FILES } from '../files.ts'
 import { idleShadowProblem } from '../problems.ts'
 import type { TapQueue } from '../taps/tap-queue.ts'
-import { instancesOf, type Pools, type ProxyContext, type View } from '../view.ts'
+import type { ProxyContext, View } from '../view.ts'
+import { instancesOf } from '../routes/groups.ts'
+import type { Pools } from '../routes/instance.ts'
 import { ShadowRun } from './run.ts'
 
 /** The agent forgets the facts of a role that it has paused. */

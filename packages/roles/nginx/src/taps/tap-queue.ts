@@ -1,6 +1,6 @@
 /** Tells nginx which requests to tap, and takes them from its queue (`lua/taps.lua`) while there are taps. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { askNginx } from '../nginx/control-client.ts'
+import { askNginx } from '../control/client.ts'
 import type { Route } from '../routes/route.ts'
 
 const POLL_MS = 100

@@ -34,10 +34,10 @@ const PEERS_MAX = 3
 
 /** @returns the ID of the cluster @throws {HivemindError} HIVE_INSTALL_FAILED */
 export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<string> {
-  const { request, situation, plan: { nodes, promotions }, gateway } = setup
+  const { request, inventory, plan: { nodes, promotions }, gateway } = setup
   const { reporter } = tools
   reporter.step('preparing the package')
-  const content = nodes.some(({ needsHivemind }) => needsHivemind) ? await situation.source?.load() : undefined
+  const content = nodes.some(({ needsHivemind }) => needsHivemind) ? await inventory.source?.load() : undefined
   await openFirewalls(setup, tools)
   await installAll(nodes, content, tools)
   for (const node of nodes.filter(({ action }) => action === 'create')) {
@@ -50,7 +50,7 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
     const output = await gateway.change(['hivemind secret rotate >&3'])
     keeper.recoveryKey(gateway.read(output, withKey).item.recoveryKey, 'new')
   }
-  const cluster = situation.cluster?.id ?? (await gateway.ask(['status'], withCluster)).item.cluster.id
+  const cluster = inventory.cluster?.id ?? (await gateway.ask(['status'], withCluster)).item.cluster.id
   for (const name of promotions) {
     await gateway.change([`hivemind cp add ${quoted(name)}`])
     reporter.done(`${name}: became a voter`)
@@ -67,16 +67,16 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   return cluster
 }
 
-async function openFirewalls ({ situation, plan: { firewalls, nodes } }: Setup, { reporter }: Tools): Promise<void> {
+async function openFirewalls ({ inventory, plan: { firewalls, nodes } }: Setup, { reporter }: Tools): Promise<void> {
   if (firewalls.length === 0) return
   reporter.step('opening ports in ufw')
   await onEach(firewalls, async ({ machine, peers }) => {
-    const steps = [...admitMembers(peers), ...situation.named.includes(machine) ? ADMIT_APPLICATIONS : []]
+    const steps = [...admitMembers(peers), ...inventory.named.includes(machine) ? ADMIT_APPLICATIONS : []]
     if (steps.length > 0) await machine.change(steps)
   })
   // Until now, ufw has hidden whether something else is in the way.
-  const links = await probeCluster(situation.named, situation.cluster)
-  const closed = linkRefusals(nodes, { ...situation, links }, false)
+  const links = await probeCluster(inventory.named, inventory.cluster)
+  const closed = linkRefusals(nodes, { ...inventory, links }, false)
   if (closed.length > 0) throw failure(`rules were added to ufw, and nothing was installed: ${closed.join('; ')}`)
   reporter.done('opened the ports in ufw')
 }

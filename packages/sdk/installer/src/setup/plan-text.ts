@@ -8,7 +8,7 @@ import type { Setup } from './prepare.ts'
 export const TOKEN_DAYS = 90
 
 export function setupPlanText (setup: Setup): string {
-  const { request: { name, needsContext }, situation: { cluster }, plan, gateway, needsNewKey } = setup
+  const { request: { name, needsContext }, inventory: { cluster }, plan, gateway, needsNewKey } = setup
   const firewalls = plan.firewalls.map(({ machine }) => machine.destination).join(', ')
   return [
     cluster === null ? `Create the cluster ${name}:` : `Set up the cluster ${name} (${cluster.id}):`,
@@ -24,7 +24,7 @@ export function setupPlanText (setup: Setup): string {
   ].filter(line => line !== false).join('\n')
 }
 
-function nodeLines (node: NodePlan, { situation: { source } }: Setup): string[] {
+function nodeLines (node: NodePlan, { inventory: { source } }: Setup): string[] {
   const { machine: { destination, survey }, action, name, address, isVoter, needsHivemind, packages } = node
   const verb = { create: 'create the cluster as', join: 'join as', keep: 'stay' }[action]
   const steps = [

@@ -27,7 +27,7 @@ const CLOCK_OFFSET_MS_MAX = 30_000
 /** A DNS label has 63 characters, and a name may need a number at its end. */
 const NAME_LENGTH_MAX = 58
 
-export interface Situation<One extends Surveyed = Surveyed> {
+export interface Inventory<One extends Surveyed = Surveyed> {
   /** The machines of the command line, in its order. */
   readonly named: readonly One[]
   readonly cluster: {
@@ -63,15 +63,15 @@ export interface SetupPlan<One extends Surveyed = Surveyed> {
   readonly firewalls: ReadonlyArray<{ readonly machine: One, readonly peers: readonly string[] }>
 }
 
-export function planSetup<One extends Surveyed> (situation: Situation<One>): SetupPlan<One> {
-  const { named, cluster, links, source } = situation
+export function planSetup<One extends Surveyed> (inventory: Inventory<One>): SetupPlan<One> {
+  const { named, cluster, links, source } = inventory
   const members = cluster?.members ?? []
-  const newcomers = named.filter(machine => memberOn(machine, situation) === undefined)
+  const newcomers = named.filter(machine => memberOn(machine, inventory) === undefined)
   const seats = newcomers.length === 0 ? 0 : openSeats(members, newcomers.length)
   const names = new Set(members.map(({ name }) => name))
-  const packages = [...new Set([...APPLICATION_PACKAGES, ...situation.packages])]
+  const packages = [...new Set([...APPLICATION_PACKAGES, ...inventory.packages])]
   const nodes = named.map((machine, at): NodePlan<One> => {
-    const [member, { survey }] = [memberOn(machine, situation), machine]
+    const [member, { survey }] = [memberOn(machine, inventory), machine]
     const name = member?.name ?? freeName(survey.hostName, names)
     names.add(name)
     return {
@@ -94,9 +94,9 @@ export function planSetup<One extends Surveyed> (situation: Situation<One>): Set
   const addresses = [...new Set([...members.flatMap(hostsOf), ...nodes.map(({ address }) => address)])].filter(isIP)
   return {
     refusals: [
-      ...nodes.flatMap(node => refusalsOf(node, situation).map(reason => `${node.machine.destination}: ${reason}`)),
-      ...linkRefusals(nodes, situation, true),
-      ...releaseRefusals(nodes, situation)
+      ...nodes.flatMap(node => refusalsOf(node, inventory).map(reason => `${node.machine.destination}: ${reason}`)),
+      ...linkRefusals(nodes, inventory, true),
+      ...releaseRefusals(nodes, inventory)
     ],
     notes: nodes.filter(({ action }) => action !== 'keep').flatMap(notesOf),
     nodes: isFilled ? nodes : nodes.map(node => node.action === 'join' ? { ...node, isVoter: false } : node),
@@ -106,7 +106,7 @@ export function planSetup<One extends Surveyed> (situation: Situation<One>): Set
   }
 }
 
-const memberOn = ({ survey }: Surveyed, { cluster }: Situation): Member | undefined =>
+const memberOn = ({ survey }: Surveyed, { cluster }: Inventory): Member | undefined =>
   cluster?.members.find(({ id }) => id === survey.agent?.node)
 
 /** How many voters to add: up to three as soon as there are three nodes, and beyond that only to an odd number. */
@@ -139,7 +139,7 @@ function chooseAddress (
 /** @param excusesUfw - whether a port that ufw may have closed passes, because the plan opens it */
 export function linkRefusals (
   nodes: readonly NodePlan[],
-  { cluster, links }: Situation,
+  { cluster, links }: Inventory,
   excusesUfw: boolean
 ): string[] {
   const targets = [
@@ -163,14 +163,14 @@ export function linkRefusals (
   })
 }
 
-function refusalsOf (node: NodePlan, situation: Situation): string[] {
+function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
   const { machine, machine: { survey: { agent, identity } } } = node
-  const twin = situation.named.find(({ survey }) => survey.identity === identity)
+  const twin = inventory.named.find(({ survey }) => survey.identity === identity)
   if (twin !== machine) return [`it is the same machine as ${twin?.destination}`]
-  const member = memberOn(machine, situation)
+  const member = memberOn(machine, inventory)
   if (member !== undefined)
     return isUp(member) ? [] : [`its node ${member.name} is down; see why there with systemctl status hivemind`]
-  if (agent !== null && agent.cluster !== situation.cluster?.id) {
+  if (agent !== null && agent.cluster !== inventory.cluster?.id) {
     return [
       `it belongs to another cluster${agent.cluster && `, ${agent.cluster}`}; ` +
         (agent.cluster && `to use that cluster from this computer, add --cluster ${agent.cluster}; `) +
@@ -179,7 +179,7 @@ function refusalsOf (node: NodePlan, situation: Situation): string[] {
   }
   if (agent !== null && agent.node !== '') return ['its node was removed from the cluster; run hivemind agent reset --yes there']
   // As a second node, a reinstalled voter would hide that the cluster survives no failure any more.
-  const former = situation.cluster?.members.find(one => !isUp(one) && hostsOf(one).includes(node.address))
+  const former = inventory.cluster?.members.find(one => !isUp(one) && hostsOf(one).includes(node.address))
   if (former !== undefined && agent === null) {
     const commands = [...(former.wanted === 'voter' ? ['cp remove'] : []), 'node remove'].map(
       one => `hivemind ${one} ${former.name}`
@@ -189,10 +189,10 @@ function refusalsOf (node: NodePlan, situation: Situation): string[] {
         `${commands.join(' and ')}. If your context leads there, hivemind setup with another member moves it`
     ]
   }
-  return [...machineRefusals(node, situation), ...node.needsHivemind ? packageRefusals(machine, situation.source) : []]
+  return [...machineRefusals(node, inventory), ...node.needsHivemind ? packageRefusals(machine, inventory.source) : []]
 }
 
-function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { needsContext }: Situation): string[] {
+function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { needsContext }: Inventory): string[] {
   const { architecture, system, memoryBytes, freeDiskBytes, clockOffsetMs, listeners, agent } = survey
   if (architecture === '') return [`it runs ${system || 'an unknown system'}, expected ${SYSTEMS.join(' or ')}`]
   const ports = [...agent === null ? [AGENT_PORT] : [], ...action === 'create' && needsContext ? [API_PORT] : []]
@@ -221,7 +221,7 @@ export function packageRefusals (
 }
 
 /** Adding a node must not begin an upgrade by accident. */
-function releaseRefusals (nodes: readonly NodePlan[], { cluster, source }: Situation): string[] {
+function releaseRefusals (nodes: readonly NodePlan[], { cluster, source }: Inventory): string[] {
   if (cluster === null || source === null || nodes.every(({ action }) => action === 'keep')) return []
   const running = [...new Set(cluster.members.map(({ version }) => version))]
   if (running.some(version => !isOlder(version, source.version) && !isOlder(source.version, version))) return []

@@ -10,7 +10,7 @@ import {
 import { refusal } from '../errors.ts'
 import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
 import { type Link, probeLinks } from '../machine/reachability.ts'
-import { planSetup, type SetupPlan, type Situation } from './plan.ts'
+import { planSetup, type SetupPlan, type Inventory } from './plan.ts'
 
 export interface SetupRequest {
   /** Random, and the same for all runs on this computer. The first node keeps it, so a later run knows its cluster. */
@@ -33,7 +33,7 @@ export interface SetupRequest {
 
 export interface Setup {
   readonly request: SetupRequest
-  readonly situation: Omit<Situation<Machine>, 'cluster' | 'source'> &
+  readonly inventory: Omit<Inventory<Machine>, 'cluster' | 'source'> &
     { readonly cluster: Cluster | null, readonly source: PackageSource | null }
   readonly plan: SetupPlan<Machine>
   /** The machine to which the context leads. */
@@ -58,11 +58,11 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
     ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))
     : await givenPackage(packageFile, first)
   tools.reporter.step('testing whether the machines reach each other')
-  const situation = { named, cluster, source, packages, needsContext, links: await probeCluster(named, cluster) }
-  const plan = planSetup<Machine>(situation)
+  const inventory = { named, cluster, source, packages, needsContext, links: await probeCluster(named, cluster) }
+  const plan = planSetup<Machine>(inventory)
   if (plan.refusals.length > 0) throw refusal(...plan.refusals)
   const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
-  return { request: { ...request, needsContext }, situation, plan, gateway: cluster?.seed ?? first, needsNewKey }
+  return { request: { ...request, needsContext }, inventory, plan, gateway: cluster?.seed ?? first, needsNewKey }
 }
 
 export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {

@@ -73,7 +73,7 @@ export const setup = defineCommand({
         context.output.show({ kind: 'SetupPlan', item: { name, nodes }, text: () => 'dry run: nothing was changed' })
         return EXIT.ok
       }
-      const isNew = prepared.situation.cluster === null
+      const isNew = prepared.inventory.cluster === null
       changeRecord(context.io.env, name, { id, ...isNew && { owesKey: true } })
       const keeper = new Keeper(context, target)
       const cluster = await performSetup(prepared, keeper, tools)

@@ -1,11 +1,15 @@
-/** Compares two answers: status, chosen headers, cookies, and bodies after decompression. Pure. */
+/**
+ * Compares two answers: their status, chosen headers, cookies, and bodies after decompression. Pure.
+ *
+ * The nonce of a Content-Security-Policy differs in every answer, so it is not compared. But browsers run only the
+ * scripts that repeat it, so each page is checked against its own policy.
+ */
 import { isUtf8 } from 'node:buffer'
 import { brotliDecompressSync, inflateRawSync, unzipSync, zstdDecompressSync } from 'node:zlib'
 import { UNPAIRED_ID } from '@hivemind/contracts'
 import { compareCookies } from './cookies.ts'
 import { type Alike, type Differences, note } from './differences.ts'
 import { compareJson, parseJson } from './json.ts'
-import { hasRefusedNonce, withoutNonces } from './nonces.ts'
 import { areTextsAlike, compareTexts } from './text.ts'
 
 export const STATUS_FIELD = '(status)'
@@ -130,3 +134,16 @@ export const isIgnoredField = (field: string, patterns: readonly string[]): bool
   const ends = !pattern.startsWith('*') ? [field] : field.split('.').map((_, at, parts) => parts.slice(at).join('.'))
   return ends.some(end => end.startsWith(start) && /^($|[.[ ])/.test(end.slice(start.length)))
 })
+
+const ATTRIBUTE = /\snonce=["']?([^"'\s>]*)/gi
+/** Some templates escape the signs of base64, such as `+` as `&#x2B;`. */
+const CHARACTER_REFERENCE = /&#(x[\da-f]+|\d+);/gi
+
+const unescaped = (value: string): string =>
+  value.replace(CHARACTER_REFERENCE, (_, code: string) => String.fromCharCode(Number(`0${code}`)))
+
+const withoutNonces = (policy: string): string => policy.replace(/'nonce-[^']{8,}'/g, "'nonce'")
+
+/** Whether a policy asks for nonces, and the page has one that it does not name. */
+const hasRefusedNonce = (page: string, policy = ''): boolean => policy.includes("'nonce-") &&
+  [...page.matchAll(ATTRIBUTE)].some(([, value = '']) => !policy.includes(`'nonce-${unescaped(value)}'`))

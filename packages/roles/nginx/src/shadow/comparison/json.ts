@@ -9,7 +9,7 @@ const SHORT_STRING = 60
 const NAME = /^[A-Za-z_$@][A-Za-z_-]{0,39}\d{0,2}$/
 
 type Fields = Readonly<Record<string, unknown>>
-interface Walk { readonly alike: Alike, readonly found: Differences }
+interface Comparison { readonly alike: Alike, readonly found: Differences }
 
 /** Ids of 64 bits have more digits than a number keeps. */
 const keepDigits = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
@@ -31,21 +31,21 @@ const about = (path: string, what: string): string => path === '' ? `(${what})` 
 export const compareJson = (old: unknown, candidate: unknown, alike: Alike, found: Differences): void =>
   compareValues(old, candidate, '', 0, { alike, found })
 
-function compareValues (old: unknown, candidate: unknown, path: string, depth: number, walk: Walk): void {
+function compareValues (old: unknown, candidate: unknown, path: string, depth: number, comparison: Comparison): void {
   if (old === candidate || depth > DEPTH_MAX) return
-  const { alike, found } = walk
+  const { alike, found } = comparison
   if (typeOf(old) !== typeOf(candidate)) {
     const what = old === undefined ? 'added' : candidate === undefined ? 'missing' : 'type'
     note(found, about(path, what), shown(old), shown(candidate))
-  } else if (Array.isArray(old)) compareLists(old, candidate as unknown[], path, depth + 1, walk)
-  else if (typeof old === 'object') compareObjects(old as Fields, candidate as Fields, path, depth + 1, walk)
+  } else if (Array.isArray(old)) compareLists(old, candidate as unknown[], path, depth + 1, comparison)
+  else if (typeof old === 'object') compareObjects(old as Fields, candidate as Fields, path, depth + 1, comparison)
   else if (typeof old === 'string' && old.length > SHORT_STRING && /\s/.test(old))
     compareTexts(old, String(candidate), alike, found, `${path} `)
   else if (!areTextsAlike(String(old), String(candidate), alike) || spacesOf(old) !== spacesOf(candidate))
     note(found, path || '(body)', shown(old), shown(candidate), [String(old), String(candidate)])
 }
 
-function compareObjects (old: Fields, candidate: Fields, path: string, depth: number, walk: Walk): void {
+function compareObjects (old: Fields, candidate: Fields, path: string, depth: number, comparison: Comparison): void {
   const below = (key: string): string => `${path}${path === '' ? '' : '.'}${NAME.test(key) ? key : '*'}`
   const added = Object.keys(candidate).filter(key => !Object.hasOwn(old, key))
   let paired = 0
@@ -53,25 +53,25 @@ function compareObjects (old: Fields, candidate: Fields, path: string, depth: nu
     // A key may be an id that the candidate has made itself.
     const twin = Object.hasOwn(candidate, key)
       ? key
-      : walk.alike(key, added[paired] ?? '')
+      : comparison.alike(key, added[paired] ?? '')
         ? added[paired++]
         : undefined
-    compareValues(value, twin === undefined ? undefined : candidate[twin], below(key), depth, walk)
+    compareValues(value, twin === undefined ? undefined : candidate[twin], below(key), depth, comparison)
   }
-  for (const key of added.slice(paired)) compareValues(undefined, candidate[key], below(key), depth, walk)
+  for (const key of added.slice(paired)) compareValues(undefined, candidate[key], below(key), depth, comparison)
 }
 
-function compareLists (old: unknown[], candidate: unknown[], path: string, depth: number, walk: Walk): void {
+function compareLists (old: unknown[], candidate: unknown[], path: string, depth: number, comparison: Comparison): void {
   if (old.length !== candidate.length) {
     // An empty list has another shape than a list of any other length.
     const bare = [String(old.length || ''), String(candidate.length || '')] as const
-    note(walk.found, about(path, 'length'), String(old.length), String(candidate.length), bare)
+    note(comparison.found, about(path, 'length'), String(old.length), String(candidate.length), bare)
     return
   }
   const order = orderOf(old, candidate)
   const moved = order?.findIndex((to, at) => to !== at) ?? -1
-  if (moved >= 0) note(walk.found, about(path, 'order'), `item ${moved + 1}`, `item ${(order?.[moved] ?? 0) + 1}`)
-  for (const [at, item] of old.entries()) compareValues(item, candidate[order?.[at] ?? at], `${path}[]`, depth, walk)
+  if (moved >= 0) note(comparison.found, about(path, 'order'), `item ${moved + 1}`, `item ${(order?.[moved] ?? 0) + 1}`)
+  for (const [at, item] of old.entries()) compareValues(item, candidate[order?.[at] ?? at], `${path}[]`, depth, comparison)
 }
 
 const IDENTITY = /^_?(id|uuid|key|sku|slug|name)$/i

@@ -1,0 +1,177 @@
+/**
+ * Autoscaling by response times, here called waits. A pool grows while the median of a route stays above a multiple of
+ * its baseline, which is its response time without load. It stops growing when the last machines did not help, and
+ * shrinks when fewer machines would carry the requests. Pure.
+ *
+ * Once the capacity of a machine is known, the number of machines is also computed from the demand: the requests that
+ * arrive or are forecast.
+ */
+import * as z from 'zod'
+
+/** The load when a pool grew last, before its new machines. */
+export interface Growth {
+  readonly machines: number
+  readonly perSecond: number
+  readonly medianMs: number
+}
+
+/** What the balancers report about the service of a pool. */
+export interface Waits {
+  /** The route that is slowest, compared with its baseline. */
+  readonly route: string
+  /** Null after too few requests. */
+  readonly medianMs: number | null
+  /** Null while none is measured. */
+  readonly baselineMs: number | null
+  /** Requests to the service that were answered a second. */
+  readonly perSecond: number
+  /** Open requests. */
+  readonly open: number
+  /** Since when the route has been slow, in milliseconds since 1970; null when it is not. */
+  readonly slowSince: number | null
+  /** Null if the pool has never grown because of response times. */
+  readonly growth: Growth | null
+  /** Absent while the capacity of a machine is not known. */
+  readonly demand?: Demand | undefined
+  /** Why the answers may understate the demand; absent if nothing points to an outage. */
+  readonly outage?: string | undefined
+}
+
+export interface WaitPolicy {
+  readonly waitMultiplier: number
+  readonly slowSeconds: number
+  readonly ceilingMs?: number | undefined
+}
+
+/** How many machines more or fewer the policy wants, and why. */
+export interface Proposal {
+  readonly more: number
+  readonly why: string
+  /** The most weight that a drained machine may have; absent for any. */
+  readonly surplus?: number
+}
+
+/** A median is one of the requests in so many seconds before. */
+export const REPORTED_MS = 6_000
+/** A new machine has helped if the median is lower, or more requests are answered, by so much. */
+const HELPED = 0.05
+/** If a route becomes slow so long after the last growth, it was fast meanwhile, so the machines have helped. */
+const JUDGED_MS = 600_000
+/** Part of the machines that are added at once: fewer could not help enough. */
+const STEP = 0.25
+/** A pool shrinks if its load for each machine stays below this part of the one at which it was slow. */
+export const SPARE = 0.7
+
+export type Target = Pick<WaitPolicy, 'waitMultiplier' | 'ceilingMs'>
+
+/** The median above which a route is slow. */
+export const targetMsOf = (baselineMs: number, { waitMultiplier, ceilingMs }: Target): number =>
+  Math.min(baselineMs * waitMultiplier, ceilingMs || Infinity)
+
+export const isSlow = ({ medianMs, baselineMs }: Pick<Waits, 'medianMs' | 'baselineMs'>, target: Target): boolean =>
+  medianMs !== null && baselineMs !== null && medianMs > targetMsOf(baselineMs, target)
+
+/** Machines, counted by their weight. */
+export interface Supply {
+  /** Those that carry requests, and those that soon will. */
+  readonly ready: number
+  readonly arriving: number
+  /** When the newest one became ready. */
+  readonly changedAt: number
+}
+
+/** For growing, the larger of what response times and the demand ask for wins. A slow pool never shrinks. */
+export function proposeByWaits (policy: WaitPolicy, waits: Waits, supply: Supply, now: number): Proposal {
+  const { route, medianMs, baselineMs, open, demand } = waits
+  if (baselineMs === null) return { more: 0, why: `route ${route} has no baseline` }
+  if (medianMs === null && open > 0) return { more: 0, why: `route ${route} has too few answers` }
+  const median = medianMs === null ? 'no requests' : `median ${medianMs} ms`
+  const measured = `route ${route}: ${median}, baseline ${baselineMs} ms`
+  const { waitMultiplier, ceilingMs } = policy
+  const limit =
+    targetMsOf(baselineMs, policy) === ceilingMs ? `the ceiling of ${ceilingMs} ms` : `${waitMultiplier} times that`
+  const why = isSlow(waits, policy) ? `${measured}, above ${limit}` : measured
+  const proposal = isSlow(waits, policy) ? grow(policy, waits, supply, why, now) : shrink(waits, supply.ready, why)
+  if (demand === undefined) return proposal
+  const need = leastFor(demand)
+  const more = need.machines - supply.ready - supply.arriving
+  return more > Math.max(0, proposal.more) ? { more, why: `${why}; ${need.why}` } : proposal
+}
+
+function grow (
+  { slowSeconds }: WaitPolicy, waits: Waits, { ready, arriving, changedAt }: Supply, slow: string, now: number
+): Proposal {
+  if (arriving > 0) return { more: 0, why: `${slow}; ${arriving} machines are on their way` }
+  if (now - Math.max(waits.slowSince ?? now, changedAt + REPORTED_MS) < slowSeconds * 1_000)
+    return { more: 0, why: `${slow}, for less than ${slowSeconds} s` }
+  if (!hasHelped(waits, ready, changedAt))
+    return { more: 0, why: `${slow}; the last machine helped by less than ${HELPED * 100} %` }
+  return { more: Math.max(1, Math.floor(ready * STEP)), why: slow }
+}
+
+export function hasHelped (
+  { growth, medianMs, perSecond, slowSince }: Waits, ready: number, changedAt: number
+): boolean {
+  if (growth === null || ready <= growth.machines || (slowSince ?? 0) > changedAt + JUDGED_MS) return true
+  return (medianMs ?? 0) <= growth.medianMs * (1 - HELPED) || perSecond >= growth.perSecond * (1 + HELPED)
+}
+
+/** One machine at a time, so that a capacity which is too high shows before many are gone. */
+function shrink ({ growth, perSecond, demand, outage }: Waits, ready: number, why: string): Proposal {
+  if (outage !== undefined) return { more: 0, why: `${why}; it keeps its machines, because ${outage}` }
+  const each = growth === null ? Infinity : growth.perSecond / growth.machines
+  // Another order of the operations rounds differently, and recorded decisions would not replay.
+  let machines = ready
+  while (machines > 1 && perSecond / (machines - 1) <= each * SPARE) machines--
+  const need = demand !== undefined
+    ? mostFor(demand) : { machines, why: `${perSecond} requests a second need fewer than ${ready} machines` }
+  return ready > need.machines
+    ? { more: -1, surplus: ready - need.machines, why: `${why}; ${need.why}` }
+    : { more: 0, why }
+}
+
+export const METHODS = ['trend', 'days', 'weeks'] as const
+
+const amount = z.number().min(0)
+/** All loads are requests a second. */
+export const demand = z.object({
+  perSecond: amount,
+  /** The highest load within the idle time of the pool. */
+  peak: amount,
+  /** The load at which a machine gets slow. */
+  capacity: z.number().positive(),
+  origin: z.enum(['measured', 'calibrated']),
+  /** Nodes outside the pool that serve as well; each counts as a machine. */
+  outside: z.int().min(0),
+  /** Only one that has been better than none. */
+  forecast: z.object({ method: z.enum(METHODS), perSecond: amount, minutes: amount, error: amount, naiveError: amount })
+    .optional()
+})
+export type Demand = z.output<typeof demand>
+
+/** A pool grows before its machines get more than this part of their capacity. */
+export const GROW_AT = 0.9
+/** It shrinks if they stay below this part. */
+export const SHRINK_AT = 0.8
+
+export const METHOD_TEXTS = { trend: 'the trend', days: 'earlier days', weeks: 'earlier weeks' }
+
+/** A number of machines, and the measurements that it follows from. */
+export interface Need { readonly machines: number, readonly why: string }
+
+function needOf ({ capacity, origin, outside, forecast }: Demand, load: number, part: number): Need {
+  const isAhead = forecast !== undefined && forecast.perSecond > load
+  const machines = Math.max(1, Math.ceil((isAhead ? forecast.perSecond : load) / (capacity * part)) - outside)
+  const ahead = !isAhead ? ''
+    : `, and ${forecast.perSecond} ± ${forecast.error} in ${forecast.minutes} minutes by ${METHOD_TEXTS[forecast.method]},`
+  const others = outside === 0 ? '' : ` beside ${outside} other nodes`
+  return {
+    machines,
+    why: `${load} requests a second${ahead} need ${machines} machines${others}, as each carries ${capacity} (${origin})`
+  }
+}
+
+/** With fewer machines, the pool grows. */
+const leastFor = (known: Demand): Need => needOf(known, known.perSecond, GROW_AT)
+/** With more, it shrinks. */
+const mostFor = (known: Demand): Need => needOf(known, known.peak, SHRINK_AT)

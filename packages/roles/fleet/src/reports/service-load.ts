@@ -1,0 +1,92 @@
+/** The load of a service, from the reports of all balancers. Pure. */
+
+import type { RouteReport } from '@hivemind/contracts'
+import { medianOf } from '../demand/load-history.ts'
+import { bootMsOf, type MachineRow, type Pool } from '../pool.ts'
+import type { Balancer, FleetView } from '../view.ts'
+import type { Traffic } from './outage-watch.ts'
+import { targetMsOf, type Waits } from '../policy/wait-policy.ts'
+
+export interface ServiceLoad {
+  readonly times: Omit<Waits, 'slowSince' | 'growth' | 'demand'>
+  readonly routes: readonly RouteReport[]
+  /** Requests a second that other clusters answer. */
+  readonly sentAway: number
+  /** Those that get requests, or finish them. */
+  readonly nodes: readonly string[]
+}
+
+/** @returns why it is not known, as text */
+export function serviceLoad (
+  pool: Pick<Pool, 'service' | 'waitMultiplier' | 'ceilingMs'>, balancers: readonly Balancer[]
+): ServiceLoad | string {
+  const { service } = pool
+  const reports = balancers.flatMap(({ services }) => services[service] ?? [])
+  if (reports.length === 0) return `no balancer has service ${service}`
+  const routes = [...Map.groupBy(reports.flatMap(({ routes }) => routes), ({ route }) => route).values()].map(combine)
+  const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
+    baselineMs === null ? -1 : (medianMs ?? 0) / targetMsOf(baselineMs, pool)
+  const [slowest] = routes.toSorted((one, other) => slowness(other) - slowness(one))
+  if (slowest === undefined) return `no route sends requests to service ${service}`
+  const { route, medianMs, baselineMs } = slowest
+  const times = {
+    route, medianMs, baselineMs, perSecond: sum(reports.map(({ perSecond }) => perSecond)),
+    open: sum(reports.flatMap(({ open }) => Object.values(open)))
+  }
+  const sentAway = sum(reports.map(({ sentAway = 0 }) => sentAway))
+  return { times, routes, sentAway, nodes: [...new Set(reports.flatMap(({ open }) => Object.keys(open)))] }
+}
+
+/** @param balancers - all, also unreachable ones */
+export function trafficOf (service: string, balancers: readonly Balancer[]): Traffic {
+  const total = (rate: 'perSecond' | 'failed', isReachable: boolean): number => sum(
+    balancers.filter(({ reachable }) => reachable === isReachable).map(({ services }) => services[service]?.[rate] ?? 0)
+  )
+  return { answered: total('perSecond', true), failed: total('failed', true), unseen: total('perSecond', false) }
+}
+
+/** What a machine takes to start, until one has. */
+export const START_MS = 120_000
+
+/** How long the machines of a pool usually took from their order until they were ready; null if none says. */
+export function usualStartMs (pool: Pool & { readonly name: string }, machines: readonly MachineRow[]): number | null {
+  // One that was a spare, or was kept from a drain, has become ready a second time, much later.
+  const times = machines.filter(one => one.pool === pool.name && one.state === 'ready' && one.ordered > 0)
+    .map(({ since, ordered }) => since - ordered).filter(ms => ms >= 0 && ms <= bootMsOf(pool))
+  return times.length === 0 ? null : medianOf(times)
+}
+
+/** Why a new machine is not ready although its roles are: its service gets no requests. Null when it does. */
+export function serviceProblem (
+  { name, pool: poolName }: Pick<MachineRow, 'name' | 'pool'>,
+  { pools, balancers }: Pick<FleetView, 'pools' | 'balancers'>
+): string | null {
+  const { service = '' } = pools.find(({ name }) => name === poolName) ?? {}
+  const isServed = service === '' || balancers.some(({ services }) => services[service]?.open[name] !== undefined)
+  return isServed ? null : `no balancer sends requests to its service ${service}: hivemind route list`
+}
+
+/** What all balancers say about one route. A baseline that one of them measured under load is too high. */
+function combine (reports: readonly RouteReport[]): RouteReport {
+  const baselines = reports.flatMap(({ baselineMs }) => baselineMs ?? [])
+  const requests = sum(reports.map(({ requests }) => requests))
+  return {
+    route: reports[0]?.route ?? '', requests, medianMs: weightedMedian(reports),
+    baselineMs: baselines.length === 0 ? null : Math.min(...baselines)
+  }
+}
+
+/** The median of which at least half of the requests have no higher one. */
+function weightedMedian (reports: readonly RouteReport[]): number | null {
+  const known = reports.flatMap(({ medianMs, requests }) => medianMs === null ? [] : [{ medianMs, requests }])
+    .sort((one, other) => one.medianMs - other.medianMs)
+  const half = sum(known.map(({ requests }) => requests)) / 2
+  let seen = 0
+  return known.find(({ requests }) => {
+    seen += requests
+    return seen >= half
+  })?.medianMs ?? null
+}
+
+const sum = (numbers: readonly number[]): number =>
+  Math.round(numbers.reduce((all, one) => all + one, 0) * 10) / 10

@@ -1,0 +1,129 @@
+/** Makes nginx load routes: tests the configuration, and keeps the last one that worked. */
+import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { ProcessControl } from '@hivemind/role'
+import { replaceFileSync } from '@hivemind/system'
+import { withoutPorts } from '../listeners/listeners.ts'
+import { waitUntilClosed } from '../listeners/ports.ts'
+import type { ListeningSocket } from '../listeners/sockets.ts'
+import { closedInstead, type Route } from '../routes/route.ts'
+import { RefusedRoutes, testConfig } from '../nginx/config-test.ts'
+import { type ConfigText, renderConfig, type Settings } from '../nginx/config-text.ts'
+import { askGeneration, askNginx } from './client.ts'
+import { FILES } from '../files.ts'
+import { endOldWorkers } from '../nginx/workers.ts'
+
+/** At least so long between two reloads: each one ends the idle connections of clients. */
+const RELOAD_MS = 1_000
+/** Time in which nginx must load a configuration that it has tested. */
+const LOADED_MS = 60_000
+/** Time in which a busy client gets another answer. */
+const ANNOUNCED_MS = 250
+const POLL_MS = 20
+
+export class ConfigLoader {
+  readonly #refused = new RefusedRoutes()
+  #nextReloadMs = 0
+  /** What nginx has loaded last; rendering thousands of routes takes longer than to compare them. */
+  #last: { readonly routes: readonly Route[], readonly settings: string, readonly generation: string } | null = null
+
+  /** Why nginx refuses a route; null when it does not. */
+  refusal (route: Route): string | null { return this.#refused.reason(route) }
+
+  /** Milliseconds until `load` must test refused routes again; null when there are none. */
+  retestMs (): number | null { return this.#refused.waitMs(performance.now()) }
+
+  /**
+   * Load the routes that nginx accepts.
+   *
+   * @param inTheWay - nginx binds new sockets before it closes old ones, so these need a reload of their own
+   * @returns null, or the milliseconds until it may be reloaded again
+   * @throws when nginx does not load them; then it goes on with what it had
+   */
+  async load (
+    routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
+    inTheWay: readonly ListeningSocket[] = []
+  ): Promise<number | null> {
+    const present = await askGeneration()
+    const last = this.#last
+    const isSame = last !== null && last.generation === present && last.settings === JSON.stringify(settings) &&
+      last.routes.length === routes.length && routes.every((route, at) => route === last.routes[at])
+    const mustRetest = this.retestMs() === 0
+    if (isSame && !mustRetest) return null
+    if (mustRetest || this.#render(routes, settings).generation !== present) {
+      const waitMs = this.#nextReloadMs - performance.now()
+      if (waitMs > 0) return waitMs
+      await this.#refuseInvalid(routes, settings)
+    }
+    const config = this.#render(routes, settings)
+    const { generation } = config
+    if (generation !== present) {
+      if (inTheWay.length > 0) {
+        await this.#replace(this.#render(routes, withoutPorts(settings, inTheWay)), program, signal)
+        await waitUntilClosed(inTheWay, signal)
+      }
+      await this.#replace(config, program, signal)
+      endOldWorkers()
+      this.#nextReloadMs = performance.now() + RELOAD_MS
+    }
+    this.#last = { routes, settings: JSON.stringify(settings), generation }
+    return null
+  }
+
+  /** The configuration without the routes that nginx refuses. */
+  #render (routes: readonly Route[], settings: Settings): ConfigText {
+    return renderConfig(routes.flatMap(route => this.refusal(route) === null ? route : closedInstead(route)), settings)
+  }
+
+  /** Find the routes that nginx refuses. */
+  async #refuseInvalid (routes: readonly Route[], settings: Settings): Promise<void> {
+    const test = async (some: readonly Route[]): Promise<string | null> =>
+      await testConfig(renderConfig(some, settings).text)
+    const hasRefused = await this.#refused.test(routes, test, performance.now())
+    const problem = hasRefused ? await testConfig(this.#render(routes, settings).text) : null
+    if (problem !== null) throw new Error(`nginx refuses its configuration: ${problem}`)
+  }
+
+  async #replace ({ text, generation }: ConfigText, program: ProcessControl, signal: AbortSignal): Promise<void> {
+    // One that does not run may be unable to start with the file that it has, as when a port in it is taken.
+    const before =
+      existsSync(FILES.config) && (await askGeneration()) !== null ? readFileSync(FILES.config, 'utf8') : null
+    replaceFileSync(FILES.config, text)
+    try {
+      if (existsSync(FILES.errorLog)) truncateSync(FILES.errorLog)
+      const { pid } = await program.status()
+      if ((await program.start()).pid === pid) {
+        await announceReload(signal)
+        await program.signal('SIGHUP')
+      }
+      await waitUntilLoaded(generation, signal)
+    } catch (error) {
+      // nginx goes on with what it has loaded, and must find that again when it restarts.
+      if (before !== null && !signal.aborted) writeFileSync(FILES.config, before, { mode: 0o600 })
+      throw error
+    }
+  }
+}
+
+/** Let busy clients give up the connections that the reload will close: see `reload.lua`. */
+export async function announceReload (signal?: AbortSignal): Promise<void> {
+  const answer = await askNginx('PUT', '/reload').catch(() => null)
+  if (answer?.status === 200) await delay(ANNOUNCED_MS, undefined, { signal })
+}
+
+async function waitUntilLoaded (generation: string, signal: AbortSignal): Promise<void> {
+  const endMs = performance.now() + LOADED_MS
+  while (await askGeneration() !== generation) {
+    const problem = readErrors()
+    if (problem !== '') throw new Error(`nginx did not load the configuration: ${problem}`)
+    if (performance.now() > endMs) throw new Error(`nginx did not load the configuration in ${LOADED_MS / 1_000} s`)
+    await delay(POLL_MS, undefined, { signal })
+  }
+}
+
+/** What nginx has written about its last start or reload, when that failed. */
+function readErrors (): string {
+  if (!existsSync(FILES.errorLog) || statSync(FILES.errorLog).size === 0) return ''
+  const [first = ''] = readFileSync(FILES.errorLog, 'utf8').split('\n')
+  return first.replace(/^.*\[emerg\] (\d+#\d+: )?/, '').slice(0, 300)
+}

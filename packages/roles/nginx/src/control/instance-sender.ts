@@ -1,0 +1,104 @@
+/** Sends instances to nginx, which needs no reload for them. */
+
+import { readFileSync } from 'node:fs'
+import { replaceFileSync } from '@hivemind/system'
+import type { PurgePatterns } from './cache-purge.ts'
+import { heldPools, withGroups } from '../routes/groups.ts'
+import type { Route } from '../routes/route.ts'
+import type { Instance, Pools } from '../routes/instance.ts'
+import { askNginx } from './client.ts'
+import { FILES } from '../files.ts'
+
+/** Orders the processes of the role: milliseconds since the machine has started. */
+const WRITER = Math.round(Number(process.hrtime.bigint() / 1_000_000n))
+
+/**
+ * Unknown is not zero: after a restart, the services of other nodes arrive one by one. Until then, their instances stay
+ * as they were. Pure.
+ */
+export function keepUnknown (pools: Pools, before: Pools, unknownNodes: readonly string[]): Pools {
+  if (unknownNodes.length === 0) return pools
+  const isUnknown = ({ node }: Instance): boolean => unknownNodes.includes(node)
+  return Object.fromEntries(Object.entries(pools).map(([name, instances]) =>
+    [name, [...instances, ...(before[name] ?? []).filter(isUnknown)]]))
+}
+
+/** Workers of the configuration before may accept requests for a moment. */
+const UNUSED_MS = 10_000
+
+/** Pools that no route names any more: nginx needs them until a moment after it has loaded the changed routes. Pure. */
+export class UnusedPools {
+  /** When they are not needed any more, by their names. */
+  readonly #endMs = new Map<string, number>()
+
+  /** @returns the pools, and those from before that are still needed */
+  keep (pools: Pools, before: Pools, nowMs: number): Pools {
+    const isNeeded = (name: string): boolean => (this.#endMs.get(name) ?? Number.POSITIVE_INFINITY) > nowMs
+    const unused = Object.entries(before).filter(([name]) => !(name in pools) && isNeeded(name))
+    for (const name of this.#endMs.keys()) if (name in pools || !isNeeded(name)) this.#endMs.delete(name)
+    return { ...Object.fromEntries(unused), ...pools }
+  }
+
+  /** nginx has loaded a configuration that names none but `used`. */
+  loaded (used: Pools, before: Pools, nowMs: number): void {
+    for (const name of Object.keys(before))
+      if (!(name in used) && !this.#endMs.has(name)) this.#endMs.set(name, nowMs + UNUSED_MS)
+  }
+}
+
+export class InstanceSender {
+  readonly #unused = new UnusedPools()
+  #saved = readSaved()
+  #count = 0
+  #sent = ''
+  #sending: Promise<void> = Promise.resolve()
+
+  /**
+   * Save instances and purges for the next start of nginx, and send them if it runs.
+   *
+   * @param routes - those with groups get pools of their own
+   */
+  async send (
+    pools: Pools, unknownNodes: readonly string[], purges: PurgePatterns, routes: readonly Route[] = []
+  ): Promise<void> {
+    const earlier = this.#sending
+    this.#sending = (async () => {
+      await earlier.catch(() => {})
+      const known = withGroups(keepUnknown(pools, this.#saved, unknownNodes), routes)
+      await this.#send(this.#unused.keep(known, this.#saved, performance.now()), purges, heldPools(routes))
+    })()
+    await this.#sending
+  }
+
+  /** Whether nginx has confirmed the latest instances. */
+  get isConfirmed (): boolean { return this.#sent !== '' }
+
+  /** What nginx has, or gets when it starts. */
+  get sent (): Pools { return this.#saved }
+
+  /** nginx has loaded a configuration with these pools. */
+  loaded (pools: Pools): void { this.#unused.loaded(pools, this.#saved, performance.now()) }
+
+  /** After a restart of nginx, which has read the file. */
+  forget (): void { this.#sent = '' }
+
+  async #send (pools: Pools, purges: PurgePatterns, held: readonly string[]): Promise<void> {
+    const fields = `"pools":${JSON.stringify(pools)},"purges":${JSON.stringify(purges)},"held":${JSON.stringify(held)}`
+    if (fields === this.#sent) return
+    const text = `{"writer":${WRITER},"index":${++this.#count},${fields}}`
+    replaceFileSync(FILES.instances, text, { mode: 0o644, durable: false })
+    this.#saved = pools
+    const answer = await askNginx('PUT', '/instances', text).catch(() => null)
+    if (answer?.status !== 200) this.forget()
+    if (answer === null) return
+    if (answer.status !== 200) throw new Error(`nginx did not store the instances: ${answer.text}`)
+    this.#sent = fields
+  }
+}
+
+/** The instances that were sent last, also by an earlier process of the role. */
+export function readSaved (): Pools {
+  try {
+    return (JSON.parse(readFileSync(FILES.instances, 'utf8')) as { readonly pools: Pools }).pools
+  } catch { return {} }
+}

@@ -1,0 +1,70 @@
+/** Tells the other balancers what this one has admitted, so that a rate limit applies to all of them together. */
+
+import { parseRate } from '@hivemind/contracts'
+import type { Context, Self } from '@hivemind/role'
+import * as z from 'zod'
+import { askNginx } from './client.ts'
+import type { Route } from '../routes/route.ts'
+import type { View } from '../view.ts'
+
+/** The topic of the reports. */
+export const ADMITTED = 'route-admitted'
+
+/** As in `rate_limit.lua`: the clients of a report, and for how long requests wait to be reported. */
+const CLIENTS_MAX = 400
+const REPORTED_WITHIN_SECONDS = 2
+/** A node that has reported too much is named for so long. */
+const NAMED_MS = 300_000
+
+/** Seconds of the limit that each client has used, by a digest of the client. */
+const report = z.record(z.string().regex(/^[0-9a-f]{16}$/), z.number().min(0))
+type Report = z.output<typeof report>
+
+/** A report that is lost, or refused as one too many, lets the others admit so much more once. */
+export async function reportAdmitted ({ view, broadcast }: Context<unknown, View>): Promise<void> {
+  if (!view.routes.some(({ rate }) => rate !== '')) return
+  const { text } = await askNginx('GET', '/admitted')
+  if (text !== '{}') await broadcast(ADMITTED, JSON.parse(text)).catch(() => {})
+}
+
+/** Seconds in which the slowest bucket of the routes becomes full; 0 if none has a limit. Pure. */
+export const longestBucket = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'>>): number =>
+  routes.filter(({ rate }) => rate !== '').reduce((longest, { rate, burst }) => {
+    const { count, seconds } = parseRate(rate)
+    return Math.max(longest, (burst || count) * seconds / count)
+  }, 0)
+
+/**
+ * Whether a balancer can have admitted so much. Its workers may each admit a last request, so it gets twice that. Pure.
+ */
+export function isPossible (admitted: Report, bucketSeconds: number): boolean {
+  const used = Object.values(admitted)
+  return used.length <= CLIENTS_MAX && used.every(seconds => seconds <= 2 * (bucketSeconds + REPORTED_WITHIN_SECONDS))
+}
+
+/** Takes the reports of other balancers, as far as they can be true. */
+export class AdmittedElsewhere {
+  /** When each node has last reported too much, by its name. */
+  readonly #exaggeratedMs = new Map<string, number>()
+  readonly #buckets = new WeakMap<View['routes'], number>()
+
+  get exaggerating (): readonly string[] {
+    for (const [node, atMs] of this.#exaggeratedMs)
+      if (performance.now() - atMs > NAMED_MS) this.#exaggeratedMs.delete(node)
+    return [...this.#exaggeratedMs.keys()]
+  }
+
+  async receive (
+    value: unknown,
+    from: Self,
+    { self, view: { routes, balancers } }: Context<unknown, View>
+  ): Promise<void> {
+    const bucketSeconds = this.#buckets.get(routes) ?? longestBucket(routes)
+    this.#buckets.set(routes, bucketSeconds)
+    if (from.id === self.id || bucketSeconds === 0 || !balancers.some(({ name }) => name === from.name)) return
+    const admitted = report.parse(value)
+    if (!isPossible(admitted, bucketSeconds)) return void this.#exaggeratedMs.set(from.name, performance.now())
+    const query = new URLSearchParams({ node: from.name, balancers: String(balancers.length) })
+    await askNginx('PUT', `/admitted-elsewhere?${query}`, JSON.stringify(admitted))
+  }
+}

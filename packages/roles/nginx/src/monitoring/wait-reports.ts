@@ -1,0 +1,86 @@
+/**
+ * Reports how long requests to the services of pools take, and how many are open, so that the role `fleet` can scale
+ * them.
+ */
+import { type RouteReport, slowness, type WaitReport } from '@hivemind/contracts'
+import type { Instance } from '../routes/instance.ts'
+
+/** A report covers the requests of so many seconds. */
+const WINDOW_SECONDS = 6
+/** Of one service: those whose requests take longest, compared with their baseline. */
+const ROUTES_MAX = 20
+/** Fewer answers have no meaningful median. */
+const ANSWERS_MIN = 3
+/** nginx measures whole milliseconds, so shorter baselines count as this. */
+export const BASELINE_MIN_MS = 5
+
+/** Numbers of answers by class of their times. */
+type Counts = ReadonlyMap<number, number>
+
+/** As in waits.lua: class n has the times up to 1.05 ^ n milliseconds. */
+const msOf = (answerClass: number): number => 1.05 ** (answerClass - 0.5)
+
+/** The time in which a part of the answers came; null if there are too few. */
+export function quantileOfCounts (counts: Counts, part: number): number | null {
+  const total = sumOf(counts)
+  let seen = 0
+  for (const [answerClass, count] of [...counts].sort(([one], [other]) => one - other)) {
+    seen += count
+    if (total >= ANSWERS_MIN && seen >= total * part) return Math.round(msOf(answerClass) * 10) / 10
+  }
+  return null
+}
+const sumOf = (counts: Counts): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
+
+/** The answers of the last seconds, from those that were counted since each earlier reading. */
+export class AnswerWindow {
+  #readings: ReadonlyArray<{ readonly atMs: number, readonly counts: Readonly<Record<string, number>> }> = []
+
+  /** @param counts - answers by `ROUTE|CLASS` since the last call */
+  add (counts: Readonly<Record<string, number>>, nowMs: number): void {
+    const recent = this.#readings.filter(({ atMs }) => nowMs - atMs < WINDOW_SECONDS * 1_000)
+    this.#readings = [...recent, { atMs: nowMs, counts }]
+  }
+
+  countsOf (route: string): Counts {
+    const counts = new Map<number, number>()
+    for (const { counts: reading } of this.#readings) for (const [key, count] of Object.entries(reading)) {
+      const at = key.lastIndexOf('|')
+      const answerClass = Number(key.slice(at + 1))
+      if (key.slice(0, at) === route) counts.set(answerClass, (counts.get(answerClass) ?? 0) + count)
+    }
+    return counts
+  }
+}
+
+export interface ScaledService {
+  readonly name: string
+  /** Those that get traffic, and those that are being drained. */
+  readonly instances: readonly Instance[]
+  readonly routes: ReadonlyArray<{ readonly name: string, readonly baselineMs: number | null }>
+}
+
+/** What this node publishes. Pure. */
+export function serviceReports (
+  services: readonly ScaledService[], answers: AnswerWindow, open: Readonly<Record<string, number>>
+): WaitReport['services'] {
+  return Object.fromEntries(services.map(({ name, instances, routes }) => {
+    const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
+    const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
+    // As `clusters.lua` and `proxy.lua` count them.
+    const rateOf = (outcome: string): number =>
+      routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
+    const [away, failed] = [rateOf('away'), rateOf('failed')]
+    const reports = counts.map(({ name, baselineMs, counts }): RouteReport => ({
+      route: name, requests: sumOf(counts), medianMs: quantileOfCounts(counts, 0.5),
+      baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10)
+    })).sort((one, other) => slowness(other) - slowness(one)).slice(0, ROUTES_MAX)
+    return [name, {
+      perSecond: Math.round(perSecond * 10) / 10, routes: reports,
+      ...away > 0 && { sentAway: Math.round(away * 10) / 10 },
+      ...failed > 0 && { failed: Math.round(failed * 10) / 10 },
+      open: Object.fromEntries([...Map.groupBy(instances, ({ node }) => node)]
+        .map(([node, own]) => [node, own.reduce((sum, { id }) => sum + (open[id] ?? 0), 0)]))
+    }]
+  }))
+}

@@ -1,0 +1,106 @@
+/**
+ * The lines of `nginx.conf` for routes that exchange requests with other clusters. A request that is sent to another
+ * cluster goes "away" (`lua/clusters.lua`), and a request from another cluster is a "visitor" (`lua/visitors.lua`).
+ * Pure.
+ */
+import { REQUEST_HEADERS } from './forwarding.ts'
+import { buffersBodies, type Line } from '../routes/directive.ts'
+import { errorHeaders, errorLocation, headerLines } from '../routes/headers.ts'
+import { replacesPath } from './prefix-lines.ts'
+import type { Route } from '../routes/route.ts'
+import { isProxied } from '../routes/target.ts'
+import { secureConnection } from '../routes/encryption.ts'
+import { type Cluster, clustersOf, exchanges, MARK, shortHash } from '../routes/clusters.ts'
+
+const hereName = ({ name }: Route): string => `@hive_here_${shortHash(name)}`
+const awayName = ({ name }: Route, { id }: Cluster): string => `@hive_away_${shortHash(name)}_${id}`
+
+const isOneOf = (line: Line, names: RegExp): boolean => typeof line !== 'string' && names.test(line[0])
+
+/** What Lua knows about the route. Clients that stay for long, or at one instance, move only in an outage. */
+export function clustersPlan (route: Route): object {
+  const { sticky, streaming, cache } = route
+  return {
+    here: hereName(route), to: Object.fromEntries(clustersOf(route).map(one => [one.id, awayName(route, one)])),
+    ...(sticky !== 'none' || streaming) && { stays: true }, ...!buffersBodies(route) && { unbuffered: true },
+    ...cache !== '' && { cached: true }
+  }
+}
+
+/** Connections are reused within an upstream, so each cluster has its own. */
+export const clusterUpstreams = (routes: readonly Route[]): string =>
+  [...new Set(routes.flatMap(clustersOf).map(({ id }) => id))].map(id => `  upstream hive_cluster_${id} {
+    server 0.0.0.1;
+    balancer_by_lua_block { require('clusters').balance() }
+    keepalive 256;
+    keepalive_timeout 10s;
+  }
+`).join('')
+
+/** For a server, before its redirect to HTTPS. @param routes - those of its host */
+export const visitorLines = (routes: readonly Route[]): string => !routes.some(exchanges) ? ''
+  : `    set_by_lua_block $hive_visit { return require('visitors').check() }
+    location @hive_visitor { access_log off; content_by_lua_block { require('visitors').answer() } }
+`
+
+/** The call before the page of an error, in Lua; empty for none. */
+export const recoveryCall = (routes: readonly Route[]): string =>
+  routes.some(exchanges) ? "require('clusters').recover() " : ''
+
+/** The first call for a request, in Lua; empty for none. It gives the rate limit its `client`. */
+export const visitorCheck = (route: Route): string =>
+  exchanges(route) ? "local client = require('visitors').admit()" : ''
+
+/** The call that may send a request to another cluster, in Lua; empty for none. */
+export const clusterChoice = (route: Route): string => exchanges(route) ? "require('clusters').choose()" : ''
+
+/**
+ * For a route that takes no requests of other clusters. `lua/proxy.lua` refuses those that would reach an instance,
+ * but files and the cache need none: the sender's clients would read what only its balancer can reach.
+ */
+export function refusalLines (route: Route): readonly Line[] {
+  const { clusters = [], allow = [], directives, targets, cache } = route
+  const hasNetworks = allow.length > 0 || directives.some(line => isOneOf(line, /^(allow|deny)$/))
+  const hasContent = cache !== '' || targets.some(({ type }) => type === 'files')
+  const isNeeded = clusters.length > 0 || hasContent || (hasNetworks && !targets.every(isProxied))
+  return isNeeded && !exchanges(route) ? ['if ($http_x_hivemind_cluster) { return 421; }'] : []
+}
+
+/** For the location of the route. Anybody may name the client, since `visitorCheck` lets only a valid mark pass. */
+export const exchangeLines = (route: Route): readonly Line[] => !exchanges(route) ? [] : [
+  ['set_real_ip_from', '0.0.0.0/0'], ['set_real_ip_from', '::/0'], ['real_ip_header', MARK],
+  ['real_ip_recursive', 'off'], ['proxy_pass_header', 'X-Accel-Buffering'],
+  // A page of the route's own could fail again and again.
+  ...route.directives.some(line => isOneOf(line, /^error_page$/)) ? [] : [['recursive_error_pages', 'on'] as const]
+]
+
+/** They also apply on the way to another cluster. The route there does all the rest. */
+const CARRIED = /^(client_\w+|proxy_(read|send)_timeout|proxy_(request_)?buffering|send_timeout)$/
+
+/**
+ * The named locations of a route, by their names.
+ *
+ * @param own - the lines with which it sends requests to its instances
+ */
+export function namedLocations (route: Route, own: readonly Line[]): ReadonlyArray<readonly [string, readonly Line[]]> {
+  const clusters = exchanges(route) ? clustersOf(route) : []
+  const carried = own.filter(line => isOneOf(line, CARRIED))
+  return clusters.length === 0 ? [] : [
+    // The path of a request that comes back has been replaced already.
+    [hereName(route), own.filter(line => !replacesPath(line))],
+    ...clusters.map(cluster => [awayName(route, cluster), [...carried, ...awayLines(route, cluster)]] as const)
+  ]
+}
+
+const awayLines = (route: Route, { id, secure, host }: Cluster): readonly Line[] => [
+  ...REQUEST_HEADERS, ['proxy_set_header', MARK, '$hive_mark'],
+  // Only this declares the variable, which Lua has set already.
+  ['set', '$hive_mark', '$hive_mark'],
+  ['proxy_hide_header', 'X-Request-Id'], ['add_header', 'X-Request-Id', '$hive_id', 'always'],
+  ...headerLines({ ...route, requestHeaders: [] }),
+  ['proxy_next_upstream', 'error'], ['proxy_intercept_errors', 'on'], ['recursive_error_pages', 'on'],
+  ['error_page', '421', '502', '504', errorLocation(errorHeaders(route))],
+  "log_by_lua_block { require('clusters').log() require('proxy').log() }",
+  ...secure ? secureConnection({ name: host }) : [],
+  ['proxy_pass', `${secure ? 'https' : 'http'}://hive_cluster_${id}$request_uri`]
+]

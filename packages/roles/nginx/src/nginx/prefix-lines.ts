@@ -1,0 +1,40 @@
+/**
+ * The lines of `nginx.conf` for a target with a path of its own, called its base. The base replaces the path of the
+ * route: with the route `/api` and the target `service:shop/v2`, `/api/orders` becomes `/v2/orders`. See
+ * `lua/prefix.lua`. Pure.
+ */
+import type { Line } from '../routes/directive.ts'
+import { depthOf, prefixPattern } from '../routes/match.ts'
+import type { Route } from '../routes/route.ts'
+import { isProxied } from '../routes/target.ts'
+
+/** Buckets have rules of their own. */
+const baseOf = ({ targets: [target] }: Route): string | null =>
+  target !== undefined && isProxied(target) && target.type !== 'bucket' ? target.base : null
+
+/** nginx takes no variable for the path with gRPC, or beside `proxy_redirect default`. */
+const keepsSpelling = (route: Route): boolean => baseOf(route) !== null && route.protocol !== 'grpc' &&
+  !route.directives.some(([name, value]) => name === 'proxy_redirect' && value === 'default')
+
+/** What follows the upstream in `proxy_pass`. Without it, nginx would send the decoded path, encoded anew. */
+export const targetVariable = (route: Route): string => keepsSpelling(route) ? '$hive_target' : ''
+
+const SET_TARGET = 'set $hive_prefix ""; set_by_lua_block $hive_target'
+
+/** The path of the route itself becomes the base without a further slash. Directives find the new path in `$uri`. */
+export function prefixLines (route: Route): readonly Line[] {
+  const [base, pattern] = [baseOf(route), prefixPattern(route.path)]
+  return base === null ? [] : [
+    ...keepsSpelling(route) ? [`${SET_TARGET} { return require('prefix').target('${base}', ${depthOf(route)}) }`] : [],
+    ['rewrite', `^${pattern}$`, base, 'break'],
+    ['rewrite', `^${pattern}/([\\s\\S]*)$`, `${base.replace(/\/$/, '')}/$1`, 'break']
+  ]
+}
+
+export const replacesPath = (line: Line): boolean =>
+  typeof line === 'string' ? line.startsWith(SET_TARGET) : line[0] === 'rewrite'
+
+/** The call that corrects redirects, in Lua; empty if there is no base, or the route has rules of its own. */
+export const prefixFilter = (route: Route): string =>
+  !keepsSpelling(route) || route.directives.some(([name]) => name === 'proxy_redirect') ? ''
+    : `require('prefix').restore('${baseOf(route)?.replace(/\/$/, '')}')`

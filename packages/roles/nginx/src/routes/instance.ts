@@ -1,0 +1,34 @@
+/**
+ * An instance is one address to which nginx sends requests, and a pool is the list of instances behind a target. Pure.
+ */
+import type { Endpoint } from '@hivemind/system'
+import { hostText } from './target.ts'
+
+/** An instance as the balancer uses it. */
+export interface Instance {
+  /** Address and port: one process has one id, whatever pools it is in. */
+  readonly id: string
+  /** As nginx takes it: an IPv6 address in brackets. */
+  readonly address: string
+  readonly port: number
+  /** Its node, or the name of a server outside the cluster. */
+  readonly node: string
+  /** What groups know it by, if a route to its service has any. */
+  readonly name?: string
+  readonly tags?: readonly string[]
+  /** It takes datagrams, so no connection shows whether it works. */
+  readonly udp?: true
+}
+
+/** Instances by the name of their pool. */
+export type Pools = Readonly<Record<string, readonly Instance[]>>
+
+export function instanceAt (host: string, port: number, node: string): Instance {
+  const address = hostText(host)
+  return { id: `${address}:${port}`, address, port, node }
+}
+
+export const socketAt = (path: string, node: string): Instance =>
+  ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
+
+export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })

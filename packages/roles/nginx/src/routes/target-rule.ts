@@ -1,0 +1,80 @@
+/**
+ * The target rule keeps operators from pointing a route or shadow at a closed address. Closed addresses are those that
+ * only the balancer can reach, such as its loopback interface; `closedRangeOf` lists them. Admins may use them. Pure.
+ *
+ * The log does not say who has written a resource. So the targets of an admin are listed in the field `adminTargets`,
+ * which operators cannot write, and all other targets count as an operator's.
+ */
+import { type AdminNetwork, closedRangeOf, permissionAdvice } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import type { Endpoint } from '@hivemind/system'
+import { clustersOf } from './clusters.ts'
+import { canonicalAddress, serverId } from './target.ts'
+import type { Route } from './route.ts'
+
+/** A capability. The log lists it once the role has a manifest with `adminTargets`. */
+export const TARGET_RULE = 'nginx.target-rule/1'
+
+export interface TargetRule {
+  /** The setting `tcpPermitted`. */
+  readonly permitted: readonly string[]
+  readonly networks: readonly AdminNetwork[]
+  /** What is still of an earlier release, so that `adminTargets` cannot be written; null for nothing. */
+  readonly behind: 'manifest' | 'balancers' | null
+}
+
+/** A server with the entry of `to` or `clusters` that names it. */
+export interface NamedServer extends Endpoint { readonly text: string, readonly isExempt?: boolean }
+
+export const permitFor = ({ host, port }: Endpoint): string =>
+  `tcp://${serverId({ host: canonicalAddress(host), port })}`
+
+/** Why an operator must not have a balancer connect to an address; null if anybody may, and for a name. */
+export function closedProblem (at: Endpoint, { permitted, networks }: TargetRule): string | null {
+  const closed = closedRangeOf(at.host, networks)
+  return closed === undefined || permitted.includes(permitFor(at)) ? null : `${at.host} is ${closed.what}`
+}
+
+export const refusalText = (problem: string, at: Endpoint): string => `${problem}: ${permissionAdvice(permitFor(at))}`
+
+export type Targets = Pick<Route, 'to' | 'targets' | 'clusters' | 'adminTargets' | 'inheritedTargets'>
+
+/** The servers, buckets and other clusters of a route, or the servers of a shadow. */
+export const serversOf = (one: Targets): readonly NamedServer[] => [
+  ...one.targets.flatMap((target, at) => 'host' in target ? [{ ...target, text: one.to[at] ?? '' }] : []),
+  ...clustersOf(one).map(cluster => ({ ...cluster, text: cluster.url }))
+]
+
+/** Those that a write adds, and that no admin has chosen. What is there already does not stop other changes. */
+export function addedServers (after: Targets, before: Targets | undefined): readonly NamedServer[] {
+  const present = before === undefined ? [] : serversOf(before).map(({ text }) => text)
+  return serversOf(after).filter(({ text, isExempt }) => isExempt !== true && !present.includes(text))
+}
+
+/** Why a write needs a permit, unless an admin chooses its targets. Names are checked when they are used. */
+export function writeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
+  for (const server of rule.behind === null ? addedServers(after, before) : []) {
+    const problem = closedProblem(server, rule)
+    if (problem !== null) return refusalText(problem, server)
+  }
+  return null
+}
+
+type Definition = ResourceRow['definition']
+
+/**
+ * The definition of a route or shadow whose lists of targets have no entry that is gone.
+ *
+ * @param chosen - entries that an admin has just named
+ */
+export function withChosenTargets (definition: Definition, route: Targets, chosen: readonly string[]): Definition {
+  const { adminTargets: _admin, inheritedTargets: _inherited, ...rest } = definition
+  const texts = [...new Set(serversOf(route).map(({ text }) => text))]
+  const adminTargets = texts.filter(text => route.adminTargets?.includes(text) === true || chosen.includes(text))
+  const inheritedTargets = texts.filter(text => route.inheritedTargets?.includes(text) && !adminTargets.includes(text))
+  return {
+    ...rest,
+    ...(adminTargets.length > 0 && { adminTargets }),
+    ...(inheritedTargets.length > 0 && { inheritedTargets })
+  }
+}

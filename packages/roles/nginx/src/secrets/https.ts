@@ -1,0 +1,146 @@
+/**
+ * Prepares HTTPS on this node: reads the keys of the certificates from their secrets, and sends them to nginx, which
+ * needs no reload for them. They are also written to a file that only the role's account can read, so that nginx can
+ * start with them while no voter can be reached.
+ */
+import type { ProxyContext } from '../view.ts'
+import type { TlsSettings } from '../nginx/config-text.ts'
+import { type Config, httpsPortOf } from '../config.ts'
+import { existsSync, readFileSync } from 'node:fs'
+import { replaceFileSync, runSync } from '@hivemind/system'
+import { FILES } from '../files.ts'
+import { X509Certificate } from 'node:crypto'
+import { askNginx } from '../control/client.ts'
+import { byName, type Certificate, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
+
+/** A voter may be reachable again, or a port free. */
+const RETRY_MS = 10_000
+
+export class Https {
+  readonly #sender = new CertificateSender()
+  #listenerProblem = ''
+  #hasAll = false
+  #index = 0
+
+  /** What does not work, for `hivemind role show`; empty for nothing. */
+  get problem (): string { return this.#listenerProblem || this.#sender.problem }
+
+  /** What nginx has: the log index of the certificates that it knows. */
+  get facts (): { readonly index: number } { return { index: this.#index } }
+
+  /** After a restart of nginx, which has read the certificates from its file. */
+  forget (): void { this.#sender.forget() }
+
+  /**
+   * Send certificates to nginx.
+   *
+   * @param listen - the addresses with the port, or why there are none; null without certificates
+   * @returns what the configuration needs for HTTPS; null without certificates
+   */
+  async prepare (context: ProxyContext, listen: readonly string[] | string | null): Promise<TlsSettings | null> {
+    this.#hasAll = await this.#sender.send(context)
+    const prepared = listen === null ? null : prepareTls(context.config, listen)
+    this.#listenerProblem = typeof prepared === 'string' ? prepared : ''
+    if (prepared === null) return null
+    if (this.problem !== '') context.again(Date.now() + RETRY_MS)
+    return typeof prepared === 'string' ? { listen: [], port: httpsPortOf(context.config) } : prepared
+  }
+
+  /** nginx has loaded a configuration, and the certificates of a view. */
+  loaded ({ certificatesIndex }: ProxyContext['view']): void { if (this.#hasAll) this.#index = certificatesIndex }
+}
+
+const DEFAULT_NAME = 'no certificate for this name'
+
+/**
+ * @param listen - the addresses with the port, or why there are none
+ * @returns the settings, or why HTTPS cannot be used on this node
+ */
+function prepareTls (config: Config, listen: readonly string[] | string): TlsSettings | string {
+  if (typeof listen === 'string') return `no HTTPS: ${listen}; the setting "httpsPort" has another port`
+  try {
+    createDefaultCertificate()
+  } catch (error) { return `no HTTPS: openssl fails: ${(error as Error).message}` }
+  return { listen, port: httpsPortOf(config) }
+}
+
+/** nginx needs one for clients that ask for no name, or for one without a certificate. */
+export function createDefaultCertificate (): void {
+  if (existsSync(FILES.defaultCertificate)) return
+  runSync('openssl', [
+    'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '7300',
+    '-subj', `/CN=${DEFAULT_NAME}`, '-keyout', FILES.defaultKey, '-out', FILES.defaultCertificate
+  ])
+}
+
+/** Secrets that are read at a time. */
+const READS_MAX = 8
+
+interface Saved { readonly keys?: ReadonlyArray<readonly [secret: string, pair: KeyPair]> }
+
+export class CertificateSender {
+  readonly #keys = new Map<string, KeyPair>(readSavedKeys())
+  #sent = ''
+  /** Why nginx has not got all certificates; empty when it has. */
+  problem = ''
+
+  /** After a restart of nginx, which has read the file. */
+  forget (): void { this.#sent = '' }
+
+  /**
+   * A failure is only a `problem`: routes work without certificates.
+   *
+   * @returns whether nginx has what was sent, or reads it when it starts
+   */
+  async send (
+    { view: { certificates }, config: { defaultCertificate }, secret }: Pick<ProxyContext, 'view' | 'config' | 'secret'>
+  ): Promise<boolean> {
+    await this.#readKeys(certificates, secret)
+    const named = byName(certificates, this.#keys, Date.now())
+    const fallback = defaultCertificate === undefined ? undefined : fingerprintFor(defaultCertificate, named)
+    if (defaultCertificate !== undefined && fallback === undefined)
+      this.problem ||= `there is no certificate for ${defaultCertificate}, which the setting "defaultCertificate" names`
+    const text = JSON.stringify({ ...named, default: fallback, keys: [...this.#keys] })
+    if (text === this.#sent) return true
+    replaceFileSync(FILES.certificates, text)
+    try {
+      const { status, text: answer } = await askNginx('PUT', '/certificates', text)
+      if (status !== 200) throw new Error(answer.slice(0, 200))
+      this.#sent = text
+      return true
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException
+      if (code === 'ENOENT' || code === 'ECONNREFUSED') return true // It does not run.
+      this.problem = `nginx did not store the certificates: ${message}`
+      return false
+    }
+  }
+
+  /** A key that cannot be read now stays as it was. */
+  async #readKeys (certificates: readonly Certificate[], secret: ProxyContext['secret']): Promise<void> {
+    const used = certificates.filter(one => one.secret !== '')
+    for (const name of this.#keys.keys()) if (!used.some(one => one.secret === name)) this.#keys.delete(name)
+    const changed = used.filter(one => this.#keys.get(one.secret)?.fingerprint !== one.fingerprint)
+    this.problem = ''
+    for (let at = 0; at < changed.length; at += READS_MAX) {
+      await Promise.all(changed.slice(at, at + READS_MAX).map(async ({ name, secret: key }) => {
+        try {
+          const pem = await secret(key)
+          this.#keys.set(key, { fingerprint: fingerprintOf(pem), pem })
+        } catch (error) { this.problem = `the key of certificate ${name} cannot be read: ${(error as Error).message}` }
+      }))
+    }
+  }
+}
+
+/** Of the first certificate, as its resource has it. */
+function fingerprintOf (pem: string): string {
+  const certificate = new X509Certificate(pem.slice(pem.indexOf('-----BEGIN CERTIFICATE-----')))
+  return certificate.fingerprint256.replaceAll(':', '').toLowerCase()
+}
+
+function readSavedKeys (): NonNullable<Saved['keys']> {
+  try {
+    return (JSON.parse(readFileSync(FILES.certificates, 'utf8')) as Saved).keys ?? []
+  } catch { return [] }
+}

@@ -1,0 +1,75 @@
+/**
+ * Writes the users of routes with `--auth` from their secrets to files, as lines `NAME:HASH` in the format of
+ * `htpasswd`. nginx reads the file for each request, so a change needs no reload, and logins work while no voter can be
+ * reached. Without its file, a route admits nobody.
+ */
+import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
+import { letWorkersEnter } from '../nginx/directory.ts'
+import { FILES } from '../files.ts'
+import type { ProxyContext } from '../view.ts'
+
+/** A voter may be reachable again. */
+const RETRY_MS = 10_000
+/** Somebody has taken the users away, and they must not stay. */
+const WITHDRAWN = ['HIVE_SECRET_UNKNOWN', 'HIVE_SECRET_DENIED']
+
+/** @returns the lines for nginx @throws with what is wrong, never with a password */
+export async function readUsers (name: string, { secret }: Pick<ProxyContext, 'secret'>): Promise<string> {
+  const text = await secret(name)
+  try {
+    return parseUsers(text)
+  } catch (error) { throw new Error(`secret ${name}: ${(error as Error).message}`) }
+}
+
+/** A secret that cannot be read now keeps its file. @returns why secrets cannot be read, by their names */
+export async function writeUserFiles (
+  context: Pick<ProxyContext, 'secret' | 'again'> & { readonly view: Pick<ProxyContext['view'], 'routes'> }
+): Promise<ReadonlyMap<string, string>> {
+  const names = new Set(context.view.routes.flatMap(({ auth }) => auth || []))
+  const problems = new Map<string, string>()
+  for (const name of existsSync(FILES.users) ? readdirSync(FILES.users) : [])
+    if (!names.has(name)) rmSync(join(FILES.users, name), { force: true })
+  await Promise.all([...names].map(async name => {
+    try {
+      writeUsers(name, await readUsers(name, context))
+    } catch (error) {
+      const { code = '', message } = error as Error & { readonly code?: string }
+      if (WITHDRAWN.includes(code)) rmSync(join(FILES.users, name), { force: true })
+      const effect = existsSync(join(FILES.users, name)) ? 'keep the users from before' : 'admit nobody'
+      problems.set(name, `routes with --auth ${name} ${effect}: ${message}`)
+      context.again(Date.now() + RETRY_MS)
+    }
+  }))
+  return problems
+}
+
+function writeUsers (name: string, lines: string): void {
+  const path = join(FILES.users, name)
+  if (existsSync(path) && readFileSync(path, 'utf8') === lines) return
+  mkdirSync(FILES.users, { recursive: true, mode: 0o700 })
+  if (process.getuid?.() === 0) letWorkersEnter(FILES.users)
+  // Workers must be able to read it as soon as it has its name.
+  const written = `${path}~`
+  replaceFileSync(written, lines, { mode: 0o640 })
+  chownSync(written, -1, statSync(FILES.users).gid)
+  renameSync(written, path)
+}
+
+/** bcrypt, MD5 of Apache and of crypt(3), SHA-256 and SHA-512 of crypt(3), yescrypt, and SHA-1. */
+const HASH = /^(\$(2[aby]|apr1|1|5|6|y)\$[\w./$=]{20,200}|\{S?SHA\}[\w+/=]{28,200})$/
+
+/** @returns the lines as nginx reads them @throws {SyntaxError} with the number of a line, never with its text */
+export function parseUsers (text: string): string {
+  const users = text.replace(/^\uFEFF/, '').split(/\r\n?|\n/).flatMap((raw, at) => {
+    const line = raw.trim()
+    if (line === '' || line.startsWith('#')) return []
+    const [name = '', hash = ''] = line.split(':')
+    if (name === '' || /\p{Cc}/u.test(name) || !HASH.test(hash))
+      throw new SyntaxError(`line ${at + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`)
+    return [`${name}:${hash}\n`]
+  })
+  if (users.length === 0) throw new SyntaxError('it has no users; expected lines as "htpasswd -nB NAME" writes them')
+  return users.join('')
+}

@@ -1,9 +1,0 @@
-/** The CPU load that a balancer reports. */
-import t from 'tap'
-import { CpuLoad } from '../src/monitoring/cpu-load.ts'
-
-t.test('it is the average of the last half minute', async t => {
-  const load = new CpuLoad()
-  const percents = [0, 15, 15, 15].map((idle, at) => load.percent({ idle, all: 15 * at }, 15_000 * at))
-  t.same(percents, [null, 0, 50, 100])
-})

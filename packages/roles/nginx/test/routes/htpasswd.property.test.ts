@@ -1,0 +1,33 @@
+/** Files of users as people save them: nginx gets the same lines, or the error names a line and no password. */
+import fc from 'fast-check'
+import t from 'tap'
+import { parseUsers } from '../../src/secrets/user-files.ts'
+
+const OPTIONS = { seed: 1, numRuns: 200 }
+const user = fc
+  .tuple(
+    fc.stringMatching(/^[a-zü][\w@.]{0,8}$/),
+    fc.constantFrom('$2y$05$', '$apr1$', '$6$'),
+    fc.stringMatching(/^[\w./]{30}$/)
+  )
+  .map(([name, form, hash]) => `${name}:${form}${hash}`)
+
+t.test('line ends, a byte order mark, comments and blank lines change nothing', async t => {
+  fc.assert(fc.property(
+    fc.array(user, { minLength: 1 }), fc.constantFrom('\n', '\r\n', '\r', ' \n\n# x\n'), fc.constantFrom('', '\uFEFF'),
+    (users, end, start) => parseUsers(start + users.join(end)) === `${users.join('\n')}\n`
+  ), OPTIONS)
+  t.pass()
+})
+
+t.test('a password in place of a hash is refused, and not shown', async t => {
+  fc.assert(fc.property(fc.array(user), fc.stringMatching(/^[A-Z0-9]{6,40}$/), (users, password) => {
+    try {
+      return parseUsers([...users, `ann:${password}`].join('\n')) === ''
+    } catch (error) {
+      const { message } = error as Error
+      return message.startsWith(`line ${users.length + 1}:`) && !message.includes(password)
+    }
+  }), OPTIONS)
+  t.throws(() => parseUsers('\n'), /no users/)
+})
