@@ -47,6 +47,7 @@ export interface FormerLease {
 export const freeAt = ({ seenMs, answer }: FormerLease): number =>
   Math.min(seenMs, answer === null ? Infinity : answer.atMs - answer.silentMs) + LEASE_MS + MARGIN_MS
 
+/** What one node knows about an address when it decides. */
 export interface Observation {
   readonly self: string
   readonly address: Pick<Address, 'holder' | 'former' | 'moveTo'>

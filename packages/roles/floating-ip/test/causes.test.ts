@@ -20,7 +20,7 @@ function groundsFor (held: object, a: Partial<MemberRow> = {}, state = 'ready') 
   return address && explainChange(address, { holder: 'Nb', reason: 'a was lost' })
 }
 
-t.test('a move follows from an order, or from what has taken its holder away', async t => {
+t.test('the cause of a move is an order, or the entry that has taken the holder away', async t => {
   t.strictSame(groundsFor({}), { cause: undefined, reason: 'b gets it, because a was lost' }, 'silence is measured')
   t.equal(groundsFor({ holder: '' })?.cause, 5, 'it is new')
   t.equal(groundsFor({ moveTo: 'Nb' })?.cause, 5, 'somebody moves it')

@@ -41,7 +41,7 @@ const TABLE: ReadonlyArray<readonly [what: string, Observation, Decision]> = [
 
 for (const [what, situation, decision] of TABLE) t.test(what, async t => { t.same(decide(situation), decision) })
 
-t.test('who may still have an address that is taken', async t => {
+t.test('a takeover records which nodes may still have the address', async t => {
   t.equal(formerAfterTake({ holder: '', former: '' }), '', 'nobody')
   t.equal(formerAfterTake({ holder: 'b', former: '' }), 'b')
   t.equal(formerAfterTake({ holder: 'b', former: 'c' }), ANYBODY, 'b was waiting for c')

@@ -63,7 +63,7 @@ for (const name of FAKED) {
     )
   })
 
-  t.test(`${name}: an image is known or not, and an error says neither`, async t => {
+  t.test(`${name}: hasImage tells whether an image exists, and throws if the request fails`, async t => {
     await using fake = await new FakeProvider(name).listen()
     const { hasImage = async () => false } = await open(fake)
     t.same(await Promise.all(['2136', '7', 'debian-7'].map(hasImage)), [true, false, false])

@@ -46,7 +46,7 @@ export class Model {
   /** The node that has it. */
   get parent (): Node | undefined { return this.nodes.find(({ id }) => id === this.vm.parent) }
 
-  /** Of the log that has this state. */
+  /** The lineage of the log that contains this state. */
   lineageOf (_vm: Vm): string { return '' }
   /** Whether a node carries out what its log says. */
   follows (_node: Node): boolean { return true }
@@ -94,7 +94,7 @@ export class Model {
     node.isOff = this.#random() < 0.5
   }
 
-  /** Its write is refused if it has not seen the newest log. */
+  /** Run `placement` once. It always sees the newest log, because the log would refuse its write otherwise. */
   place (): void {
     const { vm } = this
     const hosts = this.#hosts()

@@ -34,7 +34,7 @@ export function turn (model: Model, random: Random): void {
   if (node !== undefined) model.advance(node)
 }
 
-/** Mostly nothing. */
+/** Inject a random order or fault. Most calls do nothing. */
 export function disturb (model: Model, random: Random): void {
   const node = model.nodes[Math.floor(random() * 3)]
   const chance = random()

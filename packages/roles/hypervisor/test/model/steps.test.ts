@@ -38,7 +38,7 @@ function run (seed: number): Model {
   return model
 }
 
-t.test('a guest runs once, with the newest data', async t => {
+t.test('a guest runs on one node at a time, and with the newest data', async t => {
   let moves = 0
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
     const { problems, trace, vm } = run(seed)

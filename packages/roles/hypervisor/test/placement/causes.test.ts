@@ -2,11 +2,11 @@
 import t from 'tap'
 import { Cluster } from './placement-cluster.ts'
 
-/** The writes since one of them, as `NAME CAUSE: REASON`. */
+/** The writes from a given position on, as `NAME CAUSE: REASON`. */
 const writesOf = ({ role }: Cluster, from: number): readonly string[] =>
   role.written.slice(from).map(({ fact, cause, reason }) => `${Object(fact.body).name} ${cause}: ${reason}`)
 
-t.test('guests follow from their own orders, a drain, or what their node has seen', async t => {
+t.test('a revision names the order or drain that has caused it, and no cause for a report of a node', async t => {
   const cluster = new Cluster()
   t.teardown(() => cluster.role.stop())
   const guest = (name: string, changedIndex: number) => ({

@@ -18,7 +18,7 @@ async function clusterWithGuests (t: Test): Promise<Cluster> {
   return cluster
 }
 
-t.test('what does not exist has exit code 5, and the error code of 0.1.1', async t => {
+t.test('an unknown object gives exit code 5, and the error code of 0.1.1', async t => {
   const { role } = await clusterWithGuests(t)
   for (const [ask, input] of [
     ['vm-show', { name: 'none' }], ['vm-undefine', { names: ['none*'] }], ['vm-locate', { name: 'none' }],

@@ -54,7 +54,7 @@ async function until (holds: (fact: GuestFact) => boolean, id = 'v1'): Promise<G
 
 const pid = (): string => readFileSync(join(directory, 'guests', 'V1', 'pid'), 'utf8').split(' ')[0] ?? ''
 
-t.test('disks that other nodes have, too, are not used before this one knows that it has the guest', async t => {
+t.test('a node uses shared disks only once it knows that the guest is assigned to it', async t => {
   await node.degrade(true)
   node.grant()
   node.apply({ resources: [{ ...row, id: 'V0', definition: { ...row.definition, storage: 'san' } }] })
@@ -75,7 +75,7 @@ t.test('a guest is installed, started, and found again after a crash of the role
   t.equal(pid(), first)
 })
 
-t.test('a new run restarts it, and a guest that ends by itself is reported', async t => {
+t.test('a new run restarts the guest, and a guest that ends by itself is reported', async t => {
   const first = pid()
   ordered({ run: 2 })
   await until(({ state, run }) => state === 'running' && run === 2)
@@ -105,7 +105,7 @@ t.test('a guest keeps the image that its disks need, also when its name is gone'
   t.equal(readFileSync(join(directory, 'guests/V1/started-with'), 'utf8'), join(directory, 'images', sha256))
 })
 
-t.test('a complaint ends with its cause, also if the next step takes long', async t => {
+t.test('a problem is cleared when its cause ends, even if the next step takes long', async t => {
   const slow = join(directory, 'slow')
   const goesOn = async (install: number): Promise<void> => {
     t.match(await until(({ problem }) => problem === ''), { state: 'installing', install: 0 })

@@ -1,6 +1,6 @@
 /**
- * The role `hypervisor` for tests of `placement` with thousands of guests: it has none, and says at once that all is as
- * ordered.
+ * A stub of the role `hypervisor`, for measuring `placement` with thousands of guests. It runs nothing, and reports at
+ * once that every guest is in its desired state.
  */
 import { defineRole, type ResourceRow, trackResources } from '@hivemind/role'
 import * as z from 'zod'

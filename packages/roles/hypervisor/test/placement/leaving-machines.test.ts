@@ -8,7 +8,7 @@ function setMachine ({ role }: Cluster, name: string, state: string): void {
   role.apply({ resources: [...role.resources, machine] })
 }
 
-t.test('a guest neither starts there, nor is it sent there', async t => {
+t.test('no guest starts on a machine that is being deleted, or moves there', async t => {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
   for (const [name, state] of Object.entries({ a: 'draining', b: 'deleting', c: 'ready' }))
@@ -19,7 +19,7 @@ t.test('a guest neither starts there, nor is it sent there', async t => {
   await t.rejects(cluster.run('migrate', { names: ['db'], to: 'b' }), /its machine is being deleted/)
 })
 
-t.test('a move that has begun is given up, although the other node has everything', async t => {
+t.test('a move to a machine that is being deleted is given up, even after a complete transfer', async t => {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
   await cluster.run('define', { name: 'db', hint: 'a' })

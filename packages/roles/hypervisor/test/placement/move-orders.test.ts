@@ -8,7 +8,11 @@ import { Cluster } from './placement-cluster.ts'
 
 const web = { names: ['web'] }
 
-/** A guest on `a` that is to move to `b`, which says this about it. */
+/**
+ * A guest that is moving from `a` to `b`.
+ *
+ * @param said - what `b` reports about it
+ */
 async function moving (said: object): Promise<Cluster> {
   const cluster = new Cluster()
   await cluster.run('define', { name: 'web', hint: 'a' })
@@ -50,7 +54,7 @@ t.test('a move that has failed is forgotten after ten minutes', async t => {
   t.equal(revise(2), null, 'another failure')
 })
 
-t.test('guests come back a few at a time, and new orders do not wait for them', async t => {
+t.test('after a power cut, guests start a few at a time, and new orders do not wait for them', async t => {
   const ids = ['a', 'b', 'c', 'd', 'e']
   const pace = new StartPace(ids.map(id => ({ id, definition: { run: 3 } })), 2, 0)
   const starting = (nowMs: number, some: readonly string[], run = 3): string =>

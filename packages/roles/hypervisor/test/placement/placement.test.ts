@@ -29,7 +29,7 @@ t.test('a guest is defined, started on the best node, moved, and removed', async
   t.same(cluster.rows, [])
 })
 
-t.test('what deletes data needs the names again', async t => {
+t.test('a command that deletes data needs the names of the guests repeated', async t => {
   await cluster.run('define', { name: 'db' })
   await cluster.run('start', { names: ['db'] })
   await t.rejects(cluster.run('provision', { names: ['db'] }), /repeat the names: .* --name db/)
@@ -70,7 +70,7 @@ t.test('a guest of an unreachable node is unknown, and a drained node gets rid o
   t.match(await cluster.run('list', { name: 's-1' }), [{ state: 'running' }])
 })
 
-t.test('a guest with disks has to be installed from another image', async t => {
+t.test('a guest with disks uses another image only after it is installed again', async t => {
   const definition = { sha256: 'ab'.repeat(32), bytes: 1, format: 'raw' }
   const image = { id: 'I1', kind: 'image', name: 'new', definition, tags: {}, parent: '', keys: [], version: 1 }
   cluster.role.apply({ resources: [...cluster.role.resources, image] })
@@ -164,7 +164,7 @@ t.test('a task gives its order once', async t => {
   t.equal(cluster.vm('s-2').run, run + 1)
 })
 
-t.test('a guest without a resource gets it again', async t => {
+t.test('a running guest without a resource is adopted', async t => {
   await cluster.role.ask('network-add', { name: 'lan', subnet: '10.0.0.0/24' })
   const networks = [{ network: 'lan', address: '10.0.0.9', mac: '02:00:00:00:00:09' }]
   const definition = { memoryMiB: 128, networks, moveTo: 'b', hint: 'b' }

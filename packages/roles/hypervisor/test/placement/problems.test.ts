@@ -48,7 +48,7 @@ t.test('a guest that keeps crashing has a problem until it is stable, or gets an
   t.equal(restarts.problemOf(VM, 720_000), '')
 })
 
-t.test('progress is no failure', async t => {
+t.test('a report of progress does not count as a failure', async t => {
   const report = new GuestReport('R1', { log: () => {}, changed: () => {} })
   report.publish(NO_FACT)
   report.show('fetches its image: 20 %')

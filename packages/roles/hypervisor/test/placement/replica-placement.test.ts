@@ -135,7 +135,7 @@ t.test('a job that hangs can be stopped, and not started again', async t => {
   await t.rejects(cluster.run('start', { names: ['job'] }), { message: /is a replica/ })
 })
 
-t.test('what a node says about its guests brings it no replica, and so no secret', async t => {
+t.test('a node cannot get a replica or its secret by reporting that it has the replica', async t => {
   const cluster = new Replicas()
   const kept = {
     id: 'x', name: 'x', why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0
@@ -154,7 +154,7 @@ t.test('what a node says about its guests brings it no replica, and so no secret
   t.notMatch(JSON.stringify(cluster.vm('y')), /secret|replica/)
 })
 
-t.test('no node gets a guest by its own word, or with volumes of other nodes or parts of an application', async t => {
+t.test('a node cannot force an adoption, or gain foreign volumes or parts of an application by one', async t => {
   const cluster = new Replicas({ adopts: true })
   for (const [at, name] of ['shop', 'lan'].entries())
     await cluster.role.ask('network-add', { name, subnet: `10.2${at}.0.0/24` })

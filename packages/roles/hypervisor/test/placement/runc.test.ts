@@ -1,4 +1,4 @@
-/** What is known against a runc, and for whom that is a problem. */
+/** The known container escapes of each runc version, and when they are reported as a problem. */
 import { chmodSync } from 'node:fs'
 import t from 'tap'
 import { escapesOf } from '../../src/hypervisor/drivers/container/runc/escapes.ts'
@@ -6,7 +6,7 @@ import { RuncProgram } from '../../src/hypervisor/drivers/container/runc/program
 import { runcProblems, runcWarnings } from '../../src/placement/security-warnings.ts'
 import type { PlacementView } from '../../src/placement/view.ts'
 
-t.test('each line of releases has a fix from its own version on', async t => {
+t.test('each release line of runc is safe from its own fixed version on', async t => {
   const counts = {
     '1.0.0~rc93+ds1': 4, '1.1.5+ds1': 4, '1.1.12': 3, '1.1.15+ds1': 3, '1.2.7': 3, '1.2.8': 0, '1.2.10': 0, '1.3.0': 3,
     '1.3.3-0ubuntu1~24.04.2': 0, '1.4.0-rc.2': 3, '1.4.0-rc.3': 0, '1.4.0': 0, '1.10.0': 0, '2.0.0': 0
@@ -14,11 +14,11 @@ t.test('each line of releases has a fix from its own version on', async t => {
   t.same(Object.fromEntries(Object.keys(counts).map(version => [version, escapesOf(version).length])), counts)
 })
 
-t.test('a fix that a distribution has taken over counts', async t => {
+t.test('a fix that a distribution has backported counts', async t => {
   t.same(escapesOf('1.1.5+ds1', '* Fixes CVE-2024-21626, CVE-2025-31133 and CVE-2025-52565.'), ['CVE-2025-52881'])
 })
 
-t.test('it is a problem while a person, a valid token or a group of single sign-on is an operator', async t => {
+t.test('a vulnerable runc is a problem while a person, a valid token or a sign-on group is an operator', async t => {
   const hosts = new Map([['N1', { name: 'a', offer: { runc: { version: '1.1.5', escapes: ['CVE-2025-31133'] } } }]])
   const isProblem = (kind: string, definition: object): boolean =>
     runcProblems({ hosts, rows: new Map([['R1', { kind, definition }]]) } as unknown as PlacementView, 100).length === 1

@@ -168,7 +168,7 @@ export function planCompaction (
   return { sums: writes, removals: gone.map(removalOf) }
 }
 
-export function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
+function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
   const sums = new Map<string, number>()
   for (const days of all) for (const [day, bytes] of Object.entries(days)) sums.set(day, (sums.get(day) ?? 0) + bytes)
   return Object.fromEntries(sums)

@@ -159,6 +159,7 @@ class UsageTable implements LiveUsage {
     }
   }
 
+  /** Count the report of a node, unless it has grown faster than `ReportLimit` allows. */
   #admit (row: FeedRow): void {
     const { origin } = row
     const last = this.#last.get(origin)

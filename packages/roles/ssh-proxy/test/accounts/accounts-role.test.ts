@@ -17,7 +17,7 @@ const NOW = Date.parse('2030-01-15T12:00:00Z')
 const user = (over: Partial<User> = {}): User => ({ ...NEW_USER, id: 'R1', name: 'ada', quota: '1GB/month', ...over })
 const GB = 1_000_000_000
 
-t.test('a user is admitted unless a person, the expiry or the quota is against it', t => {
+t.test('a user is admitted unless disabled, expired or over the quota', t => {
   const decide = (over: Partial<User>, days: Readonly<Record<string, number>>) => isAdmitted(user(over), days, NOW)
   const used = { '2030-01-01': GB }
   t.same(decide({}, { '2030-01-01': GB - 1, '2029-12-31': GB }), { admitted: true })
@@ -95,7 +95,7 @@ t.test('the holder adds up what all nodes report, and suspends with the measurem
   t.match(await cluster.ask('user-usage'), [{ name: 'ada' }, { name: 'bob' }])
 })
 
-t.test('proxies report the sooner the less is left, and each report is checked at once', async t => {
+t.test('proxies report sooner as a quota runs out, and each report is checked at once', async t => {
   let now = NOW
   t.intercept(Date, 'now', { value: () => now })
   const cluster = harness(role)
@@ -139,7 +139,7 @@ t.test('a reset and a new user begin at zero, also after the node and the holder
   t.same(cluster.resources.filter(({ definition }) => definition['suspended']), [])
 })
 
-t.test('a node that reports more than it can carry blocks nobody before its time, and is named', async t => {
+t.test('an implausibly high report is held back, and its node is named in a problem', async t => {
   let now = NOW
   t.intercept(Date, 'now', { value: () => now })
   const cluster = harness(role, { config: { megabitsMax: 8 } }) // A megabyte a second.

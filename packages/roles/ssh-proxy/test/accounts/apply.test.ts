@@ -10,7 +10,7 @@ const USERS: readonly User[] = [
   { ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA] }, { ...NEW_USER, id: 'R2', name: 'bob', keys: [BOB] }
 ]
 
-/** Those who exist are at version 1. */
+/** Existing users are at version 1. */
 function refusalsOf (...orders: ReadonlyArray<readonly [name: string, version: number, keys: string[] | null]>) {
   return problemsOf(orders.map(([name, version, keys]) => {
     const user = USERS.find(one => one.name === name)

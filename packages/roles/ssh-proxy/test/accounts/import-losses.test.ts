@@ -69,7 +69,7 @@ t.test('from= stays with its key, and replaces the line without it', t => {
   t.end()
 })
 
-t.test('a date alone is said to end when it begins, and 24:00 includes it', t => {
+t.test('a date without a time gets a note that access ends as it begins, and 24:00 includes the day', t => {
   t.match(plan('name,expires\nada,25.12.2026').notes, [/when 2026-12-25 begins.*"2026-12-25 24:00"/])
   t.equal(expiryTime(parseExpiry('2026-12-25 24:00')), Date.parse('2026-12-26'))
   t.same(plan('name,expires\nada,2026-12-25 24:00').notes, [])

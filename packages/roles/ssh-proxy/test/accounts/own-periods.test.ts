@@ -21,7 +21,7 @@ t.test('only a month has a first day, and a short month begins on its last one',
     ['2029-12-31 2030-01-31', '2030-01-31 2030-02-28', '2030-02-28 2030-03-31'])
 })
 
-t.test('sums of days give the same usage as the days, also later', async t => {
+t.test('usage that is summed by period gives the same totals as daily usage, also on later days', async t => {
   fc.assert(fc.property(fc.integer({ min: 2, max: 31 }), fc.nat(1_500), fc.nat(40), (first, today, later) => {
     const { period = 'day' } = parseQuota(`1GB/month from ${first}`) ?? {}
     const now = Date.UTC(2030, 0, today)
@@ -41,7 +41,7 @@ t.test('the usage of a removed node outlives the calendar month, until the perio
   t.same([now, now + DAY_MS].map(time => planCompaction(saved, () => true, time, periods).removals.length), [0, 1])
 })
 
-t.test('a first day is refused until the upgrade is finished', async t => {
+t.test('a quota with a first day is refused until the upgrade is finished', async t => {
   const cluster = harness(role)
   t.teardown(() => cluster.stop())
   await cluster.apply({ capabilities: [] }).grant().settled()

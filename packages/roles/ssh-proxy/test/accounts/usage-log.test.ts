@@ -41,7 +41,7 @@ class Log {
   }
 }
 
-t.test('a node is saved seldom while it works, and at once when it is gone', t => {
+t.test('the usage of a node is saved rarely while it works, and at once when it is gone', t => {
   const log = new Log()
   const save = (bytes: number, state: CountingNode['state'], now: number): number =>
     log.save('n', new Map([['ada', moved(bytes)]]), state, now)
@@ -74,7 +74,7 @@ t.test('thousands of users fit, and each stays in one resource', t => {
 const USERS = ['ada', 'bob', 'cyd', '__proto__', 'constructor']
 type Moves = ReadonlyArray<readonly [user: string, bytes: number]>
 
-/** Nodes that are gone, and what all users have moved through them. */
+/** Nodes that are gone, and the traffic that all users have had on them. */
 class GoneNodes {
   readonly log = new Log()
   readonly #bytes = new Map(USERS.map(user => [user, 0]))

@@ -139,7 +139,7 @@ t.test('a year has four digits', t => {
   t.end()
 })
 
-t.test('any date and any quota is read again, and other text is an error', t => {
+t.test('a stored date or quota can be parsed again, and other text is an error', t => {
   const runs = { seed: 34, numRuns: 500 }
   const date = fc.date({ min: new Date('2000-01-01'), max: new Date('2999-12-31'), noInvalidDate: true })
   fc.assert(

@@ -54,7 +54,7 @@ restrict,port-forwarding,permitopen="git:22",permitopen="db:5432" ${bobKey} bob
   t.end()
 })
 
-t.test('after changes of single users, all get what a node that has just started decides', t => {
+t.test('an incremental update gives the same access as a full computation', t => {
   const expires = '2030-01-02'
   const changes: ReadonlyArray<readonly [at: number, over: Partial<User>, now?: number]> = [
     [0, { groups: ['dba'] }], [1, { enabled: false }], [1, { enabled: true }], [2, { expires }],

@@ -19,7 +19,7 @@ t.test('a key is read in every form that people paste', t => {
   t.end()
 })
 
-t.test('what is no public key is refused with the reason', t => {
+t.test('text that is not a public key is refused with the reason', t => {
   const cases: ReadonlyArray<readonly [string, RegExp]> = [
     ['', /there is no public key/],
     ['-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl', /private key, which nobody else may see/],

@@ -38,7 +38,7 @@ if (directory === undefined) {
     process.chdir(join(directory, name))
   }
 
-  t.test('users whose names are none of an account cause no edit', async t => {
+  t.test('a user whose name is invalid for an account causes no edit of passwd', async t => {
     work('a')
     const { ino, mtimeMs } = statSync('/etc/passwd')
     t.match(await syncAccounts(['7up', 'a'.repeat(33)]), {

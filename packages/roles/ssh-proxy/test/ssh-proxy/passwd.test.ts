@@ -9,7 +9,7 @@ admin:x:1000:1000:${OURS}:/:/bin/bash
 other:*:70000:65534:hivemind ssh-proxy other:/nonexistent:/usr/sbin/nologin
 `
 
-t.test('each user has an account without a shell, unless the name is taken or none of an account', t => {
+t.test('each user has an account without a shell, unless the name is taken or invalid', t => {
   const { passwd: edited, lastUid } = editAccounts(SYSTEM, OURS, ['ada', 'admin', 'other', '7up', 'bob'])
   t.equal(edited, `${SYSTEM}ada:*:70001:65534:${OURS}:/nonexistent:/usr/sbin/nologin
 bob:*:70002:65534:${OURS}:/nonexistent:/usr/sbin/nologin

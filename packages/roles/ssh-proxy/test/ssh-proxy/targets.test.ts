@@ -57,7 +57,7 @@ t.test('a range opens a closed address only if it lies within the closed range',
   t.end()
 })
 
-t.test('a wider target loses nothing', t => {
+t.test('widening a target withdraws no access', t => {
   for (const [earlier, now, lost] of [
     ['git:80', 'git:*', 0],
     ['*:80', '*:*', 0],

@@ -21,6 +21,7 @@ type NetworkView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' 
 export const guestsIn = ({ name }: Network, { vms }: NetworkView): readonly Vm[] =>
   [...vms.values()].filter(({ networks }) => networks.some(({ network }) => network === name))
 
+/** A network must not collide with other networks or with the nodes, and keeps its identity while guests use it. */
 export function checkNetwork (row: Checked, view: NetworkView): string | null {
   const network = readNetwork(row)
   if (typeof network === 'string') return network

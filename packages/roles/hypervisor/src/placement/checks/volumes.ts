@@ -45,6 +45,7 @@ function oldNodeProblem ({ hosts }: PlacementView): string | null {
   return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
 }
 
+/** Why a container cannot mount the volume of this name. A volume that does not exist yet is fine. */
 function mountProblem (vm: Vm, name: string, view: PlacementView): string | null {
   const volume = volumeResource(name, view)
   if (volume === undefined) return null

@@ -25,6 +25,7 @@ export function groupOf ({ id }: Pick<Vm, 'id'>, { vms }: Pick<View, 'vms'>): Gr
 export const namespaceOf = ({ replica }: Vm): string | undefined =>
   replica?.runtime?.networkOf === undefined ? undefined : `${replica.application}/${replica.runtime.networkOf}`
 
+/** The group of each id: the connected components of the graph of mounts and shared namespaces. */
 function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
   const volumes = new Map(vms.filter(isVolume).map(vm => [vm.name, vm]))
   const groups = new Map<string, Vm[]>()

@@ -67,6 +67,7 @@ function choose (copies: readonly KeptDisks[], all: readonly KeptDisks[]): KeptD
   return one
 }
 
+/** Prefer the node that uses the disks, then a reachable node, and then the node that has used them last. */
 const rank = (kept: KeptDisks): number =>
   4 * Number(isInUse(kept)) + 2 * Number(kept.host.reachable) + Number(kept.holder === undefined)
 

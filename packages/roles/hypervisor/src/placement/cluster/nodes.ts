@@ -11,6 +11,7 @@ export const isReachable = (node: string, { hosts }: Pick<PlacementView, 'hosts'
 export const isOff = (node: string, { hosts }: Pick<PlacementView, 'hosts'>): boolean =>
   hosts.get(node)?.reachable === false && hosts.get(node)?.fence?.isOff === true
 
+/** Whether a node is drained, or its machine is about to be deleted. */
 export const isDeparting = (host: Host | undefined): boolean => host?.isDraining === true || host?.isLeaving === true
 
 /** What the node of a guest has last reported about it, even if that node is unreachable now. */

@@ -28,6 +28,7 @@ export const mountedBy = ({ volumes = [] }: Vm): readonly string[] => volumes.ma
 export const usersOf = (names: ReadonlySet<string>, { vms }: Pick<PlacementView, 'vms'>): readonly Vm[] =>
   [...vms.values()].filter(vm => mountedBy(vm).some(name => names.has(name)))
 
+/** Whether a container mounts a volume that is being switched to its replacement. */
 export const awaitsSwitch = (vm: Vm, view: Pick<PlacementView, 'rows'>): boolean =>
   setsIn(view).some(({ phase, names }) => phase === 'switching' && mountedBy(vm).some(name => names.has(name)))
 

@@ -62,6 +62,7 @@ export function guardedHosts (view: PlacementView, settings: FenceSettings): rea
 
 const NOTHING: FailoverPlan = { switchesOff: false, promotions: [], obstacles: [] }
 
+/** Decide what to do now about a node. The plan is empty if the node is reachable, or if nothing could fail over. */
 export function planFailover (node: string, view: PlacementView, settings: FenceSettings, now: number): FailoverPlan {
   const host = view.hosts.get(node)
   if (host === undefined || host.reachable || needsConfirmation(settings, view)) return NOTHING

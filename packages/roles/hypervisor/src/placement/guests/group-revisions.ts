@@ -43,6 +43,7 @@ export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity):
 const hasArrived = (revision: Revision | null): boolean => revision?.change.moved !== undefined
 const stay = (reason: string): Revision => ({ change: { moveTo: '' }, reason })
 
+/** Revise the leader. Its move is completed only when all other members are copied, and fails if one of them fails. */
 function lead (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | null {
   if (isFollowing(vm)) return stay('its group stays')
   const revision = reviseAlone(vm)
@@ -56,9 +57,10 @@ function lead (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | n
   const failed = moves.find(({ next }) => next?.change.moveTo === '' && !hasArrived(next))
   if (failed === undefined) return moves.every(({ next }) => hasArrived(next)) ? revision : null
   const reason = `${failed.name}: ${failed.next?.reason}`
-  return { change: { moveTo: '', problem: `it did not move: ${reason}` }, reason }
+  return { change: { moveTo: '', problem: `${NOT_MOVED}: ${reason}` }, reason }
 }
 
+/** Revise any other member: it moves to where the leader is or is going, and arrives only after the leader. */
 function follow (vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext): Revision | null {
   const target = isFollowing(leader) ? leader.parent : leader.moveTo || leader.parent
   const reason = `it follows ${leader.name}`

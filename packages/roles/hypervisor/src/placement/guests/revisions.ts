@@ -115,6 +115,7 @@ export const DISKS_LOST = 'its disks were on a node that has left the cluster'
 /** The prefix of `problem` after a move was given up. */
 export const NOT_MOVED = 'it did not move'
 
+/** Complete a move once both nodes report the same finished transfer, or give it up if it cannot succeed. */
 function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefined): Revision | null {
   const { move, moveTo } = vm
   // The move was ordered before the guest had a node.
@@ -142,6 +143,7 @@ function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefin
 /** How many guests leave a drained node at the same time. */
 const LEAVING_MAX = 2
 
+/** Begin to move a guest off a drained node, once it is in its desired state and few others are leaving. */
 function evacuate (vm: Vm, { state, install }: GuestFact, capacity: ClusterCapacity): Revision | null {
   const isReady = vm.installed && install === vm.install && state === vm.wanted
   if (!isReady || capacity.leaving(vm.parent) >= LEAVING_MAX) return null

@@ -22,6 +22,7 @@ function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): b
   return host?.reachable === true && supportsKeptDisks(host.offer)
 }
 
+/** Whether the node has saved the mark. */
 const isNoted = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolean => lastFact(vm, view)?.mayExpire === true
 
 /**

@@ -14,6 +14,7 @@ export const guestLike = (vm: Vm): ResourceRow['definition'] => ({
   ...definedFields(vm), wanted: vm.wanted, run: vm.run, commonProcessor: vm.commonProcessor, networks: storedCards(vm)
 })
 
+/** A container with the same definition and a newly installed disk. */
 export const freshContainer = (vm: Vm): ReplacementDraft => ({
   name: vm.name, tags: vm.tags, definition: { ...guestLike(vm), imported: vm.install === 1 ? vm.imported : undefined }
 })

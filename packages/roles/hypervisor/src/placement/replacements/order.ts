@@ -20,6 +20,7 @@ export type Messages = AsyncGenerator<{ readonly message: string }, void, void>
 
 export const newSetId = (): string => randomBytes(6).toString('hex')
 
+/** Create the replacements, wait for the switch, and then wait until the affected guests are in their desired state. */
 export async function * orderReplacements (
   given: readonly ReplacementDraft[], set: string, context: PlacementAskContext
 ): Messages {

@@ -68,8 +68,9 @@ export function machineRefusals (vm: Vm, host: Pick<Host, 'offer'>): readonly st
   if (!isQemuMachine(vm) || host.offer?.drivers.includes(QEMU_DRIVER) !== true) return []
   // A stopped machine chooses its common processor again when it starts, so the last choice does not matter.
   const processor = processorOf(vm.wanted === 'running' ? vm : { ...vm, commonProcessor: '' })
+  const hasProcessor = processor === '' || hasFeature(host.offer, processorFeature(processor))
   return [
-    ...processor === '' || hasFeature(host.offer, processorFeature(processor)) ? [] : [`it lacks the processor ${processor}`],
+    ...hasProcessor ? [] : [`it lacks the processor ${processor}`],
     ...vm.firmware !== 'uefi' || hasFeature(host.offer, UEFI_FEATURE) ? [] : ['it lacks UEFI (apt-get install ovmf)']
   ]
 }
@@ -101,8 +102,8 @@ export function networkRefusals (
   vm: Vm, host: Host, neighbours: readonly Vm[], networks: readonly Network[]
 ): readonly string[] {
   const encrypted = networks.find(({ name, encrypted }) => encrypted === true && networkNames(vm).includes(name))
-  const isNew = encrypted !== undefined || Object.values(exposureOf(vm)).some(list => list.length > 0)
-  if (!isNew || host.offer === null) return []
+  const needsFeature = encrypted !== undefined || Object.values(exposureOf(vm)).some(list => list.length > 0)
+  if (!needsFeature || host.offer === null) return []
   if (!supportsGuestNetworks(host.offer)) return ['its release has no aliases, services, ports or encrypted networks']
   const lacksWireGuard = encrypted !== undefined && !hasFeature(host.offer, WIREGUARD_FEATURE)
   return [

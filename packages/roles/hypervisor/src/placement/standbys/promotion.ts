@@ -65,6 +65,7 @@ export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 's
 const settingsOf = (volume: Volume): ResourceRow['definition'] =>
   ({ ...definedFields(volume), ...volume.grows === true && { grows: true } })
 
+/** The write that begins a promotion, by making its first standby the head of a new set. */
 export function promotionOrder (
   { volumes, standbys }: Promotion, view: PlacementView, now: number, promotion: PromotionMode = 'failover'
 ): RoleFact {

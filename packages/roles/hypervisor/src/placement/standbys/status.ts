@@ -65,6 +65,7 @@ export const standbyProblems = (view: PlacementView, now: number): readonly Prob
     return findings.map((finding): Problem => ({ object: `vm/${name}`, severity: 'warning', ...finding }))
   })
 
+/** The problem of a group whose node is unreachable or has left, with the best way to get the data back. */
 function loss (name: string, group: StandbyGroup, view: PlacementView): Finding {
   const promotion = promotionOf(group, view, false)
   const node = view.hosts.get(group.node)?.name
@@ -86,6 +87,7 @@ function loss (name: string, group: StandbyGroup, view: PlacementView): Finding 
   }
 }
 
+/** The problem of a standby that has no node, is incomplete, or is behind. */
 function lag (name: string, group: StandbyGroup, view: PlacementView, now: number): readonly Finding[] {
   const site = siteOf(group)
   if (group.followed.length === 0) return []

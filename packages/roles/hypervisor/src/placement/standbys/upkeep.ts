@@ -100,6 +100,7 @@ class UpkeepStep {
     else if (this.#hasLasted('orphaned', standby.id)) this.writes.remove(standby, 'its volume is gone, so it is kept')
   }
 
+  /** Give a group one complete set of standbys on a suitable node, and wipe all others once that is safe. */
   maintain (group: StandbyGroup): void {
     const { volumes, followed, guests, sites } = group
     if (!canBeCopied(group, this.#view) || setsOf([...volumes, ...guests], this.#view).length > 0) return
@@ -180,6 +181,7 @@ class UpkeepStep {
     return false
   }
 
+  /** Order a switchover for a group on a drained node, which is faster than moving its volumes. */
   #drain (group: StandbyGroup): void {
     if (this.#hasPromoted || !leavesByStandby(group, this.#view) || group.guests.some(isPendingJob)) return
     const promotion = promotionOf(group, this.#view)

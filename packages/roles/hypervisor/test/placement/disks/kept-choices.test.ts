@@ -1,4 +1,4 @@
-/** Which kept disks `vm adopt` and `vm discard` take when other nodes have a part in them. */
+/** Which kept disks `vm adopt` and `vm discard` take when another node has a copy, or shares the storage. */
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
@@ -60,7 +60,7 @@ t.test('shared disks are taken only when their last user is known not to write',
   t.match(await back('adopt', { ...all, node: 'a' }), [{ node: 'a' }])
 })
 
-t.test('a guest that is in order goes back to another copy only by its name and node', async t => {
+t.test('a healthy guest is rolled back to a kept copy only if its name and node are given', async t => {
   const run = cluster([db], { A: kept(db), B: { v1: stopped } })
   for (const input of [{ names: ['*'] }, { names: ['db'] }, { names: ['*'], node: 'a' }])
     await t.rejects(run('adopt', input), /db has its disks on b.*vm adopt db --node a/)

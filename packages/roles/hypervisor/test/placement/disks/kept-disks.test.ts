@@ -219,7 +219,7 @@ t.test('a node that lacks the disks of a guest makes no empty ones', async t => 
   t.notOk(existsSync(join(directory, 'disks/V4/root')))
 })
 
-t.test('a definition of any size arrives whole, or not at all', async t => {
+t.test('a saved definition of any size is read back from facts completely, or not at all', async t => {
   const random = randomFrom(1)
   for (const length of [0, 100, 9_000, 40_000]) {
     const userData = Array.from({ length }, () => String.fromCodePoint(32 + Math.floor(random() * 900))).join('')

@@ -67,7 +67,7 @@ t.test('a volume is restored on its node, and its container starts again', async
   await t.rejects(follow(cluster, 'volume-restore', { names: ['data'], undo: true }), /was discarded/)
 })
 
-t.test('a container whose node is away comes to its volumes, once none of them is left behind', async t => {
+t.test('a container on a lost node is reinstalled at its volumes, but only if all of them are restored', async t => {
   const cluster = await running(t)
   loseB(cluster)
   cluster.offers['a'] = {}

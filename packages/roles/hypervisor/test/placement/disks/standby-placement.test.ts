@@ -115,7 +115,7 @@ t.test('a standby that is behind is a problem, and its age a metric', async t =>
   t.match(JSON.stringify(await cluster.role.metrics()), /standby_age_seconds.*"data".*\b4\d{4}\b/)
 })
 
-t.test('a lost node names the command, which installs the container afresh beside the standbys', async t => {
+t.test('the problem of a lost node suggests a promotion, which reinstalls the container at the standbys', async t => {
   const cluster = await running(t)
   const { id } = cluster.vm('volume.data')
   cluster.set('b', { reachable: false })

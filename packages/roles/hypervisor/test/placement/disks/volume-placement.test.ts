@@ -95,7 +95,7 @@ t.test('a move is cancelled with any container of the group', async t => {
   t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, '']))
 })
 
-t.test('a volume outlives its containers, and draws the next one to its node', async t => {
+t.test('a volume outlives its containers, and the next container is placed on its node', async t => {
   const node = nodesOf(GROUP)
   await cluster.run('stop', { names: ['*'] })
   await t.rejects(cluster.role.ask('volume-remove', { name: 'files' }), /used by .*app/)
@@ -107,7 +107,7 @@ t.test('a volume outlives its containers, and draws the next one to its node', a
   t.match(await cluster.role.ask('volume-remove', { name: 'cache' }), { note: /kept on . for 7 days/ })
 })
 
-t.test('what cannot work is refused, and makes no volume', async t => {
+t.test('an invalid mount or disk is refused, and no volume is created', async t => {
   await cluster.run('define', { name: 'far', driver: 'container', hint: otherThan(cluster.vm('next').parent) })
   await cluster.run('start', { names: ['far'] })
   const before = cluster.rows

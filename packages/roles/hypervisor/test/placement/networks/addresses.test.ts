@@ -105,7 +105,7 @@ t.test('whatever is there already, no address is given twice or outside its rang
   }
 })
 
-t.test('an address that was released rests until all others were used', async t => {
+t.test('a released address is assigned again only after all others', async t => {
   const small = row('network', 'lan', { subnet: '10.0.0.0/29' })
   const assigner = new AddressAssigner()
   const given = [1, 2, 3, 4, 5, 6, 7, 8].map(at => {
@@ -127,7 +127,7 @@ t.test('a full or unknown network keeps nobody else waiting, and is not written 
   t.equal(assigner.assign(view(written(rows, first))).cards.size, 0)
 })
 
-t.test('nodes have addresses in networks that guests use, as long as there are both', async t => {
+t.test('a node has an address in each network with guests, until the node or the network is gone', async t => {
   const unused = row('network', 'unused', { subnet: '10.1.0.0/16' })
   const bridged = row('network', 'office', { subnet: '10.2.0.0/16', bridge: 'br0' })
   const rows = [lan, unused, bridged, guest('v', {}, { network: 'office' })]

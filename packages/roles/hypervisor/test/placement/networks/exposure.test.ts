@@ -65,7 +65,7 @@ t.test('guests with the same port get different nodes, and none where a program 
   await t.rejects(cluster.run('migrate', { names: ['two'], to: 'a' }), /one has the port 8080\/tcp/)
 })
 
-t.test('what is new is refused until the upgrade is finished', async t => {
+t.test('network options of a newer release are refused until the upgrade is finished', async t => {
   const { cluster, define } = await start(t, {})
   await t.rejects(define('web', { service: ['shop:80'] }), /hivemind upgrade finish/)
   const encrypted = { name: 'x', subnet: '10.21.0.0/24', encrypted: true }

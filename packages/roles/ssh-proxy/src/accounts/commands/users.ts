@@ -47,7 +47,7 @@ export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   return usageRow(user, view, now)
 }, { reads: true })
 
-export const usageCommand: CommandInput = {
+const usageCommand: CommandInput = {
   about: 'Show what users have moved, and their quotas.', arguments: ['name'],
   columns: ['name', 'used', 'quota', 'left', 'until', 'reported-by'],
   examples: ['hivemind user usage', 'hivemind user usage ada -o json']

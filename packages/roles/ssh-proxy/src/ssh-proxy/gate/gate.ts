@@ -118,6 +118,7 @@ export class Gate implements RequestHandlers {
     socket.destroy()
   }
 
+  /** Answer the PAM rule of a session, which only serves to show the client a reason. */
   readonly login = (pid: number): string | null => {
     const session = this.#sessions.get(pid)
     if (session === undefined) return null
@@ -133,6 +134,7 @@ export class Gate implements RequestHandlers {
     return `Access refused: ${refusal}.\n`
   }
 
+  /** Answer the guard of a session. If forwards are logged, one that cannot be logged is refused. */
   readonly connect = async (pid: number, to: Target): Promise<boolean> => {
     const session = this.#sessions.get(pid)
     if (session === undefined || session.user === '' || this.#dismissed.has(pid)) return false

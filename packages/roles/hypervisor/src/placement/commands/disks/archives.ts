@@ -97,6 +97,7 @@ function guestRow (vm: Vm, { node, id, guest, image }: Input): ResourceRow {
   return { ...importedRow(vm.name, node, { ...definedFields(vm), networks: storedCards(vm) }, imported), tags: vm.tags }
 }
 
+/** @throws if a name is taken, a resource is invalid, or the node with the archive cannot run the guest */
 function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
   const names = new Set([
     vm.name,

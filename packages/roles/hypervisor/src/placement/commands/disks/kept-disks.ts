@@ -30,6 +30,7 @@ async function awaitNodes (all: readonly KeptDisks[], context: PlacementAskConte
   while (performance.now() < endMs && all.some(isKept)) await delay(POLL_MS, undefined, { signal: context.signal })
 }
 
+/** Adopt in the planned order. One failure does not stop the others, and all failures are reported at the end. */
 async function adoptAll (
   all: readonly Adoption[], check: (kept: KeptDisks) => void, context: PlacementAskContext
 ): Promise<readonly Adopted[]> {

@@ -20,6 +20,7 @@ const request = z.strictObject({
   lossless: z.boolean().default(false).describe('Refuse it if data would be lost.')
 })
 
+/** Order a switchover, which loses nothing. If the node is unreachable or with `force`, order a failover instead. */
 async function promote (
   { name, force, lossless }: z.output<typeof request>, context: PlacementAskContext
 ): Promise<PromotionPlan> {
@@ -50,6 +51,7 @@ const progressRequest = z.strictObject({
   containers: z.int().min(0).default(0).describe('How many containers have to run before it is done.')
 })
 
+/** The progress after the switch: the promotion is done when enough containers run again. */
 function startOf (volume: Vm, containers: number, view: PlacementView): PromotionProgress {
   const guests = (standbyGroupOf(volume, view)?.guests ?? []).map(vm => ({ vm, ...guestState(vm, view) }))
   const working = guests.filter(

@@ -110,6 +110,7 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
   yield * orderReplacements(drafts, newSetId(), context)
 }
 
+/** The fields that a copy made with `--as` does not get, so that it cannot disturb the original. */
 const ISOLATED = Object.fromEntries(
   [...Object.keys(exposureFields), 'networks', 'backup', 'wanted'].map(field => [field, undefined]))
 
