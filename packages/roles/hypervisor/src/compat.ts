@@ -6,7 +6,7 @@
  */
 import { REPLICAS_FEATURE } from '@hivemind/contracts'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
-import { type HypervisorFact, hasFeature } from './shared/facts.ts'
+import { hasFeature, type HypervisorFact, type MoveFact } from './shared/facts.ts'
 import { LAYERS_FEATURE } from './shared/image.ts'
 import { RUN_OPTIONS } from './shared/run-options.ts'
 import { VOLUME_DRIVER } from './shared/volume.ts'
@@ -38,3 +38,33 @@ export const supportsKeptDisks = (offer: Offer): boolean => offer?.keptDisks !==
 
 /** Release 0.1.2 refuses a request for logs with the field `health`, so the field is sent only when it is set. */
 export const healthLogField = (health: boolean | undefined): { readonly health?: true } => health ? { health } : {}
+
+/**
+ * Release 0.1.2 sends a volume as a whole file system, which is less safe than sending its files. The log has this
+ * capability once `upgrade finish` has run, and from then on no node can pretend to be that old.
+ */
+export const FILE_MOVES = 'hypervisor.file-moves/1'
+
+/** The name that a whole file system from release 0.1.2 has until e2fsck has checked it. */
+export const uncheckedName = (name: string): string => `${name}.unchecked`
+
+/** Where a file system is rebuilt. After a downgrade, release 0.1.2 would resume `PATH.part` as a copy of the file. */
+export const rebuiltName = (path: string): string => `${path}.files`
+
+/** Release 0.1.1 does not say whether it is prepared for a move, and is not waited for. */
+export const isStillPreparing = ({ prepared }: Pick<MoveFact, 'prepared'>): boolean => prepared === false
+
+/** Release 0.1.1 does not say which log has ordered a move, so its facts count for every log. */
+export const isOfLineage = (fact: Pick<MoveFact, 'lineage'>, lineage: string | undefined): boolean =>
+  fact.lineage === undefined || fact.lineage === lineage
+
+/** A machine without a chosen processor may move to release 0.1.1, which receives only whole MiB of memory. */
+export const needsWholeMiB = (processor: string): boolean => processor === ''
+
+/**
+ * Release 0.1.1 noted neither the provenance of disks nor the node id under which it claimed them. So a node with such
+ * a record may have been the last user of shared disks, even if these name another id.
+ */
+export const predatesDiskClaims = (
+  record: { readonly claimedAs?: string | undefined } | null, provenance: object | null
+): boolean => record !== null && record.claimedAs === undefined && provenance === null

@@ -253,7 +253,7 @@ export interface Program {
   readonly kill: () => void
 }
 
-export type Say = (progress: string) => void
+export type ReportProgress = (progress: string) => void
 
 /** A guest that is on this node. */
 export interface SnapshotGuest {

@@ -10,8 +10,8 @@ import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProbl
 import { LAYERS_FEATURE } from '../shared/image.ts'
 import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
-import { readVm, type Vm } from '../shared/vm.ts'
-import { type ArchiveNeeds, Archives } from './controllers/archives.ts'
+import { isReplica, readVm, type Vm } from '../shared/vm.ts'
+import { type NodeAccess, Archives } from './controllers/archives.ts'
 import { BackupJobs } from './controllers/backup-queue.ts'
 import type { Config } from './config.ts'
 import { RuncProgram } from './drivers/container/runc/program.ts'
@@ -44,7 +44,7 @@ import { MIB } from './os/files.ts'
 export type HypervisorContext = Context<Config, View>
 
 /** Changes of many guests at a time are told together. */
-const TELL_MS = 20
+const PUBLISH_MS = 20
 /** Each report costs its readers time for every guest in it, so a node with more guests pauses longer between two. */
 const REPORT_PAUSE_MS = { aGuest: 15, most: 1_000 } as const
 const RETRY_MS = 1_000
@@ -64,54 +64,55 @@ export class Hypervisor {
   readonly #drivers = new Drivers()
   readonly #runc = new RuncProgram()
   readonly images = new ImageStore({
-    self: () => this.#now.self.id,
+    self: () => this.#context.self.id,
     directory: () => join(this.#directory, 'images'),
-    images: () => [...this.#now.view.images, ...keptImages(this.#guests?.all ?? [])],
-    others: () => this.#now.view.others,
+    images: () => [...this.#context.view.images, ...keptImages(this.#guests?.all ?? [])],
+    others: () => this.#context.view.others,
     disks: () => this.#storageNames.map(name => this.#storage(name).path),
     fetch: async request => await this.#transfer.fetchImage(request),
-    log: (level, message) => this.#now.log(level, message),
+    log: (level, message) => this.#context.log(level, message),
     changed: () => {
-      this.publishOffer(this.#now)
-      this.#tell()
+      this.publishOffer(this.#context)
+      this.#publishFacts()
     }
   })
   readonly #transfer: PeerTransfer = new PeerTransfer({
-    self: () => this.#now.self.id,
-    secret: async () => await this.#now.secretBytes(TRANSFER_SECRET),
+    self: () => this.#context.self.id,
+    secret: async () => await this.#context.secretBytes(TRANSFER_SECRET),
     imageFile: sha256 => this.images.fileOf(sha256),
-    imageSources: sha256 => this.#now.view.others
+    imageSources: sha256 => this.#context.view.others
       .filter(({ reachable, images }) => reachable && images.includes(sha256))
       .flatMap(({ name, port, addresses }) => addresses.slice(0, 1).map(host => ({ name, host, port }))),
     disksOf: copy => this.lookup.disksOf(copy),
     answerStandby: async (...request) => await this.#sender?.answer(...request),
-    log: (level, message) => this.#now.log(level, message),
-    changed: () => this.#tell()
+    log: (level, message) => this.#context.log(level, message),
+    changed: () => this.#publishFacts()
   })
   readonly #networks = new GuestNetworks({
-    context: () => this.#now, guests: () => this.#guests, firstCluster: id => this.#directories?.firstCluster(id) ?? id
+    context: () => this.#context, guests: () => this.#guests,
+    firstCluster: id => this.#directories?.firstCluster(id) ?? id
   })
   readonly lookup: GuestLookup = new GuestLookup({
-    context: () => this.#now,
+    context: () => this.#context,
     guests: () => this.#guests,
     driver: name => this.#drivers.get(name),
     storage: name => this.#storage(name),
-    changed: () => this.#tell()
+    changed: () => this.#publishFacts()
   })
-  readonly #archiveNeeds: ArchiveNeeds = {
-    directory: () => this.#directory, view: () => this.#now.view, worker: id => this.#guests?.get(id),
+  readonly #access: NodeAccess = {
+    directory: () => this.#directory, view: () => this.#context.view, worker: id => this.#guests?.get(id),
     services: () => this.#services(), lookup: this.lookup, images: this.images
   }
-  readonly archives = new Archives(this.#archiveNeeds)
+  readonly archives = new Archives(this.#access)
   readonly logs = new NodeLogs(() => this.#directory)
   readonly #pauseUsers: PauseUsers = async (names, seconds, work) =>
-    await pauseUsers(usersOf(names, this.#now.view, id => this.#guests?.get(id)), seconds, work)
+    await pauseUsers(usersOf(names, this.#context.view, id => this.#guests?.get(id)), seconds, work)
   readonly #copies = new VolumeCopies({
-    view: () => this.#now.view, volume: name => this.#services().volume(name), changed: () => this.#tell(),
+    view: () => this.#context.view, volume: name => this.#services().volume(name), changed: () => this.#publishFacts(),
     pauseUsers: this.#pauseUsers
   })
   readonly #memory = new SharedMemory({
-    directory: () => join(this.#directory, 'guests'), offeredMiB: () => offeredMiB(this.#now.config),
+    directory: () => join(this.#directory, 'guests'), offeredMiB: () => offeredMiB(this.#context.config),
     vms: () => this.#vms, workers: () => this.#guests?.all ?? []
   })
   readonly #storageWatch = new StorageWatch()
@@ -130,12 +131,12 @@ export class Hypervisor {
   readonly #beganMs = performance.now()
   #keptCount = 0
   #runsReplicas = false
-  #context: HypervisorContext | null = null
-  #telling: NodeJS.Timeout | null = null
-  #toldMs = -Infinity
+  #lastContext: HypervisorContext | null = null
+  #publishTimer: NodeJS.Timeout | null = null
+  #publishedMs = -Infinity
 
   async reconcile (view: View, context: HypervisorContext): Promise<void> {
-    this.#context = context
+    this.#lastContext = context
     const isNew = this.#signal !== context.signal
     const guests = this.#guests === null || isNew ? await this.#begin(view, context) : this.#guests
     this.#serveFiles(context)
@@ -150,7 +151,7 @@ export class Hypervisor {
     const isUpgradeNews = view.net.isUpgraded !== context.before?.net.isUpgraded
     if (isUpgradeNews || runsReplicas(view) !== this.#runsReplicas) this.publishOffer(context)
     await this.#networks.update(isNew)
-    this.#tell()
+    this.#publishFacts()
   }
 
   /** Find the guests of this node again. If something fails, all of it is repeated. */
@@ -167,15 +168,15 @@ export class Hypervisor {
     const journal = new Journal(this.#directory)
     await journal.replay()
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
-    const standbyNeeds = { ...this.#services(), guests: this.#guests, others: () => this.#now.view.others }
-    this.#sender = new Sender({ ...standbyNeeds, pauseUsers: this.#pauseUsers })
-    this.#receiver = new Receiver({ ...standbyNeeds, journal, transfer: this.#transfer }, signal)
+    const standbyOptions = { ...this.#services(), guests: this.#guests, others: () => this.#context.view.others }
+    this.#sender = new Sender({ ...standbyOptions, pauseUsers: this.#pauseUsers })
+    this.#receiver = new Receiver({ ...standbyOptions, journal, transfer: this.#transfer }, signal)
     this.#growth = new GrowthWatch(this.#services(), this.#guests, signal)
     const conversions = new Conversions(this.#services(), this.#guests, signal)
     this.#conversions = conversions
     this.#backups = new BackupJobs(
-      { ...this.#archiveNeeds, pauseUsers: this.#pauseUsers, conversionFailure: one => conversions.failureOf(one) },
-      facts => this.#now.publish(BACKUP_JOBS, facts), signal
+      { ...this.#access, pauseUsers: this.#pauseUsers, conversionFailure: one => conversions.failureOf(one) },
+      facts => this.#context.publish(BACKUP_JOBS, facts), signal
     )
     this.#signal = signal
     this.publishOffer(context)
@@ -214,7 +215,7 @@ export class Hypervisor {
   }
 
   #areDependenciesUp (vm: Vm): boolean {
-    const { view, self } = this.#now
+    const { view, self } = this.#context
     return areDependenciesUp(vm, view.vms.values(), () => runningGuests(view.net, self.id, this.#networks.present))
   }
 
@@ -222,10 +223,10 @@ export class Hypervisor {
   publishOffer ({ config, publish }: HypervisorContext): void {
     const { storages, failures } = measureStorages(this.#storageNames, name => this.#storage(name))
     this.#storageProblems = failures
-    this.#keptCount = countKept(this.#guests?.all ?? [], this.#now.view)
-    this.#runsReplicas = runsReplicas(this.#now.view)
+    this.#keptCount = countKept(this.#guests?.all ?? [], this.#context.view)
+    this.#runsReplicas = runsReplicas(this.#context.view)
     // With the manifest of release 0.1.1, a replica would get no names and no requests.
-    const replicas = this.#now.view.net.isUpgraded ? [REPLICAS_FEATURE] : []
+    const replicas = this.#context.view.net.isUpgraded ? [REPLICAS_FEATURE] : []
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
       memoryMiB: offeredMiB(config),
@@ -246,8 +247,9 @@ export class Hypervisor {
   /** The guests of this node, and why storages cannot be used. */
   problems ({ self }: HypervisorContext): readonly Problem[] {
     const vms = new Map(this.#vms.map(vm => [vm.id, vm]))
-    const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) =>
-      ({ name, failure, vm: vms.get(id), shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
+    const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) => ({
+      name, failure, vm: vms.get(id), shouldRun: this.#context.view.vms.get(id)?.definition['wanted'] === 'running'
+    }))
     const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
     return [
       ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#memory.problems(self.name),
@@ -261,7 +263,7 @@ export class Hypervisor {
   measure (): void { this.#guests?.measure() }
 
   metrics (): readonly Metric[] {
-    const replicas = this.#networks.known.filter(({ vm }) => vm.type === 'replica')
+    const replicas = this.#networks.known.filter(({ vm }) => isReplica(vm))
     return [...guestMetrics(this.#guests?.usage() ?? []), ...replicaMetrics(replicas)]
   }
 
@@ -272,12 +274,12 @@ export class Hypervisor {
     this.#serveFiles(context)
     await this.#networks.update(true)
     await this.#transfer.refreshKey()
-    this.#tell()
+    this.#publishFacts()
   }
 
   /** This node hosts no more guests. Those that run go on, with their networks. */
   async leave (context: HypervisorContext): Promise<void> {
-    this.#context = context
+    this.#lastContext = context
     await this.#networks.node.leave()
   }
 
@@ -285,9 +287,9 @@ export class Hypervisor {
     if (address !== undefined) void this.#transfer.serve(address, config.port)
   }
 
-  get #now (): HypervisorContext {
-    if (this.#context === null) throw new Error('the role has not started yet')
-    return this.#context
+  get #context (): HypervisorContext {
+    if (this.#lastContext === null) throw new Error('the role has not started yet')
+    return this.#lastContext
   }
 
   get #directory (): string {
@@ -297,13 +299,13 @@ export class Hypervisor {
 
   /** The guests that are on this node, or move to it. */
   get #vms (): readonly Vm[] {
-    return [...this.#context?.view.here.values() ?? []].map(readVm).filter(vm => typeof vm !== 'string')
+    return [...this.#lastContext?.view.here.values() ?? []].map(readVm).filter(vm => typeof vm !== 'string')
   }
 
-  get #storageNames (): readonly string[] { return ['local', ...Object.keys(this.#now.config.storages)] }
+  get #storageNames (): readonly string[] { return ['local', ...Object.keys(this.#context.config.storages)] }
 
   #storage (name: string): Storage {
-    const { storages } = this.#now.config
+    const { storages } = this.#context.config
     const given = storages[name]
     if (given === undefined && name !== 'local') throw new Error(`this node has no storage "${name}"`)
     const path = given?.path ?? join(this.#directory, 'disks')
@@ -314,45 +316,46 @@ export class Hypervisor {
   }
 
   #services (): NodeServices {
-    const pace = new StartPace(this.#now.view.here.values(), availableParallelism(), performance.now())
+    const pace = new StartPace(this.#context.view.here.values(), availableParallelism(), performance.now())
     const mustUnmount = (vm: Vm): boolean => [this.#growth, this.#conversions].some(one => one?.needsStopped(vm))
     return {
-      self: this.#now.self.id,
+      self: this.#context.self.id,
       images: this.images, networks: this.#networks.node, transfer: this.#transfer,
       driver: name => this.#drivers.get(name),
       storage: name => this.#storage(name),
-      volume: name => findVolume(name, this.#now.view.vms.values(), this.#guests, this.#services()),
+      volume: name => findVolume(name, this.#context.view.vms.values(), this.#guests, this.#services()),
       copyVolume: async (place, signal) => await this.#copies.take(place, signal),
       tendStandbys: async place => {
         await this.#receiver?.promoteIfOrdered(place)
         await this.#sender?.dropParents(place)
       },
       standbyFailure: id => this.#receiver?.failureOf(id) ?? '',
-      areVolumesPrepared: vm => areVolumesPrepared(vm, this.#now.view.vms.values(), this.#guests, this.#now.self.id),
+      areVolumesPrepared: vm =>
+        areVolumesPrepared(vm, this.#context.view.vms.values(), this.#guests, this.#context.self.id),
       find: id => this.lookup.find(id),
-      clusterLog: logAccess(() => this.#now, () => this.#hasCaughtUp),
+      clusterLog: logAccess(() => this.#context, () => this.#hasCaughtUp),
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
-      isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
+      isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#context.view.isFenced),
       mustUnmount,
       mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !mustUnmount(vm) &&
         !this.#mayBeRestored(vm) && pace.mayStart(vm, performance.now(), () => this.#areDependenciesUp(vm)),
-      isUpgradeFinished: () => this.#now.view.movesFiles,
-      secret: async name => await this.#now.secret(name),
-      unknownGuests: () => this.#now.config.unknownGuests,
-      shutdownMs: () => this.#now.config.shutdownSeconds * 1_000,
-      keepMs: () => this.#now.config.keepRemovedDays * 86_400_000,
-      log: (level, message) => this.#now.log(level, message),
-      changed: () => this.#tell()
+      isUpgradeFinished: () => this.#context.view.movesFiles,
+      secret: async name => await this.#context.secret(name),
+      unknownGuests: () => this.#context.config.unknownGuests,
+      shutdownMs: () => this.#context.config.shutdownSeconds * 1_000,
+      keepMs: () => this.#context.config.keepRemovedDays * 86_400_000,
+      log: (level, message) => this.#context.log(level, message),
+      changed: () => this.#publishFacts()
     }
   }
 
-  #tell (): void {
-    this.#telling ??= setTimeout(() => {
-      this.#telling = null
-      this.#toldMs = performance.now()
+  #publishFacts (): void {
+    this.#publishTimer ??= setTimeout(() => {
+      this.#publishTimer = null
+      this.#publishedMs = performance.now()
       if (this.#guests === null || this.#signal?.aborted === true) return
-      const { publish, observe, log, self } = this.#now
+      const { publish, observe, log, self } = this.#context
       try {
         publish(MOVES, {
           [PORT_FACT]: this.#transfer.port, ...hashFacts('images', this.images.announced(SHARED_IMAGES_MAX)),
@@ -360,7 +363,7 @@ export class Hypervisor {
           ...this.#guests.moves(this.lookup.snapshotting), ...this.#copies.facts()
         })
         publish(GUESTS, { ...this.#guests.facts(), ...adoptionFacts(this.#guests.all) })
-        if (countKept(this.#guests.all, this.#now.view) !== this.#keptCount) this.publishOffer(this.#now)
+        if (countKept(this.#guests.all, this.#context.view) !== this.#keptCount) this.publishOffer(this.#context)
         observe({ ...this.#guests.observations(), ...keptData(this.#guests.all, self.id) })
         this.#networks.publish()
       } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
@@ -369,8 +372,8 @@ export class Hypervisor {
 
   #nextReportMs (): number {
     const vms = this.#vms
-    if (vms.some(({ moveTo }) => moveTo !== '')) return TELL_MS // It may be paused until the other node has read this.
+    if (vms.some(({ moveTo }) => moveTo !== '')) return PUBLISH_MS // It may be paused until the other node has read this.
     const pauseMs = Math.min(REPORT_PAUSE_MS.most, vms.length * REPORT_PAUSE_MS.aGuest)
-    return Math.max(TELL_MS, this.#toldMs + pauseMs - performance.now())
+    return Math.max(PUBLISH_MS, this.#publishedMs + pauseMs - performance.now())
   }
 }

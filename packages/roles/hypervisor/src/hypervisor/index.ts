@@ -31,7 +31,8 @@ import { ADJUST_MS } from './controllers/shared-memory.ts'
 import { WIREGUARD_PORT } from './networks/tunnel.ts'
 import { SYSTEM_PACKAGES } from './drivers/drivers.ts'
 import { MEASURE_MS } from './guests/usage-meter.ts'
-import { FILE_MOVES, trackView } from './view.ts'
+import { trackView } from './view.ts'
+import { FILE_MOVES } from '../compat.ts'
 
 const hypervisor = new Hypervisor()
 const uploads = new Uploads()

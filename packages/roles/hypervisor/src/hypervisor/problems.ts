@@ -6,7 +6,7 @@ import { isVolume, type Vm, type Volume } from '../shared/vm.ts'
 import { NEARLY_FULL_PERCENT } from './os/storages.ts'
 import { MIB } from './os/files.ts'
 
-export interface GuestSituation {
+export interface GuestStatus {
   readonly name: string
   /** Undefined if the log does not put it on this node. */
   readonly vm: Vm | undefined
@@ -58,7 +58,7 @@ function remedyFor (vm: Vm): string {
 
 /** @param storages - why each one that cannot be used cannot, by name */
 export const hypervisorProblems = (
-  guests: readonly GuestSituation[], storages: ReadonlyMap<string, string>, node: string
+  guests: readonly GuestStatus[], storages: ReadonlyMap<string, string>, node: string
 ): readonly Problem[] => [
   ...guests
     // One failed transfer is harmless. `placement` reports the standby when it is behind.

@@ -17,12 +17,7 @@ import {
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
 import { readVm, type Vm, VM_KIND } from '../shared/vm.ts'
-
-/**
- * A capability that release 0.1.2 does not declare. The log has it once `upgrade finish` has run, and so no node can
- * pretend that it still has to send a volume as a whole file system.
- */
-export const FILE_MOVES = 'hypervisor.file-moves/1'
+import { FILE_MOVES } from '../compat.ts'
 
 /** Another node with the role. */
 export interface OtherNode {
@@ -176,8 +171,8 @@ const HASHES_MAX = 100
 type HashList = 'images' | 'tickets'
 
 export const hashFacts = (list: HashList, hashes: readonly string[]): Readonly<Record<string, readonly string[]>> =>
-  Object.fromEntries(Array.from({ length: Math.ceil(hashes.length / HASHES_MAX) }, (_, at) =>
-    [`${list}-${at}`, hashes.slice(at * HASHES_MAX, (at + 1) * HASHES_MAX)]))
+  Object.fromEntries(Array.from({ length: Math.ceil(hashes.length / HASHES_MAX) }, (_, index) =>
+    [`${list}-${index}`, hashes.slice(index * HASHES_MAX, (index + 1) * HASHES_MAX)]))
 
 function otherNode (
   member: MemberRow, { [PORT_FACT]: port, ...facts }: Readonly<Record<string, unknown>>
@@ -208,9 +203,9 @@ export interface NetworkView {
   readonly services: readonly FeedRow[]
 }
 
-export const NO_NETWORK_VIEW: NetworkView = { isUpgraded: false, members: [], reports: new Map(), services: [] }
+const NO_NETWORK_VIEW: NetworkView = { isUpgraded: false, members: [], reports: new Map(), services: [] }
 
-export class NetworkTracker {
+class NetworkTracker {
   readonly #reports = new Map<string, GuestNetworksReport>()
   readonly #services = new Map<string, FeedRow>()
   #view: NetworkView | null = null
@@ -238,7 +233,7 @@ export class NetworkTracker {
   }
 }
 
-export class TrackedLog {
+class TrackedLog {
   lineage = ''
   readonly #byId = new Map<string, ResourceRow>()
   readonly #byName = new Map<string, ResourceRow>()

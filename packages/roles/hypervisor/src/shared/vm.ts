@@ -164,6 +164,9 @@ export const isReplica = (vm: Vm): vm is Replica => vm.type === 'replica'
 /** A job is a replica that runs to its end, instead of serving until it is replaced. */
 export const isJob = (vm: Vm): boolean => vm.type === 'replica' && vm.replica.job
 
+/** A replica that runs until it is replaced. Its node may restart it, which it never does with a job. */
+export const isServiceReplica = (vm: Vm): boolean => vm.type === 'replica' && !vm.replica.job
+
 export const QEMU_DRIVER = 'qemu'
 
 /** Only machines of QEMU have a processor, firmware and backups. Other machines have a team's own driver. */

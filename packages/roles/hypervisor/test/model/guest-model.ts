@@ -3,7 +3,7 @@
  * steps, and any process can die between two of them. Each node sees the log late, and the facts of others later or
  * earlier than that. `placement` has the newest log, since others refuse its writes, but old facts.
  */
-import { type LocalGuest, nextStep, type Surroundings } from '../../src/hypervisor/guests/step.ts'
+import { type LocalGuest, nextStep, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import { reviseVm } from '../../src/placement/guests/revisions.ts'
 import { ClusterCapacity } from '../../src/placement/scheduler/rank.ts'
 import type { Host, PlacementView } from '../../src/placement/view.ts'
@@ -145,7 +145,7 @@ export class Model {
       this.#isShared && !isReceived ? { ...own, install: node.storage.install, origin: vm.moved } : own
     const heard = peer === null ? null : node.heard.get(peer.id) ?? null
     const { ports, ...withoutPorts } = heard ?? {}
-    const around: Surroundings = {
+    const context: StepContext = {
       self: node.id, isLive: this.#isLive, isShared: this.#isShared,
       isCurrent: !this.#isShared || (node.hasCaughtUp && !node.isFenced),
       peer: heard?.move !== vm.move || heard.lineage !== this.lineageOf(vm)
@@ -153,8 +153,8 @@ export class Model {
         : ports?.['attempt'] === node.sentTo ? withoutPorts as MoveFact : heard,
       refused: node.refused
     }
-    const { action, state } = nextStep(vm, local, around)
-    node.publish(local, around, state, this.lineageOf(vm))
+    const { action, state } = nextStep(vm, local, context)
+    node.publish(local, context, state, this.lineageOf(vm))
     if (action === 'rest') return
     this.say(`${node.id}: ${action}`)
     yield

@@ -1,6 +1,6 @@
 /** A node in the model of `guest-model.ts`: its disks, its guest, and what it remembers and has heard. */
 
-import { exchanged, type LocalGuest, moveFactOf, type Surroundings } from '../../src/hypervisor/guests/step.ts'
+import { exchanged, type LocalGuest, moveFactOf, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import type { GuestFact, MoveFact } from '../../src/shared/facts.ts'
 import type { Vm } from '../../src/shared/vm.ts'
 
@@ -54,12 +54,12 @@ export class Node {
   get disk (): Disk | null { return this.storage.disk }
   set disk (disk: Disk | null) { this.storage.disk = disk }
 
-  publish (local: LocalGuest, around: Surroundings, state: GuestFact['state'], lineage: string): void {
-    const move = moveFactOf(this.vm, local, around, this.record.ports)
+  publish (local: LocalGuest, context: StepContext, state: GuestFact['state'], lineage: string): void {
+    const move = moveFactOf(this.vm, local, context, this.record.ports)
     this.move = move === null ? null : { ...move, lineage }
     this.fact = {
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended, lineage,
-      exchanged: exchanged(this.vm, local, around), refused: this.refused, changed: false, problem: '', since: 0
+      exchanged: exchanged(this.vm, local, context), refused: this.refused, changed: false, problem: '', since: 0
     }
   }
 

@@ -6,7 +6,7 @@
  */
 import t from 'tap'
 import { Preparation } from '../../src/hypervisor/guests/moves/preparation.ts'
-import { type LocalGuest, nextStep, type Surroundings } from '../../src/hypervisor/guests/step.ts'
+import { type LocalGuest, nextStep, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import { restoreVm } from '../../src/shared/vm.ts'
 import { Model } from './guest-model.ts'
 import { disturb, turn } from './model-events.ts'
@@ -61,9 +61,9 @@ t.test('a guest that was received for a move that did not happen starts from its
     ended: 0,
     move: 1
   } as const
-  const around = { self: 'b', isLive: true, isShared: true, isCurrent: true, peer: null, refused: 0 }
-  t.equal(nextStep(vm, local, around).action, 'stop')
-  t.equal(nextStep({ ...vm, moved: 1 }, local, around).action, 'resume')
+  const context = { self: 'b', isLive: true, isShared: true, isCurrent: true, peer: null, refused: 0 }
+  t.equal(nextStep(vm, local, context).action, 'stop')
+  t.equal(nextStep({ ...vm, moved: 1 }, local, context).action, 'resume')
 })
 
 t.test("a team's own field with the name of a later one leaves its guest usable", async t => {
@@ -76,9 +76,9 @@ t.test('a replica with routes serves until its next node is ready, and is withdr
   const replica = { ...restoreVm('R', 'web', definition), parent: 'a', moveTo: 'b', move: 1 }
   const preparation = new Preparation()
   const steps = [0, 60, 62, 64, 66].map(seconds => {
-    const around = { self: 'a', refused: 0, peer: { move: 1, prepared: seconds >= 60 } } as Surroundings
+    const context = { self: 'a', refused: 0, peer: { move: 1, prepared: seconds >= 60 } } as StepContext
     const due = { action: 'shutdown', state: 'migrating' } as const
-    const { action, state } = preparation.before(due, replica, {} as LocalGuest, around, seconds * 1_000)
+    const { action, state } = preparation.before(due, replica, {} as LocalGuest, context, seconds * 1_000)
     return `${action} ${state}`
   })
   t.same(steps, ['rest running', 'rest running', 'rest running', 'rest stopping', 'shutdown migrating'])

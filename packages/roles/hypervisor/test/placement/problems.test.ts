@@ -53,7 +53,7 @@ t.test('a report of progress does not count as a failure', async t => {
   report.publish(NO_FACT)
   report.show('fetches its image: 20 %')
   t.equal(report.failure, '')
-  report.complain('no space left')
+  report.fail('no space left')
   t.equal(report.failure, 'no space left')
 })
 

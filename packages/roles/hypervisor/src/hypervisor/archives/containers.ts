@@ -85,7 +85,7 @@ async function captureRoot (guest: Guest, isRunning: boolean, path: string): Pro
   if (overlay === null) return await captureTree(root, path, guest.signal)
   const work = `${path}.layers`
   mkdirSync(join(work, 'all'), { recursive: true })
-  for (const [at, layer] of overlay.lower.entries()) symlinkSync(layer, join(work, String(at)))
+  for (const [index, layer] of overlay.lower.entries()) symlinkSync(layer, join(work, String(index)))
   // Nobody else sees that mount, and it ends with tar. `mountOverlay` explains the short names and the variable.
   const options = `ro,nodev,lowerdir=${['changes', ...overlay.lower.keys()].join(':')}`
   const mount = `LIBMOUNT_FORCE_MOUNT2=always mount -t overlay -o ${options} overlay all`

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { isVolume, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type GuestPlace, type Say } from '../driver.ts'
+import { isQemuMachine, isVolume, type Vm } from '../../shared/vm.ts'
+import { DisksBusyError, type GuestPlace, type ReportProgress } from '../driver.ts'
 import { removeTree } from '../os/files.ts'
 import { pointOf } from '../volumes/driver.ts'
 import { writtenBytesAt } from '../volumes/file-system.ts'
@@ -11,7 +11,7 @@ import { restoreDisks } from './machines.ts'
 import { Repository } from './repository.ts'
 import { restoreVolume } from './volumes.ts'
 
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** restic 0.14 waits for a silent server for ever. */
 const STALL_MINUTES = 15
 /** A new file system writes less by itself. */
@@ -27,10 +27,10 @@ interface Cluster {
 }
 
 export async function restoreGuest (
-  place: GuestPlace, { snapshot }: RestoredFrom, node: Cluster, signal: AbortSignal, say: Say
+  place: GuestPlace, { snapshot }: RestoredFrom, node: Cluster, signal: AbortSignal, say: ReportProgress
 ): Promise<void> {
   const { vm } = place
-  if (!isVolume(vm) && vm.driver !== 'qemu') throw new Error(`guests of the driver ${vm.driver} have no backups`)
+  if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`guests of the driver ${vm.driver} have no backups`)
   if (vm.secret === undefined) throw new Error('it names no secret that opens its backup')
   const [end, cacheDir] = [new AbortController(), join(place.directory, 'restic')]
   let downloaded = 0
@@ -54,7 +54,7 @@ export async function restoreGuest (
     if (performance.now() - last.atMs > STALL_MINUTES * 60_000)
       throw new Error(`nothing of its backup has arrived for ${STALL_MINUTES} minutes`)
   }
-  const watch = setInterval(() => { try { look() } catch (error) { end.abort(error) } }, LOOK_MS)
+  const watch = setInterval(() => { try { look() } catch (error) { end.abort(error) } }, POLL_MS)
   try { await (isVolume(vm) ? restoreVolume : restoreDisks)(repository, snapshot, place) } finally {
     clearInterval(watch)
     await removeTree(cacheDir)

@@ -47,7 +47,8 @@ class Consoles {
     try {
       yield { id, title: name, resizes: stream.resize !== undefined }
       for await (const bytes of stream as AsyncIterable<Buffer>) {
-        for (let at = 0; at < bytes.length; at += PART_BYTES) yield decoder.write(bytes.subarray(at, at + PART_BYTES))
+        for (let offset = 0; offset < bytes.length; offset += PART_BYTES)
+          yield decoder.write(bytes.subarray(offset, offset + PART_BYTES))
       }
       if (stream.exitCode !== undefined) yield { exit: stream.exitCode }
     } catch (error) {

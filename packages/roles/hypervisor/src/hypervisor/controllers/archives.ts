@@ -11,7 +11,7 @@ import {
   ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description, volumeEntry
 } from '../../shared/archive.ts'
 import {
-  definedFields, isContainer, isGuest, isVolume, readVm, restoreVm, type Vm
+  definedFields, isContainer, isGuest, isQemuMachine, isVolume, readVm, restoreVm, type Vm
 } from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
@@ -23,7 +23,7 @@ import type { GuestLookup } from '../guests/lookup.ts'
 import type { View } from '../view.ts'
 import { sizeMiBOf } from '../volumes/file-system.ts'
 import { isProtected } from '../volumes/btrfs.ts'
-import { holding, usersOf } from '../guests/local-volumes.ts'
+import { withWorkersIdle, usersOf } from '../guests/local-volumes.ts'
 import { notArchive, packArchive, unpackArchive } from '../archives/archive-file.ts'
 import { copyContainer, makeImage } from '../archives/containers.ts'
 import { checkDisks, copyMachine } from '../archives/machines.ts'
@@ -33,10 +33,10 @@ import { MIB } from '../os/files.ts'
 
 /** Time for `placement` to define the guest of an archive that was unpacked. */
 const UNCLAIMED_MS = 600_000
-const FIRST_LOOKS = 100
+const STARTUP_POLLS = 100
 
 /** The node as it is now. */
-export interface ArchiveNeeds {
+export interface NodeAccess {
   readonly directory: () => string
   readonly view: () => View
   readonly worker: (id: string) => GuestWorker | undefined
@@ -60,18 +60,18 @@ const neededMiB = (file: string, archive: string): number =>
   Math.max(sizeMiBOf(file), isProtected(file) ? Math.ceil(statSync(archive).size / MIB) : 0)
 
 export class Archives {
-  readonly #node: ArchiveNeeds
+  readonly #node: NodeAccess
   /** One copy at a time: each holds several guests, and may pause them. */
   readonly #copies = new PQueue({ concurrency: 1 })
   /** Names of the directories that are being written or read. */
   readonly #busy = new Set<string>()
 
-  constructor (node: ArchiveNeeds) { this.#node = node }
+  constructor (node: NodeAccess) { this.#node = node }
 
   /** The bytes of the archive of a guest. */
   async * export (id: string, signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
     // A task can begin together with the role, which has not looked at its guests yet.
-    for (let look = 0; look < FIRST_LOOKS && this.#node.worker(id)?.fact == null; look++)
+    for (let look = 0; look < STARTUP_POLLS && this.#node.worker(id)?.fact == null; look++)
       await delay(100, undefined, { signal })
     const name = randomUUID()
     const directory = this.#begin(name)
@@ -95,7 +95,7 @@ export class Archives {
       throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
     if (worker.fact.kept !== undefined)
       throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
-    if (isContainer(vm) || vm.driver === 'qemu') return { vm, worker }
+    if (isContainer(vm) || isQemuMachine(vm)) return { vm, worker }
     throw new Error(isVolume(vm) ? 'a volume is exported with its container' : `the driver ${vm.driver} has no export`)
   }
 
@@ -108,7 +108,7 @@ export class Archives {
     let volumes = this.#volumesOf(vm)
     const createdAt = new Date().toISOString()
     let content: ArchivedContent
-    if (vm.driver === 'qemu') {
+    if (isQemuMachine(vm)) {
       content = await this.#node.lookup.withSnapshots(
         id,
         async guest => await copyMachine(guest, image, directory, signal)
@@ -116,7 +116,7 @@ export class Archives {
     } else {
       const names = volumes.map(({ name }) => name)
       const others = usersOf(names, this.#node.view(), this.#node.worker).filter(one => one.vm.id !== id)
-      content = await holding([{ vm, worker }, ...others], async () => {
+      content = await withWorkersIdle([{ vm, worker }, ...others], async () => {
         this.#find(id) // It may have begun to move.
         const guest = { ...place, image, links: [], signal, log, volume }
         const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
@@ -181,7 +181,7 @@ export class Archives {
     if (typeof vm === 'string') throw notArchive(vm)
     const fitsContainer =
       isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
-    const fitsMachine = vm.driver === 'qemu' && config === undefined && volumes.length === 0
+    const fitsMachine = isQemuMachine(vm) && config === undefined && volumes.length === 0
     if (!fitsContainer && !fitsMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
     if (!replace && [...this.#node.view().vms.values()].some(row => row.name === name))
       throw new Error(`there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`)

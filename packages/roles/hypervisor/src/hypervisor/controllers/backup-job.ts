@@ -3,24 +3,24 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { BackupJob, BackupPart } from '@hivemind/contracts'
-import { isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
-import type { ArchiveNeeds } from './archives.ts'
+import { isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
+import type { NodeAccess } from './archives.ts'
 import { copyMachine } from '../archives/machines.ts'
 import type { VolumeFile } from '../driver.ts'
 import { removeTree, usedBytes } from '../os/files.ts'
 import { isProtected } from '../volumes/btrfs.ts'
 import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
-import { atOneMoment, type PauseUsers } from '../guests/local-volumes.ts'
+import { snapshotTogether, type PauseUsers } from '../guests/local-volumes.ts'
 import { type Repository, restoreImage, saveImage } from '../backups/repository.ts'
 import { saveMachine } from '../backups/machines.ts'
 import { saveVolume } from '../backups/volumes.ts'
 
-const LOOK_MS = 100
+const POLL_MS = 100
 /** A role that has just begun has not looked at its guests, and a new volume is still being made. */
 const READY_MS = 30_000
 const MEASURE_MS = 10_000
 
-export interface JobNeeds extends ArchiveNeeds {
+export interface BackupNode extends NodeAccess {
   readonly pauseUsers: PauseUsers
   /** Why a volume is not being converted; empty if it is. */
   readonly conversionFailure: (volume: Volume) => string
@@ -32,10 +32,10 @@ export interface Saved { readonly at: number, readonly parts: BackupPart[] }
 export const backupsIn = (main: string): string => join(main, 'backups')
 
 export class Job {
-  readonly #node: JobNeeds
+  readonly #node: BackupNode
   readonly #repository: Repository
 
-  constructor (node: JobNeeds, repository: Repository) {
+  constructor (node: BackupNode, repository: Repository) {
     this.#node = node
     this.#repository = repository
   }
@@ -46,7 +46,7 @@ export class Job {
     const vms: Vm[] = []
     for (const id of new Set(guests)) vms.push(await this.#awaitReady(id))
     const machine = vms.find(vm => !isVolume(vm))
-    if (machine !== undefined && (machine.driver !== 'qemu' || vms.length > 1))
+    if (machine !== undefined && (!isQemuMachine(machine) || vms.length > 1))
       throw new Error(`${machine.name}: a backup has either volumes or one virtual machine`)
     const { at, parts } =
       await (machine === undefined ? this.#saveVolumes(vms.filter(isVolume)) : this.#saveMachine(machine))
@@ -78,7 +78,7 @@ export class Job {
   /** The first backup of a volume waits for its conversion. */
   async #awaitReady (id: string): Promise<Vm> {
     const { signal, advance } = this.#repository.use
-    for (const endMs = performance.now() + READY_MS; ; await delay(LOOK_MS, undefined, { signal })) {
+    for (const endMs = performance.now() + READY_MS; ; await delay(POLL_MS, undefined, { signal })) {
       const vm = this.#find(id)
       if (!this.#isComplete(vm)) {
         if (performance.now() < endMs) continue
@@ -99,7 +99,7 @@ export class Job {
       const signal = AbortSignal.any([this.#repository.use.signal, ...all.map(one => one.signal)])
       await Promise.all(all.map(one => one.flush()))
       let at = 0
-      await atOneMoment(volumes, this.#node.pauseUsers, async () => {
+      await snapshotTogether(volumes, this.#node.pauseUsers, async () => {
         at = Date.now()
         await Promise.all(all.map(one => one.take()))
       })

@@ -8,13 +8,13 @@ import type { ResourceRow } from '@hivemind/role'
 import PQueue from 'p-queue'
 import { factName } from '../../shared/facts.ts'
 import { removeTree } from '../os/files.ts'
-import { inTurn } from '../os/file-lock.ts'
-import { backupsIn, Job, type JobNeeds, type Saved } from './backup-job.ts'
+import { withFileLock } from '../os/file-lock.ts'
+import { backupsIn, Job, type BackupNode, type Saved } from './backup-job.ts'
 import { Repository } from '../backups/repository.ts'
 
 /** More than one, so that a first backup of hours does not hold up all others. */
 const JOBS_MAX = 2
-const TELL_MS = 2_000
+const PUBLISH_MS = 2_000
 const PROBLEM_MAX = 500
 const FACT_BYTES_MAX = 8_000
 
@@ -26,16 +26,18 @@ interface Progress {
 }
 
 export class BackupJobs {
-  readonly #node: JobNeeds
+  readonly #node: BackupNode
   readonly #publish: (facts: Readonly<Record<string, BackupJobFact>>) => void
   readonly #signal: AbortSignal
   readonly #queue = new PQueue({ concurrency: JOBS_MAX })
   readonly #jobs = new Map<string, Progress>()
   /** What a crash has left can be as large as the disks of a machine. */
   readonly #cleaned: Promise<void>
-  #toldAtMs = 0
+  #publishedAtMs = 0
 
-  constructor (node: JobNeeds, publish: (facts: Readonly<Record<string, BackupJobFact>>) => void, signal: AbortSignal) {
+  constructor (
+    node: BackupNode, publish: (facts: Readonly<Record<string, BackupJobFact>>) => void, signal: AbortSignal
+  ) {
     this.#node = node
     this.#publish = publish
     this.#signal = signal
@@ -55,7 +57,7 @@ export class BackupJobs {
       this.#jobs.set(row.id, progress)
       void this.#queue.add(async () => await this.#run(row, progress))
     }
-    if (gone.length + added.length > 0) this.#tell()
+    if (gone.length + added.length > 0) this.#publishFacts()
   }
 
   /** Resolves when all snapshots are released, after the signal was aborted. */
@@ -70,7 +72,7 @@ export class BackupJobs {
       const job = readDefinition(BACKUP_JOB, definition)
       if (typeof job === 'string') throw new Error(job)
       // One that was called off may still clean up the directories that its successor needs.
-      const saved = await inTurn(job.subject, async () => await this.#carryOut(id, job, progress, signal))
+      const saved = await withFileLock(job.subject, async () => await this.#carryOut(id, job, progress, signal))
       if (JSON.stringify(saved).length > FACT_BYTES_MAX)
         throw new Error(`a node cannot report ${saved.parts.length} volumes and images of one backup`)
       progress.result = { state: 'done', ...saved }
@@ -82,7 +84,7 @@ export class BackupJobs {
       if (this.#queue.pending === 1) await this.#remove(this.#cacheDir)
       progress.result = { state: 'failed', problem }
     }
-    this.#tell()
+    this.#publishFacts()
   }
 
   async #carryOut (id: string, job: BackupJob, progress: Progress, signal: AbortSignal): Promise<Saved> {
@@ -97,14 +99,14 @@ export class BackupJobs {
   /** A job that waits for its turn does not hang while another one advances. */
   #advance (progress: Progress, bytes: number): void {
     progress.doneBytes += bytes
-    if (bytes === 0 || performance.now() - this.#toldAtMs < TELL_MS) return
+    if (bytes === 0 || performance.now() - this.#publishedAtMs < PUBLISH_MS) return
     for (const other of this.#jobs.values()) if (other.isQueued) other.doneBytes++
-    this.#tell()
+    this.#publishFacts()
   }
 
-  #tell (): void {
+  #publishFacts (): void {
     if (this.#signal.aborted) return
-    this.#toldAtMs = performance.now()
+    this.#publishedAtMs = performance.now()
     const facts = [...this.#jobs].map(([id, { result, doneBytes }]) =>
       [factName(id), result ?? { state: 'running', doneBytes }] as const)
     try { this.#publish(Object.fromEntries(facts)) } catch (error) {

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { isReplica, type Vm } from '../../shared/vm.ts'
 import { cgroupUsage, groupsBelow, limitMemory, processesOf, removeGroup } from '../os/cgroups.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { countRecentKills, recordKill } from '../guests/incidents.ts'
@@ -23,7 +23,7 @@ const RELEASE = { killAt: 10, tries: 20, pauseMs: 50 } as const
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
 /** The node as it is now. */
-export interface MemoryNeeds {
+export interface SharedMemoryOptions {
   /** Where each guest has its directory. */
   readonly directory: () => string
   /** The memory of the node without its reserve. */
@@ -51,26 +51,26 @@ export function sharedCapMiB (offeredMiB: number, vms: readonly Vm[], runningMiB
 }
 
 export class SharedMemory {
-  readonly #node: MemoryNeeds
-  readonly #turns = new PQueue({ concurrency: 1 })
+  readonly #node: SharedMemoryOptions
+  readonly #queue = new PQueue({ concurrency: 1 })
   /** 0 while the group has no cap. */
   #capMiB = 0
   #failure = ''
 
-  constructor (node: MemoryNeeds) { this.#node = node }
+  constructor (node: SharedMemoryOptions) { this.#node = node }
 
   /** runc would make a missing group without a cap. */
   mayStart (vm: Vm): boolean { return !sharesMemory(vm) || this.#capMiB > 0 }
 
   /** A failure becomes a problem. */
   async adjust (): Promise<void> {
-    this.#failure = await this.#turns.add(async () => await this.#adjust())
+    this.#failure = await this.#queue.add(async () => await this.#adjust())
       .then(() => '', (error: Error) => error.message)
   }
 
   problems (node: string): readonly Problem[] {
     const kills = this.#node.vms().flatMap(vm => {
-      const count = vm.replica === undefined ? 0 : countRecentKills(this.#directoryOf(vm.id))
+      const count = isReplica(vm) ? countRecentKills(this.#directoryOf(vm.id)) : 0
       return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB)
     })
     return this.#failure === '' ? kills : [...kills, sharedMemoryProblem(node, this.#failure)]

@@ -8,7 +8,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
+import { isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
 import { DisksBusyError, type VolumeFile } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
@@ -17,7 +17,7 @@ import { RETRY_MS, unmountLimitMs, uses } from './volume-growth.ts'
 import { isProtected } from '../volumes/btrfs.ts'
 import { convertVolume, dropConversion, prepareConversion } from '../volumes/protected/conversion.ts'
 
-const LOOK_MS = 100
+const POLL_MS = 100
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
 type Node = Pick<NodeServices, 'self' | 'find' | 'volume' | 'shutdownMs' | 'log'>
@@ -133,7 +133,7 @@ export class Conversions {
       conversion.failure = blocker === undefined ? '' : `${blocker.name} still uses it${hint}`
       if (blocker !== undefined) sinceMs = performance.now()
       else if (await convertVolume(find, signal)) return
-      await delay(LOOK_MS, undefined, { signal })
+      await delay(POLL_MS, undefined, { signal })
     }
     throw new Error('it stays mounted although its replicas were stopped')
   }
@@ -149,7 +149,7 @@ export class Conversions {
   /** A container that runs with it, and that this node does not interrupt. */
   #blockerOf (volume: Volume): Vm | undefined {
     return this.#usersOf(volume)
-      .find(({ id, replica }) => replica?.job !== false && HAS_PROCESS.has(this.#guests.get(id)?.fact?.state))
+      .find(vm => !isServiceReplica(vm) && HAS_PROCESS.has(this.#guests.get(vm.id)?.fact?.state))
   }
 
   #wake (volume: Volume): void { for (const { id } of [volume, ...this.#usersOf(volume)]) this.#guests.get(id)?.wake() }

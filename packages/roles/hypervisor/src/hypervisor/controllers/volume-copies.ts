@@ -23,14 +23,14 @@ import { isProtected } from '../volumes/btrfs.ts'
 import { openSnapshot } from '../volumes/protected/snapshots.ts'
 import type { PauseUsers } from '../guests/local-volumes.ts'
 
-const LOOK_MS = 20
+const POLL_MS = 20
 /** A role that has just begun has not looked at the originals yet. */
 const ORIGINAL_MS = 10_000
 
 type Stage = NonNullable<MoveFact['copying']>
 type Copy = FileCopy | SnapshotCopy
 
-export interface CopyNeeds {
+export interface VolumeCopiesOptions {
   readonly view: () => Pick<View, 'vms' | 'others'>
   /** @throws unless it is complete on this node */
   readonly volume: (name: string) => VolumeFile
@@ -51,13 +51,13 @@ const markOf = ({ directory }: GuestPlace): string => join(directory, 'not-copie
 const nameOf = (id: string): string => `copy-${factName(id)}`
 
 export class VolumeCopies {
-  readonly #node: CopyNeeds
+  readonly #node: VolumeCopiesOptions
   /** By set. */
   readonly #attempts = new Map<string, Attempt>()
   /** By the id of a copy. */
   readonly #stages = new Map<string, Stage>()
 
-  constructor (node: CopyNeeds) { this.#node = node }
+  constructor (node: VolumeCopiesOptions) { this.#node = node }
 
   /** For the topic of moves. */
   facts (): Readonly<Record<string, MoveFact>> {
@@ -73,7 +73,7 @@ export class VolumeCopies {
   async take (place: GuestPlace, signal: AbortSignal): Promise<number> {
     const { id, copy: { set = '' } = {} } = place.vm
     if (existsSync(markOf(place))) {
-      this.#tell([id], 'failed')
+      this.#publishStage([id], 'failed')
       throw new Error(readFileSync(markOf(place), 'utf8') || 'it was not copied')
     }
     const places = this.#attempts.get(set)?.places ?? new Map<string, GuestPlace>()
@@ -94,19 +94,20 @@ export class VolumeCopies {
     try {
       for (const place of places.values()) copies.push(await this.#begin(place, signal))
       for (const copy of copies) await copy.reserve()
-      this.#tell(places.keys(), 'ready')
+      this.#publishStage(places.keys(), 'ready')
       await this.#until(first, signal, () => this.#haveReached(elsewhere, ['ready', 'frozen']))
       for (const place of places.values()) writeFileSync(markOf(place), 'its copy was interrupted', { flush: true })
       const snapshots = copies.filter(copy => copy instanceof SnapshotCopy).map(({ snapshot }) => snapshot.signal)
       const wanted = AbortSignal.any([signal, ...snapshots])
-      const frozenAt = await this.#capture(first, copies, elsewhere, wanted, () => this.#tell(places.keys(), 'frozen'))
+      const publishFrozen = (): void => this.#publishStage(places.keys(), 'frozen')
+      const frozenAt = await this.#capture(first, copies, elsewhere, wanted, publishFrozen)
       for (const copy of copies) await copy.complete(wanted)
       return frozenAt
     } catch (error) {
       for (const copy of copies) await copy.discard()
       if (signal.aborted) throw error
       for (const place of places.values()) unlessFull(() => writeFileSync(markOf(place), (error as Error).message))
-      this.#tell(places.keys(), 'failed')
+      this.#publishStage(places.keys(), 'failed')
       throw error
     }
   }
@@ -119,7 +120,7 @@ export class VolumeCopies {
 
   /** The part for which writes wait. @returns when they began to */
   async #capture (
-    first: Vm, copies: readonly Copy[], elsewhere: readonly Vm[], signal: AbortSignal, tellFrozen: () => void
+    first: Vm, copies: readonly Copy[], elsewhere: readonly Vm[], signal: AbortSignal, publishFrozen: () => void
   ): Promise<number> {
     const { freezeSeconds = 0 } = first.copy ?? {}
     const files = copies.filter(copy => copy instanceof FileCopy)
@@ -134,7 +135,7 @@ export class VolumeCopies {
         const either = AbortSignal.any([signal, thawed])
         const allFrozen = async (): Promise<void> =>
           await this.#until(first, either, () => this.#haveReached(elsewhere, ['frozen']))
-        tellFrozen()
+        publishFrozen()
         await Promise.all(snapshots.map(({ snapshot }) => snapshot.take()))
         if (paused.length > 0) await allFrozen().then(resume)
         for (const copy of files) await copy.fill(() => this.#expectUseful(first, elsewhere, either))
@@ -173,23 +174,23 @@ export class VolumeCopies {
   }
 
   /** @throws when the copy is no longer wanted */
-  async #until (copy: Vm, signal: AbortSignal, isSo: () => boolean): Promise<void> {
-    while (!isSo()) {
+  async #until (copy: Vm, signal: AbortSignal, condition: () => boolean): Promise<void> {
+    while (!condition()) {
       this.#expectWanted(copy)
-      await delay(LOOK_MS, undefined, { signal })
+      await delay(POLL_MS, undefined, { signal })
     }
   }
 
   /** @returns the file of the original */
   async #find ({ copy }: Vm, signal: AbortSignal): Promise<string> {
-    for (const endMs = performance.now() + ORIGINAL_MS; ; await delay(LOOK_MS, undefined, { signal })) {
+    for (const endMs = performance.now() + ORIGINAL_MS; ; await delay(POLL_MS, undefined, { signal })) {
       try { return this.#node.volume(copy?.of ?? '').file } catch (error) {
         if (!(error instanceof DisksBusyError) || performance.now() > endMs) throw error
       }
     }
   }
 
-  #tell (ids: Iterable<string>, stage: Stage): void {
+  #publishStage (ids: Iterable<string>, stage: Stage): void {
     for (const id of ids) this.#stages.set(id, stage)
     this.#node.changed()
   }

@@ -8,7 +8,7 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
-import { isVolume, type Vm } from '../../shared/vm.ts'
+import { isServiceReplica, isVolume, type Vm } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
 import { DisksBusyError } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
@@ -16,13 +16,13 @@ import type { NodeServices } from '../guests/services.ts'
 import { growthProblem } from '../problems.ts'
 import { ROOT_FILE, rootOf, volumePointOf } from '../drivers/container/mounts/volumes.ts'
 import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, isBtrfsAt } from '../volumes/file-system.ts'
-import { inTurn } from '../os/file-lock.ts'
+import { withFileLock } from '../os/file-lock.ts'
 import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from '../volumes/growth.ts'
 
 /** How soon it is noticed that a file system is due. One that is far from that is looked at less often. */
-const LOOK_MS = 100
+const POLL_MS = 100
 /** Short, because the path of a file system that is being mounted still leads to the disk of the node. */
-const CALM_MS_MAX = 400
+const SLACK_MS_MAX = 400
 /** The fastest writer for which that holds: 2 GiB a second. */
 const MIB_A_MS = 2
 /** Pauses after an attempt without growth. One that has cost a restart is rarely repeated. */
@@ -51,7 +51,7 @@ export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number
   Math.max(shutdownMs, ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
 
 /** For how long the file system at a path cannot become due. */
-function calmMsAt (point: string): number {
+function slackMsAt (point: string): number {
   try {
     return Math.max(0, Math.floor(marginMiB(fillAt(point)) / MIB_A_MS))
   } catch { return 0 } // Its container may start at any moment.
@@ -85,7 +85,7 @@ export class GrowthWatch {
       return [owner.id, { owner, users, points }]
     }))
     for (const id of this.#attempts.keys()) if (!this.#disks.has(id)) this.#attempts.delete(id)
-    this.#look()
+    this.#poll()
   }
 
   /** Whether one of its file systems waits to grow, for which it must not be mounted. */
@@ -100,20 +100,20 @@ export class GrowthWatch {
     })
   }
 
-  #look (): void {
+  #poll (): void {
     clearTimeout(this.#timer)
     if (this.#signal.aborted || this.#disks.size === 0) return
-    let leastCalmMs = CALM_MS_MAX
+    let leastSlackMs = SLACK_MS_MAX
     for (const [id, disk] of this.#disks) {
-      const calmMs = Math.min(...disk.points.map(calmMsAt))
-      leastCalmMs = Math.min(leastCalmMs, calmMs)
-      if (calmMs > 0) continue
+      const slackMs = Math.min(...disk.points.map(slackMsAt))
+      leastSlackMs = Math.min(leastSlackMs, slackMs)
+      if (slackMs > 0) continue
       const { retryAtMs = 0, failure = '' } = this.#attempts.get(id) ?? {}
       if (performance.now() < retryAtMs || !disk.points.some(point => this.#needsSpace(point))) continue
       this.#attempts.set(id, { retryAtMs: Infinity, failure })
       void this.#attempt(disk).then(attempt => this.#attempts.set(id, attempt))
     }
-    this.#timer = setTimeout(() => this.#look(), leastCalmMs + LOOK_MS).unref()
+    this.#timer = setTimeout(() => this.#poll(), leastSlackMs + POLL_MS).unref()
   }
 
   #needsSpace (point: string): boolean {
@@ -133,7 +133,7 @@ export class GrowthWatch {
       const file = this.#fileOf(owner)
       if (deviceOf(file) === null || await planGrowth(file) === 0) return retry('')
       if (!growsInUse(file)) await this.#takeOffline(disk, file)
-      await inTurn(file, async () => await this.#grow(owner))
+      await withFileLock(file, async () => await this.#grow(owner))
       return { retryAtMs: 0, failure: '' }
     } catch (error) {
       return retry(error instanceof DisksBusyError ? '' : (error as Error).message)
@@ -161,7 +161,7 @@ export class GrowthWatch {
 
   async #takeOffline (disk: Disk, file: string): Promise<void> {
     const { owner, users } = disk
-    const other = users.find(({ replica }) => replica?.job !== false)
+    const other = users.find(vm => !isServiceReplica(vm))
     if (other !== undefined) throw new Error(`on this node it cannot grow while ${other.name} runs`)
     this.#node.log('warn', `${owner.name}: on this node its disk cannot grow while it is in use, so these restart: ` +
       users.map(({ name }) => name).join(', '))
@@ -169,7 +169,7 @@ export class GrowthWatch {
     this.#wake(disk)
     const endMs = performance.now() + unmountLimitMs(users, this.#node.shutdownMs())
     while (deviceOf(file) !== null && performance.now() < endMs)
-      await delay(LOOK_MS, undefined, { signal: this.#signal })
+      await delay(POLL_MS, undefined, { signal: this.#signal })
   }
 
   #wake ({ owner, users }: Disk): void { for (const { id } of [owner, ...users]) this.#guests.get(id)?.wake() }

@@ -31,7 +31,7 @@ export class GuestActions {
   /** Whether there may be network devices of it. */
   #isConnected = true
   /** Why it last did not get its images or its networks. */
-  #lack = ''
+  #prepareFailure = ''
 
   /** @param directory - of this guest */
   constructor (directory: string, node: NodeServices, report: GuestReport, signal: AbortSignal) {
@@ -95,7 +95,7 @@ export class GuestActions {
     if (backup === undefined) await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
     else {
       await restoreGuest(place, backup, this.#node, this.#signal, progress => {
-        this.#report.solve() // So that the same failure is shown again.
+        this.#report.clearProblem() // So that the same failure is shown again.
         this.#report.show(progress)
       })
     }
@@ -143,7 +143,7 @@ export class GuestActions {
       await driver.shutdown(place)
     } else if (next === 'give-up') {
       if (isForced || vm.stopSeconds !== undefined) await driver.stop(place)
-      else this.#report.complain(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
+      else this.#report.fail(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
     }
     return 'soon'
   }
@@ -158,10 +158,10 @@ export class GuestActions {
     place: GuestPlace, driver: Driver, wanted = driver.imageOf?.(place) ?? place.vm.replica?.image ?? place.vm.image
   ): Promise<Guest> {
     const guest = await this.#gather(place, driver, wanted).catch((error: Error) => {
-      this.#lack = error.message
+      this.#prepareFailure = error.message
       throw error
     })
-    this.#report.retract(this.#lack)
+    this.#report.retract(this.#prepareFailure)
     return guest
   }
 

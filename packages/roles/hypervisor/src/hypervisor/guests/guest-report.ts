@@ -57,8 +57,8 @@ export class GuestReport {
     if (!isDeepStrictEqual(move, before)) this.#node.changed()
   }
 
-  /** Something does not work, until `solve`. */
-  complain (problem: string): void {
+  /** Something does not work, until `clearProblem`. */
+  fail (problem: string): void {
     if (problem === this.#problem) return
     this.#problem = problem
     this.#node.log('warn', `${this.name}: ${problem}`)
@@ -66,10 +66,10 @@ export class GuestReport {
   }
 
   /** It was not even found out what is true here: unknown is not stopped. */
-  complainUnknown (problem: string, takesTime = false): void {
+  failUnknown (problem: string, takesTime = false): void {
     if (takesTime) this.#progress = problem
     this.#fact ??= { ...NO_FACT, state: 'unknown', since: Date.now() }
-    this.complain(problem)
+    this.fail(problem)
   }
 
   /** Tell at once which move was given up, and why: the next round may fail before it says anything. */
@@ -77,12 +77,12 @@ export class GuestReport {
     if (this.#fact !== null) this.publish({ ...this.#fact, refused, problem: this.#problem.slice(0, PROBLEM_MAX) })
   }
 
-  solve (): void { this.#problem = '' }
+  clearProblem (): void { this.#problem = '' }
 
   /** The cause of that complaint is gone. Others learn it at once, since the step that goes on may take long. */
   retract (problem: string): void {
     if (problem === '' || problem !== this.#problem) return
-    this.solve()
+    this.clearProblem()
     this.#show('')
   }
 

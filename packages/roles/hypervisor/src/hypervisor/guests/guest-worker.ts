@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffMs } from '@hivemind/system'
 import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isChangedSince, restoreVm, type Vm } from '../../shared/vm.ts'
+import { isChangedSince, isReplica, isServiceReplica, isVolume, restoreVm, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type Driver, type GuestPlace, type Process, WaitingError } from '../driver.ts'
 import { Keeper } from './kept/keeper.ts'
 import { GuestActions } from './guest-actions.ts'
@@ -18,8 +18,9 @@ import { noticeIncidents } from './incidents.ts'
 import { endedJob } from './jobs.ts'
 import type { NodeServices } from './services.ts'
 import { sharedGuest } from './record.ts'
-import { exchanged, type LocalGuest, lacksDisks, moveFactOf, nextStep, type Surroundings } from './step.ts'
+import { exchanged, type LocalGuest, lacksDisks, moveFactOf, nextStep, type StepContext } from './step.ts'
 import { Waker } from '../os/waker.ts'
+import { isOfLineage } from '../../compat.ts'
 
 /** How often a guest is looked at when nothing has changed: it may have shut itself down. */
 const POLL_MS = 1_000
@@ -40,7 +41,7 @@ export class GuestWorker {
   readonly keeper: Keeper
   readonly #node: NodeServices
   readonly #waker = new Waker()
-  readonly #turns = new PQueue({ concurrency: 1 })
+  readonly #queue = new PQueue({ concurrency: 1 })
   readonly #signal: AbortSignal
   readonly #actions: GuestActions
   readonly #report: GuestReport
@@ -48,7 +49,7 @@ export class GuestWorker {
   /** The last failure, with the guest as it was defined then. */
   #failed: { readonly vm: Vm, readonly problem: string } | null = null
   /** What is wrong with a guest that runs. */
-  #pause = ''
+  #runProblem = ''
   #program: Partial<GuestFact> = {}
   #nextLookMs = POLL_MS
 
@@ -73,7 +74,7 @@ export class GuestWorker {
   }
 
   /** Do something between two of its steps. */
-  async exclusively<Result> (work: () => Promise<Result>): Promise<Result> { return await this.#turns.add(work) }
+  async exclusively<Result> (work: () => Promise<Result>): Promise<Result> { return await this.#queue.add(work) }
 
   /** Ends when nothing is left of the guest here, or the role ends. */
   async run (): Promise<void> {
@@ -81,15 +82,15 @@ export class GuestWorker {
       let vm: Vm | null = null
       let pauseMs: number = POLL_MS
       try {
-        const isDone = await this.exclusively(async () => {
+        const next = await this.exclusively(async () => {
           vm = this.#node.find(this.id)
           const verdict = await this.keeper.guard(vm)
           return vm !== null && verdict === 'use' ? await this.#advance(vm) : verdict
         })
-        if (isDone === 'gone') return
-        if (isDone === 'rest' && vm !== null) pauseMs = this.#nextLookMs
-        if (isDone === 'again') pauseMs = 0
-        if (isDone === 'soon') pauseMs = SOON_MS
+        if (next === 'gone') return
+        if (next === 'rest' && vm !== null) pauseMs = this.#nextLookMs
+        if (next === 'again') pauseMs = 0
+        if (next === 'soon') pauseMs = SOON_MS
         this.#failures = 0
       } catch (error) {
         if (this.#signal.aborted) return
@@ -106,25 +107,25 @@ export class GuestWorker {
     const storage = this.#node.storage(vm.storage)
     const place = this.placeOf(vm)
     const isCurrent = this.#node.isCurrent(vm)
-    if (vm.type === 'volume' && isCurrent) await this.#node.tendStandbys(place)
-    const local = await this.#look(place, driver)
+    if (isVolume(vm) && isCurrent) await this.#node.tendStandbys(place)
+    const local = await this.#observe(place, driver)
     const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
-    const around: Surroundings = {
+    const context: StepContext = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
-      isCurrent, mustUnmount: vm.replica?.job === false && this.#node.mustUnmount(vm),
+      isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.mustUnmount(vm),
       peer:
-        peer?.fact.move === vm.move && this.keeper.isOfSameLog(peer.fact)
+        peer?.fact.move === vm.move && isOfLineage(peer.fact, this.keeper.marks.lineage)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
           : null,
       refused: this.#actions.mover.refused
     }
-    const { action, state } = this.#actions.mover.preparation.before(nextStep(vm, local, around), vm, local, around)
-    this.#show(place, local, around, state)
+    const { action, state } = this.#actions.mover.preparation.before(nextStep(vm, local, context), vm, local, context)
+    this.#publish(place, local, context, state)
     if (action === 'start' && !this.#node.mayStart(vm)) return 'rest'
     if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
     this.#actions.shutdown.reset()
     if (local.process === 'none') await this.#actions.disconnect(vm)
-    const isHere = vm.parent === around.self || vm.moveTo === around.self || vm.parent === ''
+    const isHere = vm.parent === context.self || vm.moveTo === context.self || vm.parent === ''
     const hasFiles = local.hasFiles && !storage.isShared
     if (vm.moveTo !== '' && isHere) return 'soon'
     if (isHere || hasFiles || local.process !== 'none') return 'rest'
@@ -146,7 +147,7 @@ export class GuestWorker {
 
   placeOf (vm: Vm): GuestPlace { return this.#actions.placeOf(vm) }
 
-  async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
+  async #observe (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
     const record = this.#actions.file.present
     const found = record === null ? NO_PROCESS : await driver.status(place)
     const incidents = noticeIncidents(place)
@@ -155,7 +156,7 @@ export class GuestWorker {
     const pollMs = process.process === 'running' && process.program?.young !== true ? nextRoundMs() : POLL_MS
     this.#nextLookMs = Math.max(SOON_MS, Math.min(pollMs, driver.nextLookMs?.(place) ?? pollMs))
     this.#program = { ...process.program, ...incidents }
-    this.#pause = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
+    this.#runProblem = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
       ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
@@ -171,7 +172,7 @@ export class GuestWorker {
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
     this.#failed = vm === null ? null : { vm, problem: error.message }
-    this.#report.complainUnknown(error.message, error instanceof DisksBusyError || error instanceof WaitingError)
+    this.#report.failUnknown(error.message, error instanceof DisksBusyError || error instanceof WaitingError)
     if (vm !== null && vm.moveTo !== '') {
       this.#actions.mover.noteFailure(vm, error)
       this.#report.refuse(this.#actions.mover.refused)
@@ -186,19 +187,20 @@ export class GuestWorker {
     this.#failed = null
   }
 
-  #show (place: GuestPlace, local: LocalGuest, around: Surroundings, state: GuestFact['state']): void {
+  #publish (place: GuestPlace, local: LocalGuest, context: StepContext, state: GuestFact['state']): void {
     const { vm } = place
     const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
-    if (vm.parent === around.self && state === 'stopped' && lacksDisks(vm, local)) this.#report.complain(NO_DISKS)
-    else if (isSettled || this.#report.problem === NO_DISKS) this.#report.solve()
+    if (vm.parent === context.self && state === 'stopped' && lacksDisks(vm, local)) this.#report.fail(NO_DISKS)
+    else if (isSettled || this.#report.problem === NO_DISKS) this.#report.clearProblem()
     const { ports = {}, definition = {}, copiedAt } = this.#actions.file.present ?? {}
-    const move = this.#actions.mover.complete(moveFactOf(vm, local, around, ports), place, local.run)
+    const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
-    const problem = this.#report.problem || (vm.follows === undefined ? this.#pause : this.#node.standbyFailure(vm.id))
+    const problem = this.#report.problem ||
+      (vm.follows === undefined ? this.#runProblem : this.#node.standbyFailure(vm.id))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
-      exchanged: exchanged(vm, local, around), ...this.#program, ...this.keeper.marks,
-      ...vm.type === 'replica' && vm.wanted === 'stopped' && { calledOff: vm.run },
+      exchanged: exchanged(vm, local, context), ...this.#program, ...this.keeper.marks,
+      ...isReplica(vm) && vm.wanted === 'stopped' && { calledOff: vm.run },
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
       ...local.isProtected === true && { isProtected: true },

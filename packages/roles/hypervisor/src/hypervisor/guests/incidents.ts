@@ -11,6 +11,7 @@ import type { GuestPlace } from '../driver.ts'
 import { unlessFull } from '../os/files.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { countKills, identityOf } from '../os/cgroups.ts'
+import { isReplica } from '../../shared/vm.ts'
 
 type Place = Pick<GuestPlace, 'vm' | 'directory'>
 
@@ -42,7 +43,7 @@ const write = (directory: string, counts: Incidents): void =>
   unlessFull(() => replaceFileSync(pathOf(directory), JSON.stringify(counts), { durable: false }))
 
 export function recordStart ({ vm, directory }: Place): void {
-  if (vm.type !== 'replica') return
+  if (!isReplica(vm)) return
   const known = read(directory)
   write(directory, { ...known, starts: known.starts + 1 })
 }
@@ -60,7 +61,7 @@ export function recordKill ({ directory }: Place): void {
  */
 export function noticeIncidents (place: Place): Pick<GuestFact, 'allRestarts' | 'memoryKills'> {
   const { vm, directory } = place
-  if (vm.type !== 'replica') return {}
+  if (!isReplica(vm)) return {}
   const [known, groupKills] = [read(directory), countKills(cgroupOf(place))]
   const group = groupKills === 0 ? '' : String(identityOf(cgroupOf(place)))
   const added = Math.max(0, groupKills - (group === known.group ? known.groupKills : 0))

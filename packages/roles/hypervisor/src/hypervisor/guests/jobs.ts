@@ -6,7 +6,7 @@
  * that its program could not start.
  */
 import type { ExitFact } from '../../shared/run-options.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { isJob, type Vm } from '../../shared/vm.ts'
 import type { Process } from '../driver.ts'
 import { unlessFull } from '../os/files.ts'
 import type { GuestFile } from './record.ts'
@@ -18,7 +18,7 @@ const NOT_STARTED = { code: 127, outcome: 'failed' } as const
 
 /** Start any guest. */
 export async function startOnce (vm: Vm, file: GuestFile, start: () => Promise<void>): Promise<void> {
-  if (vm.replica?.job !== true) return await start()
+  if (!isJob(vm)) return await start()
   file.write(vm, { job: {} })
   try { await start() } catch (error) {
     unlessFull(() => file.write(vm, { job: { problem: (error as Error).message } }))
@@ -28,7 +28,7 @@ export async function startOnce (vm: Vm, file: GuestFile, start: () => Promise<v
 
 /** @returns null unless it is a job that has begun, and does not run any more */
 export function endedJob (vm: Vm, file: GuestFile, found: Process): Process | null {
-  if (vm.replica?.job !== true || found.process !== 'none' || vm.run === 0) return null
+  if (!isJob(vm) || found.process !== 'none' || vm.run === 0) return null
   const { job, install = 0 } = file.present ?? {}
   // The record stays behind when it moves, and is lost with its disks.
   if (job === undefined && vm.moved === 0 && !lacksDisks(vm, { install })) return null

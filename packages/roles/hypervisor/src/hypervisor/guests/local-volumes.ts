@@ -75,16 +75,19 @@ export function usersOf (
 
 /**
  * No step of these guests runs at the same time as the work. They are always taken in the same order, so that two
- * callers get on. Never call it `inTurn`, for which such a step may wait.
+ * callers get on. Never call it inside `withFileLock`, for which such a step may wait.
  */
-export async function holding<Result> (users: readonly VolumeUser[], work: () => Promise<Result>): Promise<Result> {
+export async function withWorkersIdle<Result> (
+  users: readonly VolumeUser[], work: () => Promise<Result>
+): Promise<Result> {
   const [first, ...rest] = users.toSorted((one, other) => one.vm.id < other.vm.id ? -1 : 1)
-  return first === undefined ? await work() : await first.worker.exclusively(async () => await holding(rest, work))
+  if (first === undefined) return await work()
+  return await first.worker.exclusively(async () => await withWorkersIdle(rest, work))
 }
 
 /** btrfs takes no snapshot of a frozen file system, so this is what gives several snapshots the same moment. */
 export async function pauseUsers (users: readonly VolumeUser[], seconds: number, work: PausedWork): Promise<void> {
-  await holding(users, async () => {
+  await withWorkersIdle(users, async () => {
     // One that has gone meanwhile must not get its directories again.
     const places = users.filter(({ worker }) => worker.fact !== null).map(({ vm, worker }) => worker.placeOf(vm))
     await whilePaused(await runningOf(places), work, seconds)
@@ -92,7 +95,7 @@ export async function pauseUsers (users: readonly VolumeUser[], seconds: number,
 }
 
 /** @param take - takes the snapshots of these volumes. A single snapshot is one moment by itself, and needs no pause */
-export async function atOneMoment (
+export async function snapshotTogether (
   volumes: ReadonlyArray<Pick<Volume, 'volumeName'>>, pause: PauseUsers, take: PausedWork
 ): Promise<void> {
   await pause(volumes.length > 1 ? volumes.map(({ volumeName }) => volumeName) : [], PAUSE_SECONDS, take)

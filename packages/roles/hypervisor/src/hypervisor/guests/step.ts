@@ -6,7 +6,7 @@
  * of what was begun.
  */
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { isServiceReplica, type Vm } from '../../shared/vm.ts'
 import { type Process } from '../driver.ts'
 
 /** What is true on this node. */
@@ -22,7 +22,7 @@ export interface LocalGuest extends Omit<Process, 'problem' | 'program'> {
 }
 
 /** What else the decision depends on. */
-export interface Surroundings {
+export interface StepContext {
   /** Id of this node. */
   readonly self: string
   /** Whether the driver moves running guests. Others are stopped first. */
@@ -62,17 +62,17 @@ const step = (action: Action, state: GuestFact['state']): Step => ({ action, sta
 
 const USES_DISKS: ReadonlySet<Action> = new Set<Action>(['provision', 'deprovision', 'start'])
 
-export function nextStep (vm: Vm, local: LocalGuest, around: Surroundings): Step {
-  if (vm.parent === around.self) {
-    const next = asParent(vm, local, around)
-    return around.isCurrent || !USES_DISKS.has(next.action) ? next : step('rest', 'stopped')
+export function nextStep (vm: Vm, local: LocalGuest, context: StepContext): Step {
+  if (vm.parent === context.self) {
+    const next = asParent(vm, local, context)
+    return context.isCurrent || !USES_DISKS.has(next.action) ? next : step('rest', 'stopped')
   }
-  if (vm.moveTo === around.self) return asTarget(vm, local, around)
-  return asOther(vm, local, around)
+  if (vm.moveTo === context.self) return asTarget(vm, local, context)
+  return asOther(vm, local, context)
 }
 
-function asParent (vm: Vm, local: LocalGuest, around: Surroundings): Step {
-  const { isLive, isShared, peer, refused, mustUnmount = false } = around
+function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
+  const { isLive, isShared, peer, refused, mustUnmount = false } = context
   const { process, install } = local
   const isMoving = vm.moveTo !== ''
   if (!vm.installed) {
@@ -114,9 +114,9 @@ function asParent (vm: Vm, local: LocalGuest, around: Surroundings): Step {
  * standby fetches them again.
  */
 export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
-  vm.replica?.job !== false && !vm.follows && vm.installed && vm.made === vm.install && install !== vm.install
+  !isServiceReplica(vm) && !vm.follows && vm.installed && vm.made === vm.install && install !== vm.install
 
-function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: Surroundings): Step {
+function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): Step {
   // The log may already say that the guest is here, so what was completely received stays.
   if (hasAccepted(vm, local) || peer?.source === undefined) return step('rest', 'migrating')
   const isCurrent = local.move === vm.move
@@ -128,7 +128,7 @@ function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: Surroundings):
   return step(hasFetched(vm, local, isShared) ? 'rest' : 'fetch', 'migrating')
 }
 
-function asOther (vm: Vm, local: LocalGuest, { isShared }: Surroundings): Step {
+function asOther (vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
   // Its node was removed from the cluster, or `placement` has yet to find it. Even an old copy may be all that is left.
   if (vm.parent === '') return step('rest', local.process === 'running' ? 'running' : 'stopped')
   if (local.process !== 'none') return step('stop', 'stopping')
@@ -156,7 +156,7 @@ const hasFetched = (vm: Vm, { copy, origin, install }: LocalGuest, isShared: boo
  * goes on here, and what was received is out of date. So a guest that was received while it ran does not count when the
  * present node offers the files of a stopped one.
  */
-export function exchanged (vm: Vm, local: LocalGuest, { self, isShared, peer }: Surroundings): string {
+export function exchanged (vm: Vm, local: LocalGuest, { self, isShared, peer }: StepContext): string {
   if (vm.moveTo === '' || vm.moveTo === vm.parent) return ''
   if (vm.parent === self) {
     if (local.install !== vm.install) return ''
@@ -171,7 +171,7 @@ export function exchanged (vm: Vm, local: LocalGuest, { self, isShared, peer }: 
 
 /** What this node tells the other one of a move. @param ports - where the guest can be sent, if it listens */
 export function moveFactOf (
-  vm: Vm, local: LocalGuest, { self, isLive }: Surroundings, ports: Readonly<Record<string, number>>
+  vm: Vm, local: LocalGuest, { self, isLive }: StepContext, ports: Readonly<Record<string, number>>
 ): MoveFact | null {
   if (vm.moveTo === '') return null
   const { move } = vm

@@ -32,8 +32,8 @@ export async function makeDemoGuest (directory: string, root = '/'): Promise<Dem
   try {
     await mkdir(join(work, 'modules'))
     const modules = await readModules(join(root, 'lib/modules', version))
-    for (const [at, { name, code }] of modules.entries())
-      await writeFile(join(work, 'modules', `${String(at).padStart(2, '0')}-${name}.ko`), code)
+    for (const [index, { name, code }] of modules.entries())
+      await writeFile(join(work, 'modules', `${String(index).padStart(2, '0')}-${name}.ko`), code)
     await addPrograms(work)
     const kernel = join(directory, 'kernel')
     const initrd = join(directory, 'initrd')

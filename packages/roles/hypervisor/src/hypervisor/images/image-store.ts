@@ -17,7 +17,7 @@ import type { ImageRequest } from '../transfer/peer-transfer.ts'
 import { checkSpace, keepFile } from '../os/files.ts'
 import { examine } from './formats/examine.ts'
 import { type ImageFacts, type Imported, type ImportRequest, importImage } from './sources/import.ts'
-import { type ImageNode, type ImagesHere, imagesToAnnounce, imagesToFetch, unusedImages } from './retention.ts'
+import { type ImageNode, type ImageInventory, imagesToAnnounce, imagesToFetch, unusedImages } from './retention.ts'
 import { unpackKernel } from './formats/kernel-image.ts'
 import type { LayerTools } from './sources/assemble.ts'
 import { LayerStore, manifestIn } from './layer-store.ts'
@@ -33,7 +33,7 @@ const UNPACKED = '.files'
 const RECEIPTS_MAX = 16
 
 /** What it needs of the node. */
-export interface ImageNeeds {
+export interface ImageStoreOptions {
   readonly self: () => string
   /** Where images are kept; the directory may be missing. */
   readonly directory: () => string
@@ -48,7 +48,7 @@ export interface ImageNeeds {
   readonly changed: () => void
 }
 
-type Fetch = ImageNeeds['fetch']
+type Fetch = ImageStoreOptions['fetch']
 type Progress = NonNullable<ImageRequest['progress']>
 interface Fetching { readonly done: Promise<void>, readonly listeners: Set<(percent: number) => void> }
 
@@ -59,7 +59,7 @@ async function formatOf (path: string): Promise<ImageFile['format']> {
 }
 
 export class ImageStore {
-  readonly #node: ImageNeeds
+  readonly #node: ImageStoreOptions
   readonly #layers: LayerStore
   readonly #fetching = new Map<string, Fetching>()
   readonly #lacking = new Map<string, number>()
@@ -68,7 +68,7 @@ export class ImageStore {
   /** Why the last copies could not be fetched; empty if they could. */
   #problem = ''
 
-  constructor (node: ImageNeeds) {
+  constructor (node: ImageStoreOptions) {
     this.#node = node
     this.#layers = new LayerStore(() => join(this.#directory, 'layers'), node.fetch)
   }
@@ -177,7 +177,7 @@ export class ImageStore {
     return path
   }
 
-  #survey (): ImagesHere {
+  #survey (): ImageInventory {
     const { self, others, images } = this.#node
     const directory = this.#directory
     // Somebody may have deleted a file to make room.

@@ -75,8 +75,8 @@ export class LayerStore {
   /** As drivers get them. */
   layersOf ({ layers }: Manifest): readonly ImageLayer[] {
     const [directory, chain] = [this.#directory, chainOf(layers)]
-    return layers.map(({ sha256 }, at) =>
-      ({ path: join(directory, sha256), unpacked: join(directory, `${chain[at]}.files`) }))
+    return layers.map(({ sha256 }, index) =>
+      ({ path: join(directory, sha256), unpacked: join(directory, `${chain[index]}.files`) }))
   }
 
   /** Delete what belongs to none of these images, which are all that this node has. */

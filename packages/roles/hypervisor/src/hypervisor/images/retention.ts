@@ -18,7 +18,7 @@ export interface ImageNode {
   readonly images: readonly string[]
 }
 
-export interface ImagesHere {
+export interface ImageInventory {
   readonly self: string
   /** The other hypervisors. */
   readonly others: readonly ImageNode[]
@@ -36,7 +36,7 @@ const comeBefore = (sha256: string, self: string, nodes: readonly ImageNode[]): 
   nodes.filter(({ id }) => rank(sha256, id) < rank(sha256, self)).length
 
 /** Copies that can be deleted, if no guest on this node needs them. */
-export const unusedImages = ({ self, others, wanted, present, nowMs }: ImagesHere): readonly string[] =>
+export const unusedImages = ({ self, others, wanted, present, nowMs }: ImageInventory): readonly string[] =>
   [...present].filter(([, neededMs]) => nowMs - neededMs > UNUSED_MS).map(([sha256]) => sha256).filter(sha256 => {
     const holders = others.filter(({ reachable, images }) => reachable && images.includes(sha256))
     return !wanted.has(sha256) || comeBefore(sha256, self, holders) >= COPIES
@@ -46,7 +46,7 @@ export const unusedImages = ({ self, others, wanted, present, nowMs }: ImagesHer
  * The copies that a node tells others about, if it cannot name all. Those of removed releases pile up for a day, and
  * must not crowd out the images in the log. The result is sorted, so that the mere use of an image changes no fact.
  */
-export const imagesToAnnounce = ({ wanted, present }: ImagesHere, countMax: number): readonly string[] =>
+export const imagesToAnnounce = ({ wanted, present }: ImageInventory, countMax: number): readonly string[] =>
   [...present]
     .sort(([one, oneMs], [other, otherMs]) => Number(wanted.has(other)) - Number(wanted.has(one)) || otherMs - oneMs)
     .slice(0, countMax).map(([sha256]) => sha256).sort()
@@ -57,7 +57,7 @@ export const imagesToAnnounce = ({ wanted, present }: ImagesHere, countMax: numb
  * @param lacking - since when there were too few of each, in milliseconds since 1970; changed by this function
  */
 export function imagesToFetch (
-  { self, others, wanted, present, nowMs }: ImagesHere, lacking: Map<string, number>
+  { self, others, wanted, present, nowMs }: ImageInventory, lacking: Map<string, number>
 ): readonly string[] {
   const reachable = others.filter(one => one.reachable)
   return [...wanted].filter(sha256 => {

@@ -51,7 +51,7 @@ async function * linesOf (log: OwnedLog, reader: LogReader, isLast: boolean): As
 
 export class NodeLogs {
   readonly #directory: () => string
-  readonly #turns = new PQueue({ concurrency: 1 })
+  readonly #queue = new PQueue({ concurrency: 1 })
   /** By the ID of the guest. A job of every minute leaves 10,000 logs, which a request must not visit on the disk. */
   #known = new Map<string, Log>()
 
@@ -65,7 +65,7 @@ export class NodeLogs {
   ownerOf (id: string): Owner | undefined { return /^[\w-]+$/.test(id) ? readOwner(this.#pathOf(id)) : undefined }
 
   async #list (): Promise<readonly Log[]> {
-    return await this.#turns.add(async () => {
+    return await this.#queue.add(async () => {
       const found = new Map<string, Log>()
       const guests = new Set(namesIn(join(this.#directory(), 'guests'))) // A replica with volumes can move back here.
       for (const id of namesIn(this.#pathOf())) {

@@ -53,7 +53,8 @@ export async function * readOutput (
 
 /** @param isWhole - whether nothing follows, so that a line without an end counts */
 function * linesIn (bytes: string, lines: LineJoiner, isWhole: boolean): Generator<OutputLine, void, void> {
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield * lines.push(bytes.slice(at, at + PIECE_BYTES))
+  for (let offset = 0; offset < bytes.length; offset += PIECE_BYTES)
+    yield * lines.push(bytes.slice(offset, offset + PIECE_BYTES))
   if (isWhole) yield * lines.end()
 }
 

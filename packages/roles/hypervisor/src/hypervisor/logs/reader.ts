@@ -96,8 +96,8 @@ export class LogReader {
     const whole = { start: Math.max(this.#position ?? 0, (segments[0]?.offset ?? 0) - 1), end: endOf(segments) }
     const { start, end } = this.#position === undefined ? await this.#find(segments, whole) : whole
     this.#position = Math.max(start, end)
-    for (let at = start; at < end; at += CHUNK_BYTES) {
-      const chunk = await readRange(segments, { start: at, end: Math.min(end, at + CHUNK_BYTES) })
+    for (let position = start; position < end; position += CHUNK_BYTES) {
+      const chunk = await readRange(segments, { start: position, end: Math.min(end, position + CHUNK_BYTES) })
       yield * this.#finish(this.#joiner.push(chunk))
     }
     if (isLast) yield * this.#finish(this.#joiner.end())

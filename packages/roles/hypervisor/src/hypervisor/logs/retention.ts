@@ -20,7 +20,7 @@ const sizeOf = (segments: readonly Sized[]): number =>
 
 /** The segments that make room for a new one. @param segments - of one replica, the oldest first */
 export const beyondReplicaLimit = <Segment extends Sized>(segments: readonly Segment[]): Segment[] =>
-  segments.filter((_, at) => sizeOf(segments.slice(at)) + SEGMENT_BYTES > REPLICA_BYTES_MAX)
+  segments.filter((_, index) => sizeOf(segments.slice(index)) + SEGMENT_BYTES > REPLICA_BYTES_MAX)
 
 /**
  * The segments that are too old, and those for which the node has no room. The service that has the most loses its

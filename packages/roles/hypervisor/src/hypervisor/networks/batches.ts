@@ -10,19 +10,19 @@ interface Waiting<Item, Result> extends PromiseWithResolvers<Result> { readonly 
 type Work<Item, Result> = (items: readonly Item[]) => Promise<readonly Result[]>
 
 export class Batches<Item, Result> {
-  readonly #turns: PQueue
+  readonly #queue: PQueue
   readonly #work: Work<Item, Result>
   readonly #waiting: Array<Waiting<Item, Result>> = []
 
   /** @param turns - a batch has all that was added before its turn */
   constructor (turns: PQueue, work: Work<Item, Result>) {
-    this.#turns = turns
+    this.#queue = turns
     this.#work = work
   }
 
   async add (item: Item): Promise<Result> {
     const waiting = { item, ...Promise.withResolvers<Result>() }
-    if (this.#waiting.push(waiting) === 1) void this.#turns.add(async () => await this.#run(this.#waiting.splice(0)))
+    if (this.#waiting.push(waiting) === 1) void this.#queue.add(async () => await this.#run(this.#waiting.splice(0)))
     return await waiting.promise
   }
 
@@ -30,7 +30,7 @@ export class Batches<Item, Result> {
   async #run (batch: ReadonlyArray<Waiting<Item, Result>>): Promise<void> {
     try {
       const results = await this.#work(batch.map(({ item }) => item))
-      for (const [at, result] of results.entries()) batch[at]?.resolve(result)
+      for (const [index, result] of results.entries()) batch[index]?.resolve(result)
     } catch (error) {
       if (batch.length === 1) batch[0]?.reject(error)
       else for (const one of batch) await this.#run([one])

@@ -139,7 +139,7 @@ const strayRule = (ours: string, networks: readonly LocalNetwork[]): string =>
   `iifname ${ours}${networks.length === 0 ? '' : ` iifname != { ${devicesOf(networks)} }`} drop`
 
 /** @param table - of the family `ip` */
-export function isolationRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+function isolationRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
   const ours = `"${clusterPrefix(cluster)}*"`
   const routed = networks.filter(({ network }) => network.gateway !== '')
   const closed = networks.filter(one => !routed.includes(one))

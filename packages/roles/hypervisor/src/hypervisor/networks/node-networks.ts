@@ -50,10 +50,10 @@ interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
 export class NodeNetworks {
   readonly #state: () => NetworkState
   /** Changes happen one after the other, because each begins with what is there. */
-  readonly #turns = new PQueue({ concurrency: 1 })
+  readonly #queue = new PQueue({ concurrency: 1 })
   readonly #attachments =
-    new Batches<Attachment, readonly GuestLink[]>(this.#turns, async guests => await this.#attach(guests))
-  readonly #detachments = new Batches<string, string>(this.#turns, async ids => {
+    new Batches<Attachment, readonly GuestLink[]>(this.#queue, async guests => await this.#attach(guests))
+  readonly #detachments = new Batches<string, string>(this.#queue, async ids => {
     await this.#remove(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
     return ids
   })
@@ -93,7 +93,7 @@ export class NodeNetworks {
    */
   async update (isRepair = false): Promise<void> {
     if (isRepair) this.#applied = ''
-    await this.#turns.add(async () => {
+    await this.#queue.add(async () => {
       if (!isRepair && this.#applied === this.#text) return this.#resolvers.updateHosts(this.#hostsFiles())
       const { links, local } = await this.#join()
       const { cluster } = this.#state()
@@ -109,7 +109,7 @@ export class NodeNetworks {
 
   /** Leave all networks to which no guest of this node is connected. */
   async leave (): Promise<void> {
-    await this.#turns.add(async () => {
+    await this.#queue.add(async () => {
       const { cluster, self } = this.#state()
       const { links } = await this.#join(true)
       // The port of a container goes with its program, and its resolver only at the next repair.
@@ -126,8 +126,8 @@ export class NodeNetworks {
   async #attach (guests: readonly Attachment[]): Promise<ReadonlyArray<readonly GuestLink[]>> {
     const { cluster, self } = this.#state()
     const { links, local } = await this.#join()
-    const cardsOfGuests = guests.map(({ vm, device }) => vm.networks.map((card, at) => {
-      const devices = cardDevices(self, vm.id, at)
+    const cardsOfGuests = guests.map(({ vm, device }) => vm.networks.map((card, index) => {
+      const devices = cardDevices(self, vm.id, index)
       const { bridge, mtu, network } = this.#placeOf(card, local, links)
       const { name, subnet: { prefix }, gateway, nameServers } = network
       const link: GuestLink = {
@@ -171,7 +171,7 @@ export class NodeNetworks {
     const { self } = this.#state()
     const links = await listLinks()
     const cards = vms.flatMap(({ id, networks }) =>
-      networks.map((card, at) => ({ ...card, port: cardDevices(self, id, at).port })))
+      networks.map((card, index) => ({ ...card, port: cardDevices(self, id, index).port })))
     for (const [bridge, own] of Map.groupBy(cards, ({ port }) => links.get(links.get(port)?.master ?? ''))) {
       if (bridge === undefined) continue
       await setPorts(own, 'dynamic')
@@ -186,7 +186,7 @@ export class NodeNetworks {
   /** Remove the devices of all other guests: a crash may have left them. */
   async keepOnly (vms: () => Iterable<string>): Promise<void> {
     const choose = (devices: readonly string[]): readonly string[] => otherPorts(devices, this.#state().self, vms())
-    await this.#turns.add(async () => await this.#remove(choose))
+    await this.#queue.add(async () => await this.#remove(choose))
   }
 
   get #text (): string {

@@ -2,7 +2,7 @@
 import { type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import { labelOf } from '../../shared/exposure.ts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import { type Vm, withDefinition } from '../../shared/vm.ts'
+import { isReplica, type Vm, withDefinition } from '../../shared/vm.ts'
 import { namesOf } from './resolver/records.ts'
 
 /** What the health check of a guest means for its services. */
@@ -48,7 +48,7 @@ export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGues
   .map(({ vm, isConfirmed, health }) => ({
     id: vm.id, names: namesOf(vm), addresses: addressesOf(vm),
     // So the names of a service lead to other replicas only while none is ready.
-    isConfirmed: isConfirmed && (vm.type !== 'replica' || (vm.ready === true && health === 'passing'))
+    isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
   }))
   .filter(({ addresses }) => addresses.length > 0)
 

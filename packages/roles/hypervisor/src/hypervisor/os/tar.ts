@@ -60,10 +60,10 @@ export async function * outputOf (
   const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], signal, env })
   const ended = endOf(child)
   try { yield * child.stdout } finally { await ended }
-  const { error, code, said } = await ended
+  const { error, code, stderr } = await ended
   signal.throwIfAborted()
   if (error !== undefined) throw error
-  if (code !== 0) throw new Error(`${command[0]} ended with ${code}: ${said}`)
+  if (code !== 0) throw new Error(`${command[0]} ended with ${code}: ${stderr}`)
 }
 
 /** Attributes that the disk cannot store are left out. */
@@ -73,8 +73,8 @@ export async function unpackTree (archive: Readable, directory: string, signal: 
 
 /** @throws also when an attribute is lost, of which tar only warns */
 export async function unpackExactly (archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
-  const said = await unpack(archive, [...EXACT, '--warning=no-timestamp', `--directory=${directory}`], signal)
-  if (said !== '') throw new UnpackError(`cannot unpack all files as they were: ${said}`)
+  const stderr = await unpack(archive, [...EXACT, '--warning=no-timestamp', `--directory=${directory}`], signal)
+  if (stderr !== '') throw new UnpackError(`cannot unpack all files as they were: ${stderr}`)
 }
 
 /** With --ignore-zeros it reads to the end of the stream, and does not close it while we still write. */
@@ -88,14 +88,14 @@ export async function feed (
   const [program = '', ...words] = [...prefix, ...command]
   const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'], signal, env })
   const fed = pipeline(archive, child.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
-  const [{ error, code, said }, failure] = await Promise.all([endOf(child), fed])
+  const [{ error, code, stderr }, failure] = await Promise.all([endOf(child), fed])
   signal.throwIfAborted()
   if (error !== undefined) throw error
   const hasGivenUp = failure?.code === 'EPIPE' || failure?.code === 'ERR_STREAM_PREMATURE_CLOSE'
   if (code !== 0 && (failure === undefined || hasGivenUp))
-    throw new UnpackError(`${command[0]} ended with ${code}: ${said}`)
+    throw new UnpackError(`${command[0]} ended with ${code}: ${stderr}`)
   if (failure !== undefined) throw failure
-  return said
+  return stderr
 }
 
 /** Everything in the directory is on the disk when this resolves. Node has no function for a whole file system. */
@@ -107,15 +107,15 @@ interface End {
   /** Why it was not started, or was killed. */
   readonly error: Error | undefined
   readonly code: number | string | null
-  readonly said: string
+  readonly stderr: string
 }
 
 async function endOf (child: ChildProcess): Promise<End> {
-  let said = ''
+  let stderr = ''
   let error: Error | undefined
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => { said = (said + text).slice(-MESSAGE_MAX) })
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => { stderr = (stderr + text).slice(-MESSAGE_MAX) })
   child.on('error', cause => { error = cause })
   const code = await new Promise<End['code']>(resolve =>
     child.once('close', (code, signal) => resolve(code ?? signal)))
-  return { error, code, said: said.trim() }
+  return { error, code, stderr: stderr.trim() }
 }

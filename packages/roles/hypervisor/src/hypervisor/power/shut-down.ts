@@ -19,7 +19,7 @@ import { removeGroup } from '../os/cgroups.ts'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { type Config, config } from '../config.ts'
 
-const LOOK_MS = 100
+const POLL_MS = 100
 /** Besides the time that a guest has to shut down. A storage that hangs must not keep the node from rebooting. */
 const STOP_MS = 120_000
 
@@ -77,7 +77,7 @@ async function askUntilEnded (place: GuestPlace, driver: Driver, limitMs: number
       if (next === 'ask') await driver.shutdown(place)
       if ((await driver.status(place)).process === 'none') return true
     } catch {} // It may be ending just now, or be slow: that is no reason to cut its time.
-    await delay(LOOK_MS)
+    await delay(POLL_MS)
   }
   return false
 }

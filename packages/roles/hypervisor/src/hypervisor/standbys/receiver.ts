@@ -10,7 +10,7 @@ import { Waker } from '../os/waker.ts'
 import type { PeerTransfer, Source } from '../transfer/peer-transfer.ts'
 import type { OtherNode } from '../view.ts'
 import { volumeFile } from '../volumes/driver.ts'
-import { inTurn, inTurns } from '../os/file-lock.ts'
+import { withFileLock, withFileLocks } from '../os/file-lock.ts'
 import { requestPath, ticketHash } from '../transfer/standby-protocol.ts'
 import { type Journal, readStandby } from '../volumes/standby-record.ts'
 import { promote } from './standby-file.ts'
@@ -18,7 +18,7 @@ import { isFaultOfFile, Transfer } from './transfer.ts'
 
 const RETRY_MS = { first: 250, most: 30_000 } as const
 
-export interface ReceiverNeeds extends Pick<NodeServices, 'self' | 'find' | 'isCurrent' | 'log' | 'changed'> {
+export interface ReceiverOptions extends Pick<NodeServices, 'self' | 'find' | 'isCurrent' | 'log' | 'changed'> {
   readonly journal: Journal
   readonly guests: Pick<Guests, 'get'>
   readonly others: () => readonly OtherNode[]
@@ -47,14 +47,14 @@ const intervalMsOf = ({ standbys }: Group): number =>
   1_000 * Math.min(...standbys.map(({ standbySeconds = STANDBY_SECONDS_MIN }) => standbySeconds))
 
 export class Receiver {
-  readonly #node: ReceiverNeeds
+  readonly #node: ReceiverOptions
   readonly #signal: AbortSignal
   readonly #groups = new Map<string, Group>()
   readonly #work = new Set<Promise<void>>()
   /** By the id of a sender. */
   readonly #tickets = new Map<string, string>()
 
-  constructor (node: ReceiverNeeds, signal: AbortSignal) {
+  constructor (node: ReceiverOptions, signal: AbortSignal) {
     this.#node = node
     this.#signal = signal
   }
@@ -92,7 +92,7 @@ export class Receiver {
   async promoteIfOrdered (place: GuestPlace): Promise<void> {
     const { vm } = place
     if (vm.follows !== undefined || !this.#isHere(vm) || readStandby(place) === undefined) return
-    await inTurn(volumeFile(place), async () => {
+    await withFileLock(volumeFile(place), async () => {
       await this.#node.journal.replay()
       await promote(place, ({ message }) => this.#node.log('warn', `${vm.name}: old snapshots stay in it: ${message}`))
     })
@@ -121,7 +121,7 @@ export class Receiver {
     try {
       const places = this.#placesOf(group)
       if (places === null) return false
-      return await inTurns(places.map(volumeFile), async () => {
+      return await withFileLocks(places.map(volumeFile), async () => {
         if (signal.aborted || this.#placesOf(group) === null) return false
         this.#report(group, await this.#transfer(group, places, signal))
         group.needsNewFiles = false

@@ -13,19 +13,19 @@ import type { SendStream } from '../transfer/file-server.ts'
 import { outputOf } from '../os/tar.ts'
 import type { OtherNode } from '../view.ts'
 import { FULL_PERCENT, volumeFile } from '../volumes/driver.ts'
-import { inTurn } from '../os/file-lock.ts'
+import { withFileLock } from '../os/file-lock.ts'
 import { percentUsed } from '../volumes/file-system.ts'
 import { btrfs, expectNoNested, flush, isProtected, SUBVOLUME, type VolumePlace } from '../volumes/btrfs.ts'
 import { SPACE_NEEDED } from '../volumes/protected/headroom.ts'
 import { type HeldMount, holdMount } from '../volumes/protected/held-mounts.ts'
 import { parentName, parentsOf, watchParents } from '../volumes/protected/parents.ts'
-import { atOneMoment, type PauseUsers } from '../guests/local-volumes.ts'
+import { snapshotTogether, type PauseUsers } from '../guests/local-volumes.ts'
 import { type StandbyRequest, ticketHash } from '../transfer/standby-protocol.ts'
 
 /** A request can arrive before the entry of the log or the ticket that allows it. */
-const WAIT = { limitMs: 3_000, lookMs: 20 } as const
+const WAIT = { limitMs: 3_000, pollMs: 20 } as const
 
-export interface SenderNeeds extends Pick<NodeServices, 'self' | 'find' | 'volume' | 'log'> {
+export interface SenderOptions extends Pick<NodeServices, 'self' | 'find' | 'volume' | 'log'> {
   readonly guests: Pick<Guests, 'get' | 'all'>
   readonly others: () => readonly OtherNode[]
   readonly pauseUsers: PauseUsers
@@ -36,11 +36,11 @@ type Asked = StandbyRequest['standbys'][number]
 interface Source extends Asked, VolumePlace { readonly volumeName: string }
 
 export class Sender {
-  readonly #node: SenderNeeds
+  readonly #node: SenderOptions
   /** By the id of a standby. Its node may have died without closing the connection, and then asks anew. */
   readonly #sends = new Map<string, AbortController>()
 
-  constructor (node: SenderNeeds) { this.#node = node }
+  constructor (node: SenderOptions) { this.#node = node }
 
   /** @param send - is called only for the step `send` */
   async answer (request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
@@ -74,7 +74,7 @@ export class Sender {
 
   async #awaitSources ({ step, standbys, ticket }: StandbyRequest, signal: AbortSignal): Promise<readonly Source[]> {
     if (new Set(standbys.map(({ id }) => id)).size < standbys.length) throw new Error('it names a standby twice')
-    for (const endMs = performance.now() + WAIT.limitMs; ; await delay(WAIT.lookMs, undefined, { signal })) {
+    for (const endMs = performance.now() + WAIT.limitMs; ; await delay(WAIT.pollMs, undefined, { signal })) {
       try {
         const sources = standbys.map(asked => this.#sourceOf(asked, ticket))
         if (step === 'take') for (const source of sources) this.#expectHandover(source)
@@ -110,7 +110,7 @@ export class Sender {
 
   /** Only the mounting takes the turn of the file, so a slow standby keeps no container from starting. */
   async #mount ({ id, file }: Source, { ticket }: StandbyRequest): Promise<HeldMount> {
-    return await inTurn(file, async () => await holdMount(this.#sourceOf({ id }, ticket)))
+    return await withFileLock(file, async () => await holdMount(this.#sourceOf({ id }, ticket)))
   }
 
   async #take (sources: readonly Source[], request: StandbyRequest, signal: AbortSignal): Promise<void> {
@@ -126,16 +126,11 @@ export class Sender {
     }
     await Promise.all([...tops.values()].map(flush))
     signal.throwIfAborted()
-    await atOneMoment(sources, this.#node.pauseUsers, async () => {
+    await snapshotTogether(sources, this.#node.pauseUsers, async () => {
       await Promise.all(
         [...tops].map(async ([source, top]) => {
-          await btrfs(
-            'subvolume',
-            'snapshot',
-            '-r',
-            join(top, SUBVOLUME),
-            join(top, parentName(source.id, request.transfer))
-          )
+          const snapshot = join(top, parentName(source.id, request.transfer))
+          await btrfs('subvolume', 'snapshot', '-r', join(top, SUBVOLUME), snapshot)
           watchParents(source, source.id) // The watch has ended if the standby was removed meanwhile.
         })
       )

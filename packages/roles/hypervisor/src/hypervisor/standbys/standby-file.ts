@@ -5,7 +5,7 @@
  * - `copy.TRANSFER` is a writable snapshot of that, which is made once the stream is complete and checked.
  *
  * The record names the valid copy, and a promotion renames it to `volume`. Until then, no container can mount the file.
- * Call everything here `inTurn`.
+ * Call everything here inside `withFileLock`.
  */
 import { existsSync, lstatSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'

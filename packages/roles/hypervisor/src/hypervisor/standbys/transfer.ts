@@ -50,7 +50,7 @@ export class Transfer {
     const renames = await this.#receive()
     signal.throwIfAborted()
     await journal.commit(renames, committed)
-    await this.#tell('confirm').catch(() => {}) // The next `take` deletes the old parents too.
+    await this.#request('confirm').catch(() => {}) // The next `take` deletes the old parents too.
     for (const { file, asked } of this.#targets) {
       // During a handover, the service may be waiting for the next transfer.
       if (await file.prune() && asked.handover === undefined) await file.awaitFreeBlocks(signal)
@@ -72,7 +72,7 @@ export class Transfer {
   async #receive (): Promise<Renames> {
     const { ask, signal } = this.#order
     const at = Date.now()
-    await this.#tell('take')
+    await this.#request('take')
     const renames: Renames = []
     for (const { place, file, asked } of this.#targets) {
       const open = async (): Promise<Readable> => await ask({ step: 'send', transfer: this.#id, standbys: [asked] })
@@ -83,7 +83,7 @@ export class Transfer {
   }
 
   /** The answer is empty. */
-  async #tell (step: 'take' | 'confirm'): Promise<void> {
+  async #request (step: 'take' | 'confirm'): Promise<void> {
     const answer = await this.#order.ask({ step, transfer: this.#id, standbys: this.#targets.map(one => one.asked) })
     await finished(answer.once('data', () => answer.destroy(new Error(`the answer to "${step}" is not empty`))))
   }

@@ -18,9 +18,10 @@ import { ownEntries } from '../os/untrusted-paths.ts'
 import {
   type Format, makeFileSystem, mountAt, repairFileSystem, unmountAt, withOwnMount
 } from '../volumes/file-system.ts'
-import { inTurn } from '../os/file-lock.ts'
+import { withFileLock } from '../os/file-lock.ts'
 import { isProtected, type VolumePlace } from '../volumes/btrfs.ts'
 import { receiveSnapshot, sendSnapshot, VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import { rebuiltName, uncheckedName } from '../../compat.ts'
 
 /**
  * @param source - path of the disks on the other node
@@ -103,7 +104,7 @@ export async function sendFileSystem (
   const sendAll = async (archive: AsyncGenerator<Buffer, void, void>): Promise<void> => {
     try { await send(archive) } finally { await archive.return() }
   }
-  await inTurn(file, async () => {
+  await withFileLock(file, async () => {
     if (!isProtected(file)) return await sendAll(packExactly(dirname(file), withOwnMount(file, dirname(file)), signal))
     const snapshot = await VolumeSnapshot.open(volume, 'move')
     try {
@@ -114,11 +115,10 @@ export async function sendFileSystem (
 }
 
 /** The file appears when it is complete. An interrupted copy begins again. */
-export async function fetchFileSystem (
+async function fetchFileSystem (
   client: FileClient, source: string, format: Format, { path, point, signal }: FileSystemTarget
 ): Promise<void> {
-  // Release 0.1.2 would take `PATH.part` for the beginning of the other node's file, and go on with it.
-  const made = `${path}.files`
+  const made = rebuiltName(path)
   const make = async (sizeMiB: number): Promise<void> => await client.retry(async () =>
     await makeFileSystem(made, { ...format, sizeMiB }, point, async root => {
       const unpack = format.isProtected === true ? receiveSnapshot : unpackExactly
@@ -130,11 +130,8 @@ export async function fetchFileSystem (
   syncDirectory(dirname(path))
 }
 
-/** The name that a file system of release 0.1.2 has until it is checked. */
-export const uncheckedName = (name: string): string => `${name}.unchecked`
-
 /** Release 0.1.2 sends the file as it is. The kernel sees it only after e2fsck has. */
-export async function fetchWholeFileSystem (
+async function fetchWholeFileSystem (
   client: FileClient, source: string, { path, point, signal }: FileSystemTarget
 ): Promise<void> {
   const unchecked = uncheckedName(path)

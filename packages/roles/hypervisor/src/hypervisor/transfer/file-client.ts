@@ -206,10 +206,10 @@ async function writeSparse (file: FileHandle, bytes: Buffer, position: number): 
   const write = async (to: number): Promise<void> => {
     while (from < to) from += (await file.write(bytes, from, to - from, position + from)).bytesWritten
   }
-  for (let at = 0; at < bytes.length; at += HOLE) {
-    const end = Math.min(at + HOLE, bytes.length)
-    if (bytes.compare(ZEROS, 0, end - at, at, end) !== 0) continue
-    await write(at)
+  for (let offset = 0; offset < bytes.length; offset += HOLE) {
+    const end = Math.min(offset + HOLE, bytes.length)
+    if (bytes.compare(ZEROS, 0, end - offset, offset, end) !== 0) continue
+    await write(offset)
     from = end
   }
   await write(bytes.length)

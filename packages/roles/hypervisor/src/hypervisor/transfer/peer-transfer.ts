@@ -27,7 +27,7 @@ export interface ImageRequest {
 }
 
 /** What it needs of the node. */
-export interface TransferNeeds extends ServedFiles {
+export interface PeerTransferOptions extends ServedFiles {
   readonly self: () => string
   /** The secret that all hypervisors have. */
   readonly secret: () => Promise<Buffer>
@@ -42,7 +42,7 @@ const SERVER_PURPOSE = 'files'
 const FETCHES_MAX = 4
 
 export class PeerTransfer {
-  readonly #needs: TransferNeeds
+  readonly #node: PeerTransferOptions
   readonly #queue = new PQueue({ concurrency: FETCHES_MAX })
   #server: Server | null = null
   /** Where the server listens, or tries to. */
@@ -50,7 +50,7 @@ export class PeerTransfer {
   #key: Buffer | null = null
   #problem = ''
 
-  constructor (needs: TransferNeeds) { this.#needs = needs }
+  constructor (node: PeerTransferOptions) { this.#node = node }
 
   /** Where others fetch files; 0 while they cannot. */
   get port (): number { return (this.#server?.address() as AddressInfo | null)?.port ?? 0 }
@@ -63,15 +63,15 @@ export class PeerTransfer {
     this.#wanted = wanted
     try {
       this.#key = await this.keyFor(SERVER_PURPOSE)
-      const server = makeFileServer(this.#needs, () => this.#key)
+      const server = makeFileServer(this.#node, () => this.#key)
       await listen(server, address, port)
       if (this.#wanted !== wanted) return void server.close()
       this.#server = server
       this.#problem = ''
-      this.#needs.changed()
+      this.#node.changed()
     } catch (error) {
       if (this.#wanted === wanted) this.#wanted = ''
-      this.#complain(error as Error)
+      this.#warnOnce(error as Error)
     }
   }
 
@@ -91,7 +91,7 @@ export class PeerTransfer {
    * @throws when no other node has it, or all of them fail
    */
   async fetchImage ({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
-    const sources = new Map(partOf.flatMap(image => this.#needs.imageSources(image)).map(one => [one.name, one]))
+    const sources = new Map(partOf.flatMap(image => this.#node.imageSources(image)).map(one => [one.name, one]))
     // In any order, so that not all nodes ask the same one.
     await fetchFromAny([...sources.values()].sort(() => Math.random() - 0.5), {
       fetchFrom: async source => await this.#fetch(source, signal, async client =>
@@ -106,7 +106,7 @@ export class PeerTransfer {
 
   async fetchDisks (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {
     if (port === 0) throw new Error(`${host} does not serve its disks yet`)
-    const source = diskPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#needs.self() })
+    const source = diskPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#node.self() })
     await this.#fetch({ host, port }, signal, async client => await fetchDisks(client, source, target, signal))
   }
 
@@ -115,7 +115,7 @@ export class PeerTransfer {
     return new FileClient(source, await this.keyFor(SERVER_PURPOSE), signal, STALL_MS)
   }
 
-  async keyFor (purpose: string): Promise<Buffer> { return deriveKey(await this.#needs.secret(), purpose) }
+  async keyFor (purpose: string): Promise<Buffer> { return deriveKey(await this.#node.secret(), purpose) }
 
   async #fetch (
     from: Pick<Source, 'host' | 'port'>, signal: AbortSignal, run: (client: FileClient) => Promise<void>
@@ -126,10 +126,10 @@ export class PeerTransfer {
     }, { signal })
   }
 
-  #complain ({ code, message }: NodeJS.ErrnoException): void {
+  #warnOnce ({ code, message }: NodeJS.ErrnoException): void {
     if (code === 'HIVE_SECRET_UNKNOWN') return // `placement` writes it in a moment.
     const problem = `cannot serve images and disks to other nodes: ${message}`
-    if (problem !== this.#problem) this.#needs.log('warn', problem)
+    if (problem !== this.#problem) this.#node.log('warn', problem)
     this.#problem = problem
   }
 }

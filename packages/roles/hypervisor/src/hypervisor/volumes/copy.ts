@@ -29,12 +29,12 @@ async function withFile (path: string, flags: string, work: (file: FileHandle) =
 export class FileCopy {
   readonly original: string
   readonly #target: string
-  readonly #begun: string
+  readonly #partial: string
 
   constructor (original: string, target: string) {
     this.original = original
     this.#target = target
-    this.#begun = `${target}${PARTIAL_SUFFIX}`
+    this.#partial = `${target}${PARTIAL_SUFFIX}`
   }
 
   /** @throws when it does not fit the disk */
@@ -47,25 +47,25 @@ export class FileCopy {
     expectWanted()
     if (isProtected(this.original)) throw new Error('its original has just been converted; try again')
     // XFS and Btrfs share the blocks, in no time. A failure removes the file, so it is another one.
-    const shared = `${this.#begun}.shared`
+    const shared = `${this.#partial}.shared`
     const isShared = await copyFile(this.original, shared, constants.COPYFILE_FICLONE_FORCE).then(
       () => true,
       () => false
     )
-    await (isShared ? rename(shared, this.#begun) : this.#copyData(expectWanted))
+    await (isShared ? rename(shared, this.#partial) : this.#copyData(expectWanted))
   }
 
   async #copyData (expectWanted: () => void): Promise<void> {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     const ranges = await dataRanges(this.original)
-    await withFile(this.original, 'r', async from => await withFile(this.#begun, 'r+', async to => {
+    await withFile(this.original, 'r', async from => await withFile(this.#partial, 'r+', async to => {
       for (const [start, end] of ranges) {
-        for (let at = start; at < end;) {
+        for (let offset = start; offset < end;) {
           expectWanted()
-          const { bytesRead } = await from.read(buffer, 0, Math.min(CHUNK_BYTES, end - at), at)
+          const { bytesRead } = await from.read(buffer, 0, Math.min(CHUNK_BYTES, end - offset), offset)
           if (bytesRead === 0) throw new Error(`${this.original} has become shorter`)
           const isEmpty = ZEROS.compare(buffer, 0, bytesRead, 0, bytesRead) === 0
-          at += isEmpty ? bytesRead : (await to.write(buffer, 0, bytesRead, at)).bytesWritten
+          offset += isEmpty ? bytesRead : (await to.write(buffer, 0, bytesRead, offset)).bytesWritten
         }
       }
       await to.truncate((await from.stat()).size)
@@ -73,12 +73,12 @@ export class FileCopy {
   }
 
   async complete (): Promise<void> {
-    await syncFile(this.#begun)
-    await rename(this.#begun, this.#target)
+    await syncFile(this.#partial)
+    await rename(this.#partial, this.#target)
     syncDirectory(dirname(this.#target))
   }
 
-  async discard (): Promise<void> { await rm(this.#begun, { force: true }) }
+  async discard (): Promise<void> { await rm(this.#partial, { force: true }) }
 }
 
 /** The copy appears when it is complete. */

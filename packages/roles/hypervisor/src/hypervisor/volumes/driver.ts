@@ -10,7 +10,7 @@ import { readStandby } from './standby-record.ts'
 import {
   deviceOf, fileSystemProblem, type Fill, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
 } from './file-system.ts'
-import { inTurn } from '../os/file-lock.ts'
+import { withFileLock } from '../os/file-lock.ts'
 import { thawLeftOver } from './freeze.ts'
 import { floorProblem } from './growth.ts'
 import { isProtected, type VolumePlace } from './btrfs.ts'
@@ -86,7 +86,7 @@ class VolumeDriver implements Driver {
   async deprovision (place: GuestPlace): Promise<void> {
     const file = volumeFile(place)
     await releaseOwnMounts(place)
-    await inTurn(file, async () => {
+    await withFileLock(file, async () => {
       expectUnmounted(file)
       for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
     })
@@ -119,7 +119,7 @@ class VolumeDriver implements Driver {
     if (moveTo === '') return { ...idle, ...(await this.#measure(place)).found }
     giveUpSnapshots(file, 'the volume moves')
     // Its file must not be copied before its containers have stopped. No other one mounts it from now on.
-    return await inTurn(file, async () => deviceOf(file) === null ? idle : { ...idle, process: 'sending', move })
+    return await withFileLock(file, async () => deviceOf(file) === null ? idle : { ...idle, process: 'sending', move })
   }
 
   /** A volume is never started, so this is also where one grows that is in use. */
@@ -129,7 +129,7 @@ class VolumeDriver implements Driver {
     const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)
     // What a snapshot keeps would count as used.
     if (isSameSize && (performance.now() - last.atMs < MEASURE_MS || hasSnapshots(file))) return last
-    const next = await inTurn(file, async () => {
+    const next = await withFileLock(file, async () => {
       // On a shared storage, another node may have it mounted unless this one has.
       const failure = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)
       const fill = { sizeMiB: sizeMiBOf(file), usedPercent: await percentUsed(file) }

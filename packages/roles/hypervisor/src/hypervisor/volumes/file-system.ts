@@ -39,16 +39,8 @@ const SPARE_BYTES = 512 * MIB
 const PACKAGES = { 'mkfs.ext4': 'e2fsprogs', resize2fs: 'e2fsprogs', losetup: 'mount', fallocate: 'util-linux' }
 /** Discarding or zeroing blocks would give the reserved space back to the node. */
 const MKFS = [
-  '-q',
-  '-F',
-  '-T',
-  'default',
-  '-b',
-  `${BLOCK_BYTES}`,
-  '-m',
-  '0',
-  '-E',
-  'nodiscard,lazy_itable_init=1,lazy_journal_init=1'
+  '-q', '-F', '-T', 'default', '-b', `${BLOCK_BYTES}`, '-m', '0',
+  '-E', 'nodiscard,lazy_itable_init=1,lazy_journal_init=1'
 ]
 const MOUNT = 'loop,nodev,noinit_itable'
 
@@ -71,22 +63,22 @@ export interface Format { readonly sizeMiB: number, readonly isProtected?: boole
 export async function makeFileSystem (
   file: string, format: Format, point: string, fill: string | ((root: string) => Promise<void>)
 ): Promise<void> {
-  const [begun, sizeMiB] = [`${file}${PARTIAL_SUFFIX}`, Math.max(format.sizeMiB, SIZE_MIN_MIB)]
+  const [partial, sizeMiB] = [`${file}${PARTIAL_SUFFIX}`, Math.max(format.sizeMiB, SIZE_MIN_MIB)]
   await unmountAt(point)
   try {
     await reserveFor(file, (format.isProtected === true ? protectedFileMiB(sizeMiB) : sizeMiB) * MIB)
-    if (typeof fill === 'string') await run('mkfs.ext4', [...MKFS, '-d', fill, begun]) // It syncs the file.
+    if (typeof fill === 'string') await run('mkfs.ext4', [...MKFS, '-d', fill, partial]) // It syncs the file.
     else {
       try {
-        await fill(await (format.isProtected === true ? makeBtrfs(begun, point) : makeExt4(begun, point)))
+        await fill(await (format.isProtected === true ? makeBtrfs(partial, point) : makeExt4(partial, point)))
         await run('sync', ['--file-system', point])
       } finally { await unmountAt(point) }
     }
   } catch (error) {
-    await rm(begun, { force: true })
+    await rm(partial, { force: true })
     throw error
   }
-  await rename(begun, file)
+  await rename(partial, file)
   syncDirectory(dirname(file))
 }
 
@@ -104,10 +96,10 @@ async function makeBtrfs (file: string, point: string): Promise<string> {
 
 /** Take the space for a file that is about to be made, under the name that it has until it is complete. */
 export async function reserveFor (file: string, bytes: number): Promise<void> {
-  const begun = `${file}${PARTIAL_SUFFIX}`
-  await rm(begun, { force: true }) // A program that has outlived a crash may still write to it.
-  await (await open(begun, 'w', 0o600)).close()
-  await reserve(begun, bytes)
+  const partial = `${file}${PARTIAL_SUFFIX}`
+  await rm(partial, { force: true }) // A program that has outlived a crash may still write to it.
+  await (await open(partial, 'w', 0o600)).close()
+  await reserve(partial, bytes)
 }
 
 /** Take the space now, so that filling the file system later cannot fill the disk of the node. */
@@ -126,7 +118,7 @@ export async function reserve (file: string, bytes: number): Promise<void> {
 }
 
 /**
- * Call it `inTurn`. It may be mounted there already.
+ * Call it inside `withFileLock`. It may be mounted there already.
  *
  * @returns why it does not have that size; empty if it has. Its data must be reachable anyway
  */
@@ -155,17 +147,11 @@ export async function mountTopLevel (file: string, point: string): Promise<void>
 
 /**
  * The beginning of a command line whose program has an ext4 mounted at `point`. Nobody else sees that mount, and it
- * ends with the program, also if this process has crashed. Use it `inTurn`.
+ * ends with the program, also if this process has crashed. Use it inside `withFileLock`.
  */
 export const withOwnMount = (file: string, point: string): readonly string[] => [
-  'unshare',
-  '--mount',
-  'sh',
-  '-c',
-  `mount -t ext4 -o ${MOUNT},noatime "$1" "$2" && shift 2 && exec "$@"`,
-  'sh',
-  file,
-  point
+  'unshare', '--mount', 'sh', '-c', `mount -t ext4 -o ${MOUNT},noatime "$1" "$2" && shift 2 && exec "$@"`,
+  'sh', file, point
 ]
 
 /** Nobody may have mounted it. @throws when it is damaged so that a person must decide */
@@ -185,7 +171,7 @@ export function canGrowMounted (): boolean {
 /** btrfs grows only while it is mounted, and needs no capability for that. */
 export const growsInUse = (file: string): boolean => isProtected(file) || canGrowMounted()
 
-/** Call it `inTurn`. A file system never shrinks. @returns why it cannot grow; empty if it can */
+/** Call it inside `withFileLock`. A file system never shrinks. @returns why it cannot grow; empty if it can */
 export async function growFileSystem (file: string, sizeMiB: number): Promise<string> {
   const isBtrfs = isProtected(file)
   if (await fileSystemMiB(file) + (isBtrfs ? 0 : UNUSED_MIB_MAX) >= sizeMiB) return ''

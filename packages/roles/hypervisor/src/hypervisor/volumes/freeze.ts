@@ -8,7 +8,7 @@ import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { type ProgramError, run } from '@hivemind/system'
 import { type Holder, startHolder } from '../os/holder.ts'
 import { deviceOf, mountAt, mountPointOf, unmountAt } from './file-system.ts'
-import { inTurn, inTurns } from '../os/file-lock.ts'
+import { withFileLock, withFileLocks } from '../os/file-lock.ts'
 
 /**
  * Its directory keeps the file system mounted. It exits with 0 only if that was frozen until its input has ended.
@@ -41,7 +41,7 @@ function freeze ({ point, device }: Mount, seconds: number, thawed: AbortControl
 export async function whileFrozen (
   files: readonly string[], seconds: number, work: (signal: AbortSignal) => Promise<void>
 ): Promise<void> {
-  await inTurns([...new Set(files)].sort(), async () => {
+  await withFileLocks([...new Set(files)].sort(), async () => {
     const mounts = mountsInUse(files)
     // Writes would wait for that too.
     for (const { point } of mounts.values()) await run('sync', ['--file-system', point])
@@ -60,7 +60,7 @@ export async function whileFrozen (
     } finally {
       clearTimeout(timer)
       held = await Promise.all(freezers.map(async ({ release }) => await release()))
-      for (const [at, file] of [...mounts.keys()].entries()) if (held[at] === true) rmSync(markOf(file))
+      for (const [index, file] of [...mounts.keys()].entries()) if (held[index] === true) rmSync(markOf(file))
     }
     if (!isDone || !held.every(Boolean))
       throw new Error(`it takes longer than the ${seconds} s for which writes may wait`)
@@ -80,7 +80,7 @@ function mountsInUse (files: readonly string[]): ReadonlyMap<string, Mount> {
 /** @param spare - where it can be mounted: a frozen file system outlives its last mount */
 export async function thawLeftOver (file: string, spare: string): Promise<void> {
   if (!existsSync(markOf(file))) return
-  await inTurn(file, async () => {
+  await withFileLock(file, async () => {
     if (!existsSync(markOf(file))) return
     if (deviceOf(file) !== null) {
       await mountAt(file, spare)

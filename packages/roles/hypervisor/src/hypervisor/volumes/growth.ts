@@ -10,7 +10,7 @@ import { exists } from '../os/untrusted-paths.ts'
 import {
   deviceOf, fileMiBFor, fileSystemMiB, type Fill, growsInUse, percentUsed, reserve, sizeMiBFor
 } from './file-system.ts'
-import { inTurn } from '../os/file-lock.ts'
+import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
 
 /** From here on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart. */
@@ -61,16 +61,18 @@ export async function planGrowth (file: string): Promise<number> {
 }
 
 /**
- * The same, and take that space. Call it `inTurn`. The files of a storage also take turns, or several would count on
+ * The same, and take that space. Call it inside `withFileLock`. The files of a storage also take turns, or several would count on
  * the same room.
  */
-export const reserveGrowth = async (file: string): Promise<number> => await inTurn(dirname(dirname(file)), async () => {
-  const sizeMiB = await planGrowth(file)
-  await reserve(file, fileMiBFor(file, sizeMiB) * MIB)
-  return sizeMiB
-})
+export async function reserveGrowth (file: string): Promise<number> {
+  return await withFileLock(dirname(dirname(file)), async () => {
+    const sizeMiB = await planGrowth(file)
+    await reserve(file, fileMiBFor(file, sizeMiB) * MIB)
+    return sizeMiB
+  })
+}
 
-/** The size with which to mount it, so that a program that has died of a full disk finds space. Call it `inTurn`. */
+/** The size with which to mount it, so that a program that has died of a full disk finds space. Call it inside `withFileLock`. */
 export async function sizeToMount ({ file, sizeMiB, grows }: Omit<VolumeFile, 'directory'>): Promise<number> {
   const canGrow = grows === true && exists('file', file) && (growsInUse(file) || deviceOf(file) === null)
   // Its data must be reachable also if it cannot grow.

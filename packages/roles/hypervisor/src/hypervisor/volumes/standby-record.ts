@@ -11,7 +11,7 @@ import { receivedFact } from '@hivemind/contracts'
 import { readIfAny, replaceFile, run } from '@hivemind/system'
 import * as z from 'zod'
 import type { GuestPlace } from '../driver.ts'
-import { inTurn } from '../os/file-lock.ts'
+import { withFileLock } from '../os/file-lock.ts'
 
 type Place = Pick<GuestPlace, 'disks'>
 
@@ -38,7 +38,7 @@ export class Journal {
 
   /** @param renamed - is called at the moment at which the records change */
   async commit (all: Renames, renamed: () => void): Promise<void> {
-    await inTurn(this.#file, async () => {
+    await withFileLock(this.#file, async () => {
       await this.#apply()
       await replaceFile(this.#file, JSON.stringify(all))
       await this.#apply(renamed)
@@ -46,7 +46,7 @@ export class Journal {
   }
 
   /** Finish a commit that was interrupted. */
-  async replay (): Promise<void> { await inTurn(this.#file, async () => await this.#apply()) }
+  async replay (): Promise<void> { await withFileLock(this.#file, async () => await this.#apply()) }
 
   async #apply (renamed = (): void => {}): Promise<void> {
     const text = readIfAny(this.#file)

@@ -32,10 +32,10 @@ export class StandbyCluster {
     child.on('message', (facts: string) => {
       if (this.#processes.get(node) !== child) return
       this.#facts.set(node, JSON.parse(facts))
-      this.#tell()
+      this.#publishFacts()
     })
     child.once('exit', () => this.#processes.delete(node))
-    this.#tell()
+    this.#publishFacts()
   }
 
   runs (node: string): boolean { return this.#processes.has(node) }
@@ -55,7 +55,7 @@ export class StandbyCluster {
   /** Let a node without a process publish these facts about itself. */
   publish (node: string, facts: Record<string, unknown>): void {
     this.#facts.set(node, { [MOVES]: facts })
-    this.#tell()
+    this.#publishFacts()
   }
 
   portOf (node: string): number { return Number(this.#facts.get(node)?.[MOVES]?.['port']) }
@@ -74,7 +74,7 @@ export class StandbyCluster {
     const definition = { ...this.#rows.get(id)?.definition ?? fresh, ...fields }
     const version = ++this.#counter
     this.#rows.set(id, { id, kind: 'vm', name: `volume.${id}`, parent, tags: {}, keys: [], version, definition })
-    this.#tell()
+    this.#publishFacts()
   }
 
   /** @returns whether all of them have answered it */
@@ -88,7 +88,7 @@ export class StandbyCluster {
   #nodeOf (id: string): string { return this.#rows.get(id)?.parent ?? '' }
 
   /** Changes that are made together arrive together. */
-  #tell (): void { queueMicrotask(() => this.#sendState()) }
+  #publishFacts (): void { queueMicrotask(() => this.#sendState()) }
 
   #sendState (): void {
     const members = ['A', 'B', 'C'].map(id => ({ id, name: id, addresses: [`${HOST}:1`], reachable: true }))

@@ -8,7 +8,7 @@ import {
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { PeerTransfer, type TransferNeeds } from '../../../src/hypervisor/transfer/peer-transfer.ts'
+import { PeerTransfer, type PeerTransferOptions } from '../../../src/hypervisor/transfer/peer-transfer.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 
 const MIB = 1_048_576
@@ -24,7 +24,7 @@ writeFileSync(image, imageData)
 let isStopped = true
 let isRunning = false
 
-const transfer = (self: string, more: Partial<TransferNeeds> = {}): PeerTransfer =>
+const transfer = (self: string, more: Partial<PeerTransferOptions> = {}): PeerTransfer =>
   new PeerTransfer({
     self: () => self,
     secret: async () => Buffer.from('secret'),

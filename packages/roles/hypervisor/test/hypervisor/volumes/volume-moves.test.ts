@@ -9,7 +9,7 @@ import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
 import { diskPath } from '../../../src/hypervisor/transfer/protocol.ts'
 import { volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
 import { deviceOf } from '../../../src/hypervisor/volumes/file-system.ts'
-import { inTurn } from '../../../src/hypervisor/os/file-lock.ts'
+import { withFileLock } from '../../../src/hypervisor/os/file-lock.ts'
 import { volumeDefinition } from '../../../src/shared/volume.ts'
 import { until } from '../../support/container-node.ts'
 import { HOST, inVolume, MovingNode } from '../../support/moving-node.ts'
@@ -97,7 +97,7 @@ t.test('a node that reads slowly holds a volume only until the move is called of
   const archive = await client.stream(`${diskPath({ vm: 'V', install: 1, move: 1, node: 'B' })}/volume.ext4?tree`)
   t.not(deviceOf(volumeFile(from)), null)
   node.offered = null
-  await inTurn(volumeFile(from), async () => {})
+  await withFileLock(volumeFile(from), async () => {})
   await until(async () => deviceOf(volumeFile(from)) === null)
   await t.rejects(archive.toArray(), /aborted/)
 })

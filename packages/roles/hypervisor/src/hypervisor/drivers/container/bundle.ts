@@ -92,7 +92,7 @@ export const filesOf = (place: Pick<GuestPlace, 'directory'>): string =>
 const MOUNT_POINTS = ['dev', 'proc', 'sys']
 
 /** @param files - of a container that does not run, and so cannot change them again */
-export function ensureMountPoints (files: string): void {
+function ensureMountPoints (files: string): void {
   for (const path of MOUNT_POINTS.map(name => join(files, name))) {
     if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== false) continue // runc makes a missing one.
     unlinkSync(path)
@@ -102,7 +102,7 @@ export function ensureMountPoints (files: string): void {
 }
 
 /** Follows links as the container would, for which `root` is `/`. @returns an empty text if there is no such file */
-export function readInRoot (root: string, path: string, links = 0): string {
+function readInRoot (root: string, path: string, links = 0): string {
   const directory = directoryInside(root, dirname(path))
   if (directory === null || links > LINKS_MAX) return ''
   const file = join(directory, basename(path))
@@ -115,7 +115,7 @@ export function readInRoot (root: string, path: string, links = 0): string {
 const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined
 
 /** Programs look for `/.dockerenv` to learn that they are in a container, and older ones read `/etc/mtab`. */
-export function addDockerFiles (root: string): void {
+function addDockerFiles (root: string): void {
   const [marker, etc] = [join(root, '.dockerenv'), directoryInside(root, '/etc')]
   unlessFull(() => {
     if (etc !== null && isFree(join(etc, 'mtab'))) symlinkSync('/proc/mounts', join(etc, 'mtab'))

@@ -30,6 +30,7 @@ import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
 import { limitGroups } from './spec/systemd.ts'
+import { isJob, isReplica } from '../../../shared/vm.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 /** A program that ends sooner has not started. */
@@ -44,7 +45,7 @@ export const container: Driver = {
     if (guest.vm.disks.length > 1) throw new Error(`a container has one disk; remove the others of ${guest.vm.name}`)
     mkdirSync(bundleOf(guest), { recursive: true, mode: 0o700 })
     await createDisk(guest)
-    if (guest.vm.type === 'replica') await prepareReplica(guest)
+    if (isReplica(guest.vm)) await prepareReplica(guest)
   },
   async deprovision (place) {
     await unmount(place)
@@ -169,8 +170,8 @@ function endedStatus (place: GuestPlace, found: RunRecord, exit: Exit): Process 
 function runningStatus (place: GuestPlace, last: RunRecord): Process {
   const { startedAt, exit } = last
   // Without its network it runs for no start that was ordered, so its node restarts it. A job has only one start.
-  const run = hasLostOwner(last) && place.vm.replica?.job !== true ? 0 : last.run
-  const { program: health, ...problem } = healthChecks.look(place, last)
+  const run = hasLostOwner(last) && !isJob(place.vm) ? 0 : last.run
+  const { program: health, ...problem } = healthChecks.poll(place, last)
   if (isForClient(place)) endIfAbandoned(last)
   const young = !isForClient(place) && Math.abs(Date.now() - startedAt) < YOUNG_MS
   const program = { ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last) }
@@ -188,7 +189,7 @@ function statusOf (pid: number): string {
   try { return readFileSync(`/proc/${pid}/status`, 'utf8') } catch { return '' }
 }
 
-export function handlesSignal (pid: number, number: number): boolean {
+function handlesSignal (pid: number, number: number): boolean {
   const status = statusOf(pid)
   // A blocked one is read later, for example from a descriptor.
   return ['SigCgt', 'SigBlk'].some(field => {

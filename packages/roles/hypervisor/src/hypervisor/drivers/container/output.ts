@@ -10,6 +10,7 @@ import type { GuestPlace, OutputFiles } from '../../driver.ts'
 import { bundleOf } from './paths.ts'
 import { outputBytesMax, outputOf } from './runtime.ts'
 import { decodeOutput } from '../../logs/output-files.ts'
+import { isReplica } from '../../../shared/vm.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -25,7 +26,7 @@ export const outputFiles = (place: Place): OutputFiles =>
 
 export function keepOutput (place: GuestPlace): void {
   try {
-    if (place.vm.type === 'replica') keepInLog(place)
+    if (isReplica(place.vm)) keepInLog(place)
     else keepLastFile(place)
   } catch { /* On a full disk the guest goes on, and its older lines are lost. */ }
 }

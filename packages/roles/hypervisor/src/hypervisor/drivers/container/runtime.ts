@@ -16,6 +16,7 @@ import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import type { GuestPlace } from '../../driver.ts'
 import { bundleOf, containerIdOf, journalMarkOf } from './paths.ts'
 import { hasTerminal } from './spec/runtime-config.ts'
+import { isReplica } from '../../../shared/vm.ts'
 
 const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000
@@ -23,7 +24,7 @@ const EXECUTE_MS = 3_000
 type Place = Pick<GuestPlace, 'directory'>
 
 export const outputOf = (place: Place): string => join(bundleOf(place), 'output.log')
-export const outputBytesMax = ({ vm }: GuestPlace): number => vm.type === 'replica' ? SEGMENT_BYTES : OUTPUT_BYTES_MAX
+export const outputBytesMax = ({ vm }: GuestPlace): number => isReplica(vm) ? SEGMENT_BYTES : OUTPUT_BYTES_MAX
 const stateOf = (place: Place): string => join(bundleOf(place), 'runc')
 export const runcOptions = (place: Place): readonly string[] => ['--root', stateOf(place)]
 

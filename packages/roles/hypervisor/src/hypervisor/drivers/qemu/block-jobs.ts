@@ -8,13 +8,13 @@ export async function listJobs (qmp: Qmp, prefix: string): Promise<z.output<type
   return jobs.parse(await qmp.execute('query-block-jobs')).filter(({ device }) => device.startsWith(prefix))
 }
 
-export async function removeNodes (qmp: Qmp, prefix: string): Promise<void> {
+async function removeNodes (qmp: Qmp, prefix: string): Promise<void> {
   for (const name of await nodeNames(qmp, prefix)) await qmp.execute('blockdev-del', { 'node-name': name })
 }
 
 const nodes = z.array(z.object({ 'node-name': z.string().optional() }))
 
-export async function nodeNames (qmp: Qmp, prefix: string): Promise<readonly string[]> {
+async function nodeNames (qmp: Qmp, prefix: string): Promise<readonly string[]> {
   const found = nodes.parse(await qmp.execute('query-named-block-nodes', { flat: true }))
   return found.map(({ 'node-name': name = '' }) => name).filter(name => name.startsWith(prefix))
 }

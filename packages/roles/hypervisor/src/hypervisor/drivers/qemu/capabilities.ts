@@ -12,7 +12,7 @@ import { type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
 import { ACCELERATION, PROCESSORS, processorFeature, UEFI_FEATURE } from '../../../shared/processors.ts'
 
-export function memoize<Result> (find: () => Promise<Result>): () => Promise<Result> {
+function memoize<Result> (find: () => Promise<Result>): () => Promise<Result> {
   let result: Promise<Result> | null = null
   return () => result ??= find().catch(error => {
     result = null
@@ -44,7 +44,7 @@ const DISK_BYTES = 1_048_576
 const BOOT_MS = 60_000
 
 /** The file of a device may be there without the device. */
-export function canOpen (path: string): boolean {
+function canOpen (path: string): boolean {
   try {
     closeSync(openSync(path, 'r+'))
     return true
@@ -60,7 +60,7 @@ export function canOpen (path: string): boolean {
 export const candidatesFor = (cpuInfo: string): readonly Accelerator[] =>
   /^flags\s*:.* hypervisor( |$)/m.test(cpuInfo) ? ['kvm', 'tcg'] : ['kvm']
 
-export const chooseAccelerator = memoize(choose)
+const chooseAccelerator = memoize(choose)
 
 async function choose (): Promise<Accelerator> {
   if (!canOpen('/dev/kvm')) return 'tcg'

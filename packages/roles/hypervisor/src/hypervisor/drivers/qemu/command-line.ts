@@ -11,7 +11,7 @@ export const FILES = {
 } as const
 
 /** Names of disks in QEMU, by their position: `vm.disks` may have longer ones. */
-export const diskNode = (index: number): string => `disk${index}`
+const diskNode = (index: number): string => `disk${index}`
 
 export const diskPath = (disks: string, name: string): string => join(disks, `${name}.qcow2`)
 

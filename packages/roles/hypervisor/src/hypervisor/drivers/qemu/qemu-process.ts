@@ -18,7 +18,7 @@ import * as z from 'zod'
 
 type Place = Pick<GuestPlace, 'directory'>
 
-const LOOK_AGAIN_MS = 10
+const POLL_MS = 10
 /** A new process listens soon, unless the node is overloaded. */
 const LISTEN_MS = 30_000
 /** Time to write what disks have in memory. */
@@ -80,7 +80,7 @@ async function connectTo (place: Place): Promise<QemuProcess> {
       return new QemuProcess(await Qmp.open(await connectSocket(place.directory, FILES.qmp)))
     } catch (error) {
       if (performance.now() > end || processId(place) === null) throw error
-      await delay(LOOK_AGAIN_MS)
+      await delay(POLL_MS)
     }
   }
 }
@@ -116,7 +116,7 @@ export async function startProcess (
     signal.throwIfAborted()
     if (failure !== null) throw failure
     if (child.exitCode !== null || child.signalCode !== null) throw new Error(`QEMU did not start: ${lastLine(place)}`)
-    await delay(LOOK_AGAIN_MS)
+    await delay(POLL_MS)
   }
   const started = await findProcess(place)
   if (started === null) throw new Error(`QEMU did not start: ${lastLine(place)}`)
@@ -138,7 +138,7 @@ export async function endProcess (place: Place): Promise<void> {
     const next = passedMs > END_MS ? 'SIGKILL' : 'SIGTERM'
     if (next !== sent) sendSignal(pid, next)
     sent = next
-    await delay(LOOK_AGAIN_MS)
+    await delay(POLL_MS)
   }
   // Its end may not have been read from the connection yet.
   const known = await open.get(place.directory)?.catch(() => null)

@@ -6,7 +6,7 @@ export interface QmpEvent { readonly event: string, readonly data: Readonly<Reco
 interface Refusal { readonly class?: string, readonly desc?: string }
 
 /** QEMU refused a command. */
-export class QmpError extends Error {
+class QmpError extends Error {
   /** Such as `GenericError` or `DeviceNotFound`. */
   readonly reason: string
 
@@ -102,11 +102,11 @@ export class Qmp {
 
   #read (chunk: Buffer): void {
     let from = 0
-    for (let at = chunk.indexOf(10); at !== -1; at = chunk.indexOf(10, from)) {
-      const line = Buffer.concat([...this.#chunks, chunk.subarray(from, at)]).toString()
+    for (let lineEnd = chunk.indexOf(10); lineEnd !== -1; lineEnd = chunk.indexOf(10, from)) {
+      const line = Buffer.concat([...this.#chunks, chunk.subarray(from, lineEnd)]).toString()
       this.#chunks = []
       this.#bytes = 0
-      from = at + 1
+      from = lineEnd + 1
       if (line.trim() !== '') this.#receive(line)
     }
     this.#chunks.push(chunk.subarray(from))

@@ -25,7 +25,7 @@ const ABOUT = 'snapshot.json'
 const RESTORE = 'restore'
 /** What the names of jobs and targets in QEMU begin with. */
 const COPY = 'snapshot-'
-const LOOK_AGAIN_MS = 10
+const POLL_MS = 10
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/
 
 const about = z.object({ createdAt: z.iso.datetime() })
@@ -115,7 +115,7 @@ async function backUp ({ vm, disks }: GuestPlace, directory: string, qmp: Qmp): 
 
 /** End what QEMU still copies for a snapshot. This process may have ended in the middle of it. */
 export const dropCopies = async (qmp: Qmp): Promise<void> =>
-  await dropJobs(qmp, async () => await delay(LOOK_AGAIN_MS), COPY)
+  await dropJobs(qmp, async () => await delay(POLL_MS), COPY)
 
 async function restore (place: GuestPlace, name: string): Promise<void> {
   const path = existing(place, name)

@@ -8,7 +8,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ResourceRow } from '@hivemind/role'
-import type { GuestFact, MoveFact } from '../../../shared/facts.ts'
+import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import type { GuestPlace } from '../../driver.ts'
@@ -19,8 +19,9 @@ import { claimDisks, forgetInstallation, readInstallation, writeInstallation } f
 import { type Provenance, ProvenanceFile } from './provenance.ts'
 import { neededNames } from '../../view.ts'
 import { bind, bindingName, type Disks, judge, logName } from './verdict.ts'
+import { predatesDiskClaims } from '../../../compat.ts'
 
-interface Found {
+interface LocatedDisks {
   readonly place: GuestPlace
   readonly disks: Disks
   /** Id of the node that has used shared disks last. */
@@ -56,11 +57,6 @@ export class Keeper {
     this.#node = node
     this.#actions = actions
     this.#report = report
-  }
-
-  /** Whether what another node says is about the orders that this one follows. Release 0.1.1 does not tell. */
-  isOfSameLog ({ lineage = this.marks.lineage }: Pick<MoveFact, 'lineage'>): boolean {
-    return lineage === this.marks.lineage
   }
 
   /** Delete kept disks in the next round. Resolves when they are gone. */
@@ -103,11 +99,11 @@ export class Keeper {
     // The guest is in the log again, so an earlier order to remove it does not hold.
     const isStale = verdict.action === 'unbind' || (known?.removal !== undefined && log.hasCaughtUp)
     if (known !== null && isStale) file.write({ saved: known.saved, binding: { ...known.binding, log: '' } })
-    await this.#show(found, verdict.why, vm)
+    await this.#publishKept(found, verdict.why, vm)
     return verdict.action === 'unbind' && file.isSaved ? 'again' : 'rest'
   }
 
-  async #bind (vm: Vm, rows: readonly ResourceRow[], found: Found, log: Log): Promise<'use' | 'again'> {
+  async #bind (vm: Vm, rows: readonly ResourceRow[], found: LocatedDisks, log: Log): Promise<'use' | 'again'> {
     const { place, disks, file, known } = found
     const [row, ...needs] = rows
     if (row === undefined || (disks.isShared && !this.#claim(vm, place))) return 'use'
@@ -117,7 +113,7 @@ export class Keeper {
     if (isUnfinished) await this.#dropCopy(place)
     if (isOtherLog && known !== null) await this.#forgetEnd(place)
     const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
-      rows.length === this.#rows.length && rows.every((one, at) => one === this.#rows[at])
+      rows.length === this.#rows.length && rows.every((one, index) => one === this.#rows[index])
     if (isOtherLog || !isSame || !file.isSaved) {
       // The log may have lost an image or a network, and not the guest.
       const lost = known?.saved.needs.filter(({ kind, name }) =>
@@ -184,7 +180,8 @@ export class Keeper {
       file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
     }
-    const kept = await this.#show(found, known?.removal ? this.#whyRemoved() : await this.#yieldPlace(found), null)
+    const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
+    const kept = await this.#publishKept(found, why, null)
     if (kept.deleteAt === 0 || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
@@ -196,7 +193,7 @@ export class Keeper {
   }
 
   /** A guest that was restored while this node was away must not run beside its successor. @returns why it is gone */
-  async #yieldPlace ({ place, disks }: Found): Promise<string> {
+  async #stopIfReplaced ({ place, disks }: LocatedDisks): Promise<string> {
     if (!this.#node.clusterLog.isReplaced(this.#id)) return NOT_IN_LOG
     const driver = this.#node.driver(disks.driver)
     if ((await driver.status(place)).process === 'running') await driver.stop(place)
@@ -204,7 +201,7 @@ export class Keeper {
   }
 
   /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */
-  async #dropReplica (found: Found, { hasCaughtUp }: Log): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+  async #dropReplica (found: LocatedDisks, { hasCaughtUp }: Log): Promise<'again' | 'soon' | 'rest' | 'gone'> {
     if (!hasCaughtUp) return 'rest'
     const driver = this.#node.driver(found.disks.driver)
     const status = await driver.status(found.place)
@@ -213,7 +210,7 @@ export class Keeper {
   }
 
   /** Whether another node has the disks, and nothing of the guest runs here. */
-  async #isElsewhere ({ place, disks }: Found): Promise<boolean> {
+  async #isElsewhere ({ place, disks }: LocatedDisks): Promise<boolean> {
     if (disks.isHolder || disks.mayBeHolder === true) return false
     const driver = this.#node.driver(disks.driver)
     return (await driver.status(place)).process !== 'running' && driver.isInUse?.(place) !== true
@@ -226,7 +223,7 @@ export class Keeper {
   }
 
   /** Look at the disks where they are, which may not be where the log expects them. */
-  #find (vm: Vm): Found {
+  #find (vm: Vm): LocatedDisks {
     const record = this.#actions.file.present
     const isElsewhere = record !== null && record.install > 0 &&
       (record.storage !== vm.storage || record.driver !== vm.driver)
@@ -234,7 +231,7 @@ export class Keeper {
     return other !== null && other.disks.install > 0 && other.disks.isHolder ? other : this.#findAt(vm)
   }
 
-  #findAt (vm: Vm): Found {
+  #findAt (vm: Vm): LocatedDisks {
     const record = this.#actions.file.present
     const place = this.#actions.placeOf(vm)
     const { driver, storage } = vm
@@ -254,12 +251,12 @@ export class Keeper {
     const disks = {
       driver, storage, isShared, origin, install: isOwn ? install : marked.install,
       isHolder: isOwn || marked.node === this.#node.self || marked.node === claimedAs,
-      mayBeHolder: record !== null && claimedAs === undefined && known === null
+      mayBeHolder: predatesDiskClaims(record, known)
     }
     return { place, disks, holder: marked.node, file: this.#file, known }
   }
 
-  async #show ({ place, disks, holder, known }: Found, why: string, vm: Vm | null): Promise<KeptFact> {
+  async #publishKept ({ place, disks, holder, known }: LocatedDisks, why: string, vm: Vm | null): Promise<KeptFact> {
     const { keepMs } = this.#node
     const { install, origin, isShared } = disks
     const record = this.#actions.file.present
@@ -279,21 +276,21 @@ export class Keeper {
     const stamp = known?.binding.stamp || undefined
     this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }
     this.#report.name = name
-    this.#report.solve()
+    this.#report.clearProblem()
     this.#report.publishMove(null)
     this.#report.publish({ ...guestFactOf(kept, vm, record?.definition ?? {}, this.#node), ...this.marks })
     return kept
   }
 
   /** What is here is incomplete, or another node has it. */
-  async #leave (found: Found): Promise<'gone'> {
+  async #leave (found: LocatedDisks): Promise<'gone'> {
     if (!found.disks.isShared) return await this.#delete(found)
     const driver = this.#node.driver(found.disks.driver)
     await driver.stop(found.place)
     return await this.#forget(found)
   }
 
-  async #delete (found: Found): Promise<'gone'> {
+  async #delete (found: LocatedDisks): Promise<'gone'> {
     const { place, disks, file } = found
     const driver = this.#node.driver(disks.driver)
     await driver.stop(place)
@@ -307,7 +304,7 @@ export class Keeper {
     return await this.#forget(found)
   }
 
-  async #forget ({ place, disks }: Found): Promise<'gone'> {
+  async #forget ({ place, disks }: LocatedDisks): Promise<'gone'> {
     await this.#actions.forget(place, this.#node.driver(disks.driver))
     this.saved = null
     return 'gone'

@@ -5,7 +5,9 @@
 import { randomInt } from 'node:crypto'
 import type { MoveFact } from '../../../shared/facts.ts'
 import { startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
-import { DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type Say } from '../../driver.ts'
+import {
+  DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type ReportProgress
+} from '../../driver.ts'
 import { shortDefinition } from '../guest-report.ts'
 import { fetchChecked, leavesFilesBehind, startedGuest } from './arrival.ts'
 import { checkSpace, Preparation } from './preparation.ts'
@@ -29,7 +31,7 @@ export type Prepare = (place: GuestPlace, driver: Driver, image?: string) => Pro
 const ATTEMPT = 'attempt'
 
 /** One of them, while it is done. */
-interface Work { readonly peer: MovePeer, readonly signal: AbortSignal, readonly say: Say }
+interface Work { readonly peer: MovePeer, readonly signal: AbortSignal, readonly say: ReportProgress }
 
 export class Mover {
   readonly preparation = new Preparation()
@@ -87,7 +89,7 @@ export class Mover {
 
   async run (
     action: Extract<Action, 'send' | 'receive' | 'fetch'> | 'prepare', place: GuestPlace, driver: Driver,
-    say: Say = () => {}
+    say: ReportProgress = () => {}
   ): Promise<void> {
     const { vm } = place
     const peer = this.#node.peerOf(vm)
@@ -128,7 +130,7 @@ export class Mover {
     const guest = await this.#prepare({ ...place, vm }, driver)
     const key = await this.#keyOf(vm)
     const { [ATTEMPT]: _, ...ports } = fact.ports ?? {}
-    await driver.migration?.send({ ...guest, signal }, { host, ports, key }, seldom(say))
+    await driver.migration?.send({ ...guest, signal }, { host, ports, key }, throttled(say))
     this.#sentTo = JSON.stringify(fact.ports)
   }
 
@@ -186,13 +188,13 @@ export class Mover {
   async #keyOf ({ id, move }: Vm): Promise<Buffer> { return await this.#node.transfer.keyFor(`move ${id} ${move}`) }
 }
 
-const SAY_MS = 2_000
+const PROGRESS_MS = 2_000
 
 /** A step that is over sooner says nothing. */
-export function seldom (say: Say): Say {
+function throttled (say: ReportProgress): ReportProgress {
   let lastMs = performance.now()
   return progress => {
-    if (performance.now() - lastMs < SAY_MS) return
+    if (performance.now() - lastMs < PROGRESS_MS) return
     lastMs = performance.now()
     say(progress)
   }
@@ -202,13 +204,13 @@ export function seldom (say: Say): Say {
  * @param point - where a file system of the directory is filled, which takes all its space at once
  * @param bytes - what the directory will have when the copy is complete; 0 if that is unknown
  */
-export async function showCopy (
-  copy: Promise<void>, directory: string, point: string | undefined, bytes: number, say: Say
+async function showCopy (
+  copy: Promise<void>, directory: string, point: string | undefined, bytes: number, say: ReportProgress
 ): Promise<void> {
   const end = new AbortController()
   const watch = async (): Promise<void> => {
     for (;;) {
-      await delay(SAY_MS, undefined, { signal: end.signal })
+      await delay(PROGRESS_MS, undefined, { signal: end.signal })
       const done = Math.max(0, await usedBytes(directory) - (point === undefined ? 0 : freeBytesAt(point)))
       end.signal.throwIfAborted()
       say(`copying its disks: ${formatSize(done)}${bytes === 0 ? '' : ` of ${formatSize(Math.max(done, bytes))}`}`)
@@ -241,7 +243,7 @@ export class MoveFailures {
 }
 
 /** @throws when files that this node did not make would be deleted: the other node may use the same directory */
-export function checkEmpty ({ vm: { storage }, disks }: GuestPlace): void {
+function checkEmpty ({ vm: { storage }, disks }: GuestPlace): void {
   if (readdirSync(disks).length === 0) return
   throw new MoveRefusedError(`${disks} has files that this node did not make. If all nodes have the same ones there, ` +
     `set "shared": true for the storage ${storage}; if nobody needs them, delete them`)

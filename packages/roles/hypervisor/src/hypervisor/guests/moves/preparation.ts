@@ -7,8 +7,9 @@ import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
 import type { Vm } from '../../../shared/vm.ts'
 import { type GuestPlace, MoveRefusedError } from '../../driver.ts'
-import { exchanged, type LocalGuest, type Step, type Surroundings } from '../step.ts'
+import { exchanged, type LocalGuest, type Step, type StepContext } from '../step.ts'
 import { usedBytes } from '../../os/files.ts'
+import { isStillPreparing } from '../../../compat.ts'
 
 /**
  * A replica with routes serves on until the balancers have had time to learn that they must hold its requests. Then it
@@ -34,15 +35,14 @@ export class Preparation {
   #handover = { move: 0, sinceMs: 0 }
 
   /** What to do before a step that was chosen; the same step if there is nothing. */
-  before (step: Step, vm: Vm, local: LocalGuest, around: Surroundings, nowMs = performance.now()): PreparedStep {
-    const { self, peer, refused } = around
+  before (step: Step, vm: Vm, local: LocalGuest, context: StepContext, nowMs = performance.now()): PreparedStep {
+    const { self, peer, refused } = context
     if (vm.moveTo === '' || vm.moveTo === vm.parent) return step
     if (vm.moveTo === self) {
-      const isDue = peer?.needs !== undefined && this.ready !== vm.move && exchanged(vm, local, around) === ''
+      const isDue = peer?.needs !== undefined && this.ready !== vm.move && exchanged(vm, local, context) === ''
       return isDue ? { ...step, action: refused === vm.move ? 'rest' : 'prepare' } : step
     }
-    // A node of 0.1.1 says nothing about it, and is not waited for.
-    const isWaiting = peer === null || peer.prepared === false || refused === vm.move
+    const isWaiting = peer === null || isStillPreparing(peer) || refused === vm.move
     if (step.action !== 'shutdown' || step.state !== 'migrating') return step
     const hasRoutes = vm.replica?.runtime !== undefined && (vm.services ?? []).length > 0
     const state = hasRoutes && refused !== vm.move ? this.#handOver(vm, isWaiting, nowMs) : step.state

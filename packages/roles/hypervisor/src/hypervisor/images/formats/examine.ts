@@ -1,7 +1,7 @@
 /** Finds out the format of a file on this node, and decompresses it. */
 import { open, stat } from 'node:fs/promises'
 import {
-  type Compression, compressionIn, type Found, HEAD_BYTES, MAGIC_BYTES, recognize, TAIL_BYTES
+  type Compression, compressionIn, type DetectedFormat, HEAD_BYTES, MAGIC_BYTES, recognize, TAIL_BYTES
 } from './recognize.ts'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { readFrom } from '../../os/files.ts'
 import { missingProgram } from './tools.ts'
 
 /** @throws when it is no image, or refers to other files */
-export async function examine (path: string): Promise<Found> {
+export async function examine (path: string): Promise<DetectedFormat> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
@@ -63,9 +63,9 @@ async function * decompressWith (
   })
   const ended = once(child, 'close') as Promise<[number | null]>
   ended.catch(() => {}) // Until it is awaited.
-  let said = ''
-  child.stderr.on('data', (chunk: Buffer) => { said = (said + chunk.toString()).slice(-1_000) })
+  let stderr = ''
+  child.stderr.on('data', (chunk: Buffer) => { stderr = (stderr + chunk.toString()).slice(-1_000) })
   yield * child.stdout
   const [code] = await ended
-  if (code !== 0) throw new Error(said.trim())
+  if (code !== 0) throw new Error(stderr.trim())
 }

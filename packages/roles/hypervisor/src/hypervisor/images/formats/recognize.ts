@@ -30,7 +30,7 @@ export function compressionIn (head: Buffer): Compression | null {
   return (['gzip', 'xz', 'zstd'] as const).find(by => start.startsWith(MAGIC[by])) ?? null
 }
 
-export type Found =
+export type DetectedFormat =
   | { readonly type: 'compressed', readonly by: Compression }
   /** Used as it is. */
   | { readonly type: 'qcow2', readonly sizeMiB: number }
@@ -43,27 +43,27 @@ const SUPPORTED = 'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of file
   'kernel, also compressed with gzip, bzip2, xz or zstd'
 
 /** @throws when it is unknown, or cannot be used on its own */
-export function recognize ({ head, tail }: Ends): Found {
-  const at = (offset: number, text: string): boolean => head.toString('latin1', offset, offset + text.length) === text
+export function recognize ({ head, tail }: Ends): DetectedFormat {
+  const has = (offset: number, text: string): boolean => head.toString('latin1', offset, offset + text.length) === text
   const by = compressionIn(head)
   if (by !== null) return { type: 'compressed', by }
-  if (at(0, MANIFEST_HEAD)) throw new Error('this file only names the layers of an image, and does not contain them')
-  if (at(0, 'QFI\xfb')) return { type: 'qcow2', sizeMiB: checkQcow2(head) }
-  if (at(0, 'KDMV') || at(0, 'COWD') || at(0, '# Disk DescriptorFile')) return checkVmdk(head)
-  if (at(0, 'vhdxfile')) return { type: 'disk', format: 'vhdx' }
-  if (at(0, 'conectix') || tail.toString('latin1', 0, 8) === 'conectix') return { type: 'disk', format: 'vpc' }
-  if (at(0x40, '\x7f\x10\xda\xbe')) return { type: 'disk', format: 'vdi' }
+  if (has(0, MANIFEST_HEAD)) throw new Error('this file only names the layers of an image, and does not contain them')
+  if (has(0, 'QFI\xfb')) return { type: 'qcow2', sizeMiB: checkQcow2(head) }
+  if (has(0, 'KDMV') || has(0, 'COWD') || has(0, '# Disk DescriptorFile')) return checkVmdk(head)
+  if (has(0, 'vhdxfile')) return { type: 'disk', format: 'vhdx' }
+  if (has(0, 'conectix') || tail.toString('latin1', 0, 8) === 'conectix') return { type: 'disk', format: 'vpc' }
+  if (has(0x40, '\x7f\x10\xda\xbe')) return { type: 'disk', format: 'vdi' }
   // The kernel of a PC has the mark of a boot sector too.
-  if (at(0x202, 'HdrS') || at(0x38, 'ARM\x64')) return { type: 'kernel' }
-  if (at(257, 'ustar')) return checkArchive(head)
-  if (at(0x8001, 'CD001')) throw new Error('this is a CD to install a system from; a guest needs a disk with a system')
-  if (at(510, '\x55\xaa') || at(512, 'EFI PART')) return { type: 'disk', format: 'raw' }
+  if (has(0x202, 'HdrS') || has(0x38, 'ARM\x64')) return { type: 'kernel' }
+  if (has(257, 'ustar')) return checkArchive(head)
+  if (has(0x8001, 'CD001')) throw new Error('this is a CD to install a system from; a guest needs a disk with a system')
+  if (has(510, '\x55\xaa') || has(512, 'EFI PART')) return { type: 'disk', format: 'raw' }
   if (head.length === 0) throw new Error('the file is empty')
   throw new Error(`this is no known image; expected ${SUPPORTED}`)
 }
 
 /** Disks are often packed in an archive with a description. */
-function checkArchive (head: Buffer): Found {
+function checkArchive (head: Buffer): DetectedFormat {
   const first = head.toString('latin1', 0, 100).replace(/\0.*$/s, '')
   if (/\.(ovf|raw|img|qcow2|vmdk)$/i.test(first))
     throw new Error(`this archive contains a disk, and begins with ${first}; unpack it with tar, and import the disk`)
@@ -97,7 +97,7 @@ function checkQcow2 (head: Buffer): number {
 
 const VMDK = { capacity: 12 } as const
 
-function checkVmdk (head: Buffer): Found {
+function checkVmdk (head: Buffer): DetectedFormat {
   // Without a capacity of its own, the file only describes others.
   const isWhole = head.toString('latin1', 0, 4) === 'KDMV' && head.length >= 512 &&
     head.readBigUInt64LE(VMDK.capacity) !== 0n

@@ -23,13 +23,13 @@ export const normalName = (name: string): string => posix.join('/', name).slice(
 export async function indexTar (read: ReadRange): Promise<ReadonlyMap<string, TarFile> | null> {
   const [files, links] = [new Map<string, TarFile>(), new Map<string, string>()]
   let extension: Partial<Header> = {}
-  for (let [count, at] = [0, 0]; ; count++) {
-    const block = await read(at, BLOCK)
+  for (let [count, offset] = [0, 0]; ; count++) {
+    const block = await read(offset, BLOCK)
     if (block.length < BLOCK || block.every(byte => byte === 0)) break
     const header = { ...readHeader(block), ...extension }
     const { type, link, bytes } = header
-    const [name, start] = [normalName(header.name), at + BLOCK]
-    if (!Number.isSafeInteger(start + bytes) || bytes < 0) throw new Error(`the archive is damaged at byte ${at}`)
+    const [name, start] = [normalName(header.name), offset + BLOCK]
+    if (!Number.isSafeInteger(start + bytes) || bytes < 0) throw new Error(`the archive is damaged at byte ${offset}`)
     if (count === HEADERS_MAX || SYSTEM.test(name)) return null
     extension = type === 'x' ? readPax(await read(start, Math.min(bytes, EXTENSION_BYTES_MAX))) : {}
     if (type === 'L') extension = { name: textOf(await read(start, Math.min(bytes, EXTENSION_BYTES_MAX))) }
@@ -37,7 +37,7 @@ export async function indexTar (read: ReadRange): Promise<ReadonlyMap<string, Ta
     // Docker and Podman link a layer that an image has twice.
     if (type === '1') links.set(name, normalName(link))
     if (type === '2') links.set(name, normalName(posix.join(posix.dirname(name), link)))
-    at = start + Math.ceil(bytes / BLOCK) * BLOCK
+    offset = start + Math.ceil(bytes / BLOCK) * BLOCK
   }
   for (const [name, target] of links) {
     const file = files.get(target)

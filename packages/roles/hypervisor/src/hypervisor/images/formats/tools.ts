@@ -24,13 +24,13 @@ export async function runTool (
   const child = spawn(program, args, {
     stdio: ['ignore', output ?? 'pipe', 'pipe'], signal, env: { ...process.env, LC_ALL: 'C' }
   })
-  let said = ''
-  child.stderr?.on('data', (chunk: Buffer) => { said = (said + chunk.toString()).slice(-ERROR_CHARS) })
+  let stderr = ''
+  child.stderr?.on('data', (chunk: Buffer) => { stderr = (stderr + chunk.toString()).slice(-ERROR_CHARS) })
   child.stdout?.on('data', (chunk: Buffer) => { onText?.(chunk.toString()) })
   try {
     const [code] = await once(child, 'close') as [number | null]
     if (code === null || !good.includes(code))
-      throw new Error(`${program} failed${code === null ? '' : ` with exit code ${code}`}: ${said.trim()}`)
+      throw new Error(`${program} failed${code === null ? '' : ` with exit code ${code}`}: ${stderr.trim()}`)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
     throw missingProgram(program)

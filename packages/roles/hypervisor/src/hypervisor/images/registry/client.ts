@@ -76,7 +76,7 @@ export interface RegistryAccess {
 
 interface Answer { readonly from: URL, readonly response: IncomingMessage }
 
-export class RegistryClient {
+class RegistryClient {
   readonly #reference: Reference
   readonly #access: RegistryAccess
   readonly #signal: AbortSignal

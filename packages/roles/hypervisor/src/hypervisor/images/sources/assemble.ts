@@ -38,9 +38,9 @@ export async function assemble (parts: ImageParts, bytesMax: number, tools: Laye
     .filter(path => Buffer.byteLength(path) <= VOLUME.characters).slice(0, VOLUME.count)
   const layers: Layer[] = []
   let bytes = 0
-  for (const [at, open] of parts.layers.entries()) {
-    const say = (text: string): void => tools.say(`layer ${at + 1} of ${parts.layers.length}: ${text}`)
-    const sha256 = hashes[at]
+  for (const [index, open] of parts.layers.entries()) {
+    const say = (text: string): void => tools.say(`layer ${index + 1} of ${parts.layers.length}: ${text}`)
+    const sha256 = hashes[index]
     const layer = (sha256 === undefined ? null : await tools.findLayer(sha256)) ??
       await readLayer(open(), sha256, Math.max(0, bytesMax - bytes), { ...tools, say })
     layers.push(layer)

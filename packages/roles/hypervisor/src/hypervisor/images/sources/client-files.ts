@@ -62,9 +62,9 @@ export async function * chunksOf (
   read: ReadPart, file: string, start = 0, bytes = Number.POSITIVE_INFINITY
 ): AsyncGenerator<Buffer, void, void> {
   const coming: Array<Promise<Buffer>> = []
-  for (let at = 0; ;) {
-    for (; coming.length < PARTS_AHEAD && at < bytes; at += PART_BYTES) {
-      const next = read(file, start + at, Math.min(PART_BYTES, bytes - at))
+  for (let offset = 0; ;) {
+    for (; coming.length < PARTS_AHEAD && offset < bytes; offset += PART_BYTES) {
+      const next = read(file, start + offset, Math.min(PART_BYTES, bytes - offset))
       next.catch(() => {}) // Thrown when it is its turn.
       coming.push(next)
     }
@@ -75,7 +75,7 @@ export async function * chunksOf (
   }
 }
 
-const SAY_MS = 500
+const PROGRESS_MS = 500
 
 /** `say` replaces the last text, and each value of `send` is delivered at once. */
 export type ReportedWork<Result> = (say: (text: string) => void, send: (value: object) => void) => Promise<Result>
@@ -93,14 +93,14 @@ export async function * withProgress<Result> (work: ReportedWork<Result>): Async
   })
   result.catch(() => {}) // Thrown below, unless the caller has gone.
   while (!isDone) {
-    if (text !== said && performance.now() - saidMs >= SAY_MS) {
+    if (text !== said && performance.now() - saidMs >= PROGRESS_MS) {
       said = text
       saidMs = performance.now()
       yield said
     }
     yield * values.splice(0)
     if (values.length === 0 && !isDone)
-      await Promise.race([new Promise<void>(resolve => { wake = resolve }), delay(SAY_MS)])
+      await Promise.race([new Promise<void>(resolve => { wake = resolve }), delay(PROGRESS_MS)])
   }
   yield await result
 }

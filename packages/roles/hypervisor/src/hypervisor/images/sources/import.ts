@@ -9,12 +9,12 @@ import { checkSpace, copyToFile, type Count, readFrom } from '../../os/files.ts'
 import { makeDemoGuest } from '../demo-guest.ts'
 import { decompress, examine } from '../formats/examine.ts'
 import { packKernel } from '../formats/kernel-image.ts'
-import type { Found } from '../formats/recognize.ts'
+import type { DetectedFormat } from '../formats/recognize.ts'
 import { runTool } from '../formats/tools.ts'
 import { type Digest, hashStream } from '@hivemind/system/transfer'
 import { formatSize } from '@hivemind/system'
 import { download } from './download.ts'
-import { type Say } from '../../driver.ts'
+import { type ReportProgress } from '../../driver.ts'
 
 export type ImageFacts = Omit<Image, 'id' | 'name'>
 
@@ -65,7 +65,7 @@ export async function importImage (request: ImportRequest, tools: ImportTools): 
 }
 
 async function finish (
-  path: string, found: Found, copied: Digest, { initrd, parameters }: ImportRequest, tools: ImportTools
+  path: string, found: DetectedFormat, copied: Digest, { initrd, parameters }: ImportRequest, tools: ImportTools
 ): Promise<Imported> {
   const { work, signal, say } = tools
   if (found.type === 'compressed') throw new Error('it is compressed twice; decompress it first')
@@ -137,7 +137,8 @@ export const isFile = (source: string): boolean => !/^https?:\/\//i.test(source)
 
 /** @throws when it cannot be read, or has another hash than it must have */
 export async function copySource (
-  { source, sha256 }: { readonly source: string, readonly sha256: string }, path: string, signal: AbortSignal, say: Say
+  { source, sha256 }: { readonly source: string, readonly sha256: string },
+  path: string, signal: AbortSignal, say: ReportProgress
 ): Promise<Digest> {
   const copied = isFile(source)
     ? await copyToFile(await openSource(source, signal), path, counter('copying', (await stat(source)).size, say))
@@ -159,6 +160,6 @@ async function openSource (source: string, signal: AbortSignal): Promise<AsyncIt
 }
 
 /** Tells how far it is, as a percentage if the end is known. */
-export const counter = (what: string, total: number | null, say: Say): Count => bytes => {
+export const counter = (what: string, total: number | null, say: ReportProgress): Count => bytes => {
   say(total ? `${what}, ${Math.floor(100 * Math.min(1, bytes / total))} %` : `${what}, ${formatSize(bytes)}`)
 }

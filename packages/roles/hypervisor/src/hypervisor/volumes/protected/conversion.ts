@@ -9,19 +9,20 @@ import { protectedFileMiB } from '../../../shared/volume.ts'
 import type { VolumeFile } from '../../driver.ts'
 import { packExactly, unpackExactly } from '../../os/tar.ts'
 import { deviceOf, makeFileSystem, reserveFor, sizeMiBOf, unmountAt, withOwnMount } from '../file-system.ts'
-import { inTurn } from '../../os/file-lock.ts'
+import { withFileLock } from '../../os/file-lock.ts'
 import { expectProtection, isProtected, type VolumePlace } from '../btrfs.ts'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { MIB } from '../../os/files.ts'
 
-/** It is mounted and unmounted only `inTurn`, so that the files cannot end up in the bare directory. */
+/** It is mounted and unmounted only inside `withFileLock`, so that the files cannot end up in the bare directory. */
 const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')
 const sizeToConvert = ({ file, sizeMiB }: VolumeFile): number => Math.max(sizeMiB, sizeMiBOf(file))
 
 /** Before any container stops for it. @throws when the node lacks a program, or the space */
 export async function prepareConversion (volume: VolumeFile): Promise<void> {
   await expectProtection()
-  await inTurn(volume.file, async () => await reserveFor(volume.file, protectedFileMiB(sizeToConvert(volume)) * MIB))
+  await withFileLock(volume.file, async () =>
+    await reserveFor(volume.file, protectedFileMiB(sizeToConvert(volume)) * MIB))
 }
 
 /**
@@ -29,7 +30,7 @@ export async function prepareConversion (volume: VolumeFile): Promise<void> {
  * @returns false while somebody has it mounted
  */
 export async function convertVolume (find: () => VolumeFile, signal: AbortSignal): Promise<boolean> {
-  return await inTurn(find().file, async () => {
+  return await withFileLock(find().file, async () => {
     const volume = find()
     const { file } = volume
     if (isProtected(file)) return true
@@ -45,7 +46,7 @@ export async function convertVolume (find: () => VolumeFile, signal: AbortSignal
 
 /** After a crash, the new file may still be mounted. */
 export async function unmountConversion (volume: VolumePlace): Promise<void> {
-  await inTurn(volume.file, async () => await unmountAt(pointOf(volume)))
+  await withFileLock(volume.file, async () => await unmountAt(pointOf(volume)))
 }
 
 /** Give back the space of a conversion that was not completed. */

@@ -9,7 +9,7 @@ import { protectedSizeMiB } from '../../../shared/volume.ts'
 import { readBtrfs, SYSFS } from '../btrfs.ts'
 import { MIB } from '../../os/files.ts'
 
-export const LOOK_MS = 50
+export const POLL_MS = 50
 export const SPACE_NEEDED = 'the service needs the space; enlarge the volume'
 
 /** The part of the headroom that is left for the service while the kernel frees the blocks of a snapshot. */

@@ -17,7 +17,7 @@ export interface HeldMount extends AsyncDisposable { readonly path: string }
 
 const held = new Set<string>()
 
-/** Call it `inTurn`. @param subvolume - by default the top level */
+/** Call it inside `withFileLock`. @param subvolume - by default the top level */
 export async function holdMount ({ file, directory }: VolumePlace, subvolume = '/'): Promise<HeldMount> {
   const path = join(directory, `${PREFIX}${randomUUID()}`)
   held.add(path)

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { replaceFileSync, run } from '@hivemind/system'
 import { type Holder, startHolder } from '../../os/holder.ts'
 import { BTRFS_OPTIONS, type VolumePlace } from '../btrfs.ts'
-import { Headroom, IS_LOW, LOOK_MS, SPACE_NEEDED } from './headroom.ts'
+import { Headroom, IS_LOW, POLL_MS, SPACE_NEEDED } from './headroom.ts'
 
 const PREFIX = 'parent.'
 /** It tells a guard the limits of the headroom, and whether another process has taken over. */
@@ -69,7 +69,7 @@ export function findParents (volume: VolumePlace, top: string): void {
     if (name.startsWith(PREFIX)) watchParents(volume, name.slice(PREFIX.length, name.lastIndexOf('.')))
 }
 
-export class Parents {
+class Parents {
   /** The ids of the standbys that may have parents, and when each was last heard of. */
   readonly standbys = new Map<string, number>()
   readonly #volume: VolumePlace
@@ -85,7 +85,7 @@ export class Parents {
     this.#guard = startHolder(GUARD, [this.#headroom.sysfs, volume.directory, this.#id, DELETE], 'it has no guard')
     this.#guard.ready.catch(() => {})
     this.#guard.unref()
-    this.#lookAfter(0)
+    this.#pollAfter(0)
   }
 
   /** Ends the sends that have begun so far. */
@@ -122,14 +122,14 @@ export class Parents {
     void this.#guard.release()
   }
 
-  #lookAfter (pauseMs: number): void {
+  #pollAfter (pauseMs: number): void {
     setTimeout(() => {
       if (watched.get(this.#volume.file) !== this) return
-      this.#look().then(() => this.#lookAfter(LOOK_MS), () => this.#lookAfter(RETRY_MS))
+      this.#poll().then(() => this.#pollAfter(POLL_MS), () => this.#pollAfter(RETRY_MS))
     }, pauseMs).unref()
   }
 
-  async #look (): Promise<void> {
+  async #poll (): Promise<void> {
     if (!existsSync(this.#headroom.sysfs)) return
     if (!this.#headroom.isLow()) return this.#instructGuard()
     this.endSends(SPACE_NEEDED)

@@ -13,9 +13,9 @@ import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type Holder, startHolder } from '../../os/holder.ts'
 import { deviceOf, mountTopLevel, unmountAt } from '../file-system.ts'
-import { inTurn } from '../../os/file-lock.ts'
+import { withFileLock } from '../../os/file-lock.ts'
 import { btrfs, expectNoNested, flush, SUBVOLUME, type VolumePlace } from '../btrfs.ts'
-import { Headroom, LOOK_MS, SPACE_NEEDED } from './headroom.ts'
+import { Headroom, POLL_MS, SPACE_NEEDED } from './headroom.ts'
 import { findParents, parentsOf } from './parents.ts'
 import type { Readable } from 'node:stream'
 import { changedDisk, ownEntries } from '../../os/untrusted-paths.ts'
@@ -62,7 +62,7 @@ export class VolumeSnapshot {
     this.#point = join(directory, this.name)
   }
 
-  /** Prepare one, with a mount of its own, because containers may stop. Call it `inTurn`, and `release` it later. */
+  /** Prepare one, with a mount of its own, because containers may stop. Call it inside `withFileLock`, and `release` it later. */
   static async open (volume: VolumePlace, purpose: Purpose): Promise<VolumeSnapshot> {
     const snapshot = new VolumeSnapshot(volume, purpose)
     opened.add(snapshot)
@@ -110,14 +110,14 @@ export class VolumeSnapshot {
         if (headroom.isLow()) this.giveUp(SPACE_NEEDED)
       } catch (error) { this.giveUp(`the free space is unknown: ${(error as Error).message}`) }
     }
-    this.#watch = setInterval(look, LOOK_MS).unref()
+    this.#watch = setInterval(look, POLL_MS).unref()
     look()
   }
 }
 
 /** @param find - throws unless the volume is on this node, which may change while it waits for its turn */
 export const openSnapshot = async (find: () => VolumePlace, purpose: Purpose): Promise<VolumeSnapshot> =>
-  await inTurn(find().file, async () => await VolumeSnapshot.open(find(), purpose))
+  await withFileLock(find().file, async () => await VolumeSnapshot.open(find(), purpose))
 
 /** Snapshots keep their volume mounted, and its containers must not wait for a backup to end. */
 export function giveUpSnapshots (file: string, why: string): void {
@@ -147,7 +147,7 @@ export async function sweepSnapshots (volume: VolumePlace): Promise<void> {
     return void swept.delete(file)
   }
   if (swept.has(file)) return
-  await inTurn(file, async () => {
+  await withFileLock(file, async () => {
     if (deviceOf(file) === null) return
     const top = join(directory, `${PREFIX}sweep`)
     try {

@@ -112,7 +112,7 @@ export function processOf (place: Place, { command, user, terminal }: ProgramReq
   })
 }
 
-const LOOK_MS = 250
+const POLL_MS = 250
 /** A pipe may be full, so a process waits for room. It ends when runc closes the pipe. */
 const MARKER = 'while printf %s "$0"; do sleep 0.05; done'
 /** runc has got the first ones from us. */
@@ -121,7 +121,7 @@ const GIVEN_FILES = 4
 export const childrenOf = (parents: readonly number[]): readonly number[] =>
   parents.length === 0 ? [] : processIds().filter(pid => parents.includes(statOf(pid)?.parent ?? -1))
 
-export class OutputEnd {
+class OutputEnd {
   readonly #mark = randomUUID()
   #isMarked = false
 
@@ -132,10 +132,10 @@ export class OutputEnd {
       transform: (chunk: Buffer, _, done) => {
         if (!this.#isMarked || held === null) return done(null, held === null ? undefined : chunk)
         const bytes = Buffer.concat([held, chunk])
-        const at = bytes.indexOf(this.#mark)
-        const end = at < 0 ? Math.max(0, bytes.length - this.#mark.length) : at // It may come in two pieces.
-        held = at < 0 ? bytes.subarray(end) : null
-        if (at >= 0) source.destroy()
+        const markAt = bytes.indexOf(this.#mark)
+        const end = markAt < 0 ? Math.max(0, bytes.length - this.#mark.length) : markAt // It may come in two pieces.
+        held = markAt < 0 ? bytes.subarray(end) : null
+        if (markAt >= 0) source.destroy()
         done(null, bytes.subarray(0, end))
       },
       flush: done => done(null, held ?? undefined)
@@ -159,7 +159,7 @@ export class OutputEnd {
         for (const [inode, path] of pipes) this.#write(path, inode)
       }
       before = found
-    }, LOOK_MS).unref()
+    }, POLL_MS).unref()
     return () => clearInterval(timer)
   }
 

@@ -40,7 +40,7 @@ export class HealthChecks {
   readonly #watched = new Map<string, Watched>()
 
   /** Begin a check if one is due. @returns what is known so far about a container that runs */
-  look (place: Place, run: RunRecord): Pick<Process, 'problem' | 'program'> {
+  poll (place: Place, run: RunRecord): Pick<Process, 'problem' | 'program'> {
     const { check, startedAt, health: noted, wasHealthy = false, isAsked } = run
     if (check === undefined) return {}
     let watched = this.#watched.get(place.directory)

@@ -25,7 +25,7 @@ function unlessGone<Result> (read: () => Result): Result | undefined {
   try { return read() } catch { return undefined }
 }
 
-const listenersAround = (pid: number): readonly Listener[] => [TCP, UNIX].flatMap(table => table.files
+const listenersOf = (pid: number): readonly Listener[] => [TCP, UNIX].flatMap(table => table.files
   .flatMap(file => unlessGone(() => readFileSync(`/proc/${pid}/net/${file}`, 'latin1').split('\n')) ?? [])
   .flatMap(line => {
     const columns = line.trim().split(/ +/)
@@ -50,7 +50,7 @@ function runsScript (pid: number): boolean {
 
 /** @param pid - its main process. @param ports - on which it may serve */
 export function stageOf (pid: number, ports: readonly number[]): Stage {
-  const listeners = ports.length === 0 ? [] : listenersAround(pid)
+  const listeners = ports.length === 0 ? [] : listenersOf(pid)
   if (listeners.some(({ publicPort = 0 }) => ports.includes(publicPort))) return 'serving'
   if (listeners.length === 0 || !runsScript(pid)) return 'unknown'
   const files = openFiles(pid)

@@ -99,8 +99,8 @@ async function runTar (args: readonly string[], input: AsyncIterable<Buffer>, si
   const tar = spawn('tar', [...args, '--file=-'], { stdio: ['pipe', 'ignore', 'pipe'] })
   const kill = (): void => { tar.kill('SIGKILL') }
   signal.addEventListener('abort', kill)
-  let said = ''
-  tar.stderr.setEncoding('utf8').on('data', (text: string) => { said = (said + text).slice(-500) })
+  let stderr = ''
+  tar.stderr.setEncoding('utf8').on('data', (text: string) => { stderr = (stderr + text).slice(-500) })
   // It reads nothing behind the end of the archive.
   const fed = pipeline(input, tar.stdin).then(() => null, (error: NodeJS.ErrnoException) =>
     error.code === 'EPIPE' || error.code === 'ERR_STREAM_PREMATURE_CLOSE' ? null : error)
@@ -108,5 +108,5 @@ async function runTar (args: readonly string[], input: AsyncIterable<Buffer>, si
   signal.throwIfAborted()
   const failure = await fed
   if (failure !== null) throw failure
-  if (code !== 0) throw new Error(`cannot unpack the image: ${said.trim().replaceAll('\n', '; ')}`)
+  if (code !== 0) throw new Error(`cannot unpack the image: ${stderr.trim().replaceAll('\n', '; ')}`)
 }

@@ -40,17 +40,17 @@ export async function stackLayers (layers: readonly ImageLayer[], signal: AbortS
 async function unpackLayer (
   { path, unpacked }: ImageLayer, below: readonly string[], signal: AbortSignal
 ): Promise<void> {
-  const begun = `${unpacked}.new`
-  await removeTree(begun)
+  const partial = `${unpacked}.new`
+  await removeTree(partial)
   try {
-    mkdirSync(begun, { mode: 0o700 })
-    const root = join(begun, FILES)
+    mkdirSync(partial, { mode: 0o700 })
+    const root = join(partial, FILES)
     const listed = await extractLayer(path, root, signal)
-    await adapt({ root, listed, whiteout: join(begun, 'whiteout') }, '/', below, false)
-    await run('sync', ['--file-system', begun])
-    renameSync(begun, unpacked)
+    await adapt({ root, listed, whiteout: join(partial, 'whiteout') }, '/', below, false)
+    await run('sync', ['--file-system', partial])
+    renameSync(partial, unpacked)
   } catch (error) {
-    await removeTree(begun) // It may have filled the disk.
+    await removeTree(partial) // It may have filled the disk.
     throw error
   }
 }

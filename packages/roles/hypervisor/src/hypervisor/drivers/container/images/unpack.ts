@@ -63,42 +63,42 @@ export class UnpackedImages {
 
 /** The directory appears when it is complete, and on the disk. */
 async function unpack (image: ImageFile, to: string, signal: AbortSignal): Promise<void> {
-  const begun = `${to}.new`
-  await removeTree(begun)
+  const partial = `${to}.new`
+  await removeTree(partial)
   try {
-    mkdirSync(begun, { recursive: true, mode: 0o700 })
-    if (image.layers !== undefined) await flatten(image.layers.map(({ path }) => path), begun, signal)
-    const json = image.layers === undefined ? await unpackArchive(image.path, begun, signal) : image.config
-    replaceFileSync(join(begun, CONFIG), JSON.stringify(readImageConfig(json)))
-    await run('sync', ['--file-system', begun])
-    renameSync(begun, to)
+    mkdirSync(partial, { recursive: true, mode: 0o700 })
+    if (image.layers !== undefined) await flatten(image.layers.map(({ path }) => path), partial, signal)
+    const json = image.layers === undefined ? await unpackArchive(image.path, partial, signal) : image.config
+    replaceFileSync(join(partial, CONFIG), JSON.stringify(readImageConfig(json)))
+    await run('sync', ['--file-system', partial])
+    renameSync(partial, to)
   } catch (error) {
-    await removeTree(begun) // It may have filled the disk.
+    await removeTree(partial) // It may have filled the disk.
     throw error
   }
 }
 
 /** @returns the JSON of its configuration */
-async function unpackArchive (archive: string, begun: string, signal: AbortSignal): Promise<unknown> {
-  const content = join(begun, 'archive')
+async function unpackArchive (archive: string, partial: string, signal: AbortSignal): Promise<unknown> {
+  const content = join(partial, 'archive')
   await extractArchive(archive, content, signal)
   const image = await findImage(async name => readJson(content, name), process.arch)
   if (image === null) {
-    renameSync(content, join(begun, FILES))
+    renameSync(content, join(partial, FILES))
     return {}
   }
   await flatten(image.layers.map(name => {
     const path = findInside(content, name)
     if (path === null || !statSync(path).isFile()) throw new Error(`the image has no layer "${name}"`)
     return path
-  }), begun, signal)
+  }), partial, signal)
   const config = readJson(content, image.config)
   await removeTree(content)
   return config
 }
 
-async function flatten (layers: readonly string[], begun: string, signal: AbortSignal): Promise<void> {
-  const [files, layer] = [join(begun, FILES), join(begun, 'layer')]
+async function flatten (layers: readonly string[], partial: string, signal: AbortSignal): Promise<void> {
+  const [files, layer] = [join(partial, FILES), join(partial, 'layer')]
   mkdirSync(files)
   chmodSync(files, 0o755)
   for (const path of layers) {

@@ -74,10 +74,10 @@ export async function mountPrivate (guest: Guest): Promise<PrivateFiles | null> 
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const mount = async (options: string) => await run('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory])
   await mount(`${OPTIONS},noswap`).catch(async () => await mount(OPTIONS)) // Since Linux 6.4.
-  const binds = (replica?.secrets ?? []).map(({ name, path, mode, uid, gid }, at) => {
+  const binds = (replica?.secrets ?? []).map(({ name, path, mode, uid, gid }, index) => {
     const content = Object.hasOwn(secrets, name) ? secrets[name] : undefined
     if (content === undefined) throw new Error(`its secret has no file ${name}`)
-    const source = join(directory, `file-${at}`)
+    const source = join(directory, `file-${index}`)
     writeFileSync(source, Buffer.from(content, 'base64'))
     chownSync(source, uid, gid)
     chmodSync(source, mode)
@@ -96,8 +96,8 @@ function readPrivate (secret: string): PrivatePart {
 /** A path that cannot be shown in that way is left out. */
 export async function cloneRights (guest: Guest, { changes }: ContainerFiles): Promise<Rights> {
   const hostPaths: BindMount[] = []
-  for (const [at, bind] of (guest.vm.replica?.rights?.hostPaths ?? []).entries()) {
-    const name = `host-path-${at}`
+  for (const [index, bind] of (guest.vm.replica?.rights?.hostPaths ?? []).entries()) {
+    const name = `host-path-${index}`
     try {
       hostPaths.push({ ...bind, source: await viewOf(guest, bind.source, ownDirectory(changes, name), name) })
     } catch (error) { guest.log('warn', `${guest.vm.name} runs without ${bind.source}: ${(error as Error).message}`) }

@@ -141,7 +141,7 @@ export async function mountOverlay (
   const bundle = bundleOf(guest)
   for (const name of ['upper', 'work']) ownDirectory(changes, name)
   mkdirSync(path, { recursive: true })
-  const layers = Object.fromEntries(lower.map((target, at) => [`layer${at}`, target]))
+  const layers = Object.fromEntries(lower.map((target, index) => [`layer${index}`, target]))
   for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes }))
     linkInBundle(guest, name, target)
   // Without redirects and indexes the changes can be copied to another disk.

@@ -13,13 +13,14 @@ import { DisksBusyError, type Guest, type GuestPlace, type Process, type VolumeF
 import { exists, namesIn, ownDirectory, pathIn } from '../../../os/untrusted-paths.ts'
 import { contentOf } from '../../../volumes/driver.ts'
 import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf, unmountAt } from '../../../volumes/file-system.ts'
-import { inTurn } from '../../../os/file-lock.ts'
+import { withFileLock } from '../../../os/file-lock.ts'
 import { floorProblem, sizeToMount } from '../../../volumes/growth.ts'
+import { isReplica } from '../../../../shared/vm.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
 /** A volume is made, or arrives, a moment after its container. */
-const WAIT = { limitMs: 3_000, lookMs: 25 } as const
+const WAIT = { limitMs: 3_000, pollMs: 25 } as const
 const FULL_PERCENT = 98
 
 /** The file system with the changes of a container whose disk has a size. */
@@ -45,7 +46,7 @@ export async function mountVolume (
   const point = volumePointOf(guest, name)
   const volume = await awaitVolume(guest, name)
   const { file } = volume
-  await inTurn(file, async () => {
+  await withFileLock(file, async () => {
     // It may have begun to move meanwhile.
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
     await mountFileSystem(file, point, await sizeToMount(volume)) // The volume reports it if it cannot grow.
@@ -67,7 +68,7 @@ async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
     try { return findVolume(guest, name) } catch (error) {
       if (!(error instanceof DisksBusyError) || performance.now() > endMs) throw error
     }
-    await delay(WAIT.lookMs, undefined, { signal: guest.signal })
+    await delay(WAIT.pollMs, undefined, { signal: guest.signal })
   }
 }
 
@@ -93,7 +94,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
     })
   }
   for (const path of unlimited) await rm(path, { recursive: true })
-  const problem = await inTurn(file, async () =>
+  const problem = await withFileLock(file, async () =>
     await mountFileSystem(file, point, await sizeToMount({ file, sizeMiB, grows: guest.vm.grows })))
   if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
   return point
@@ -110,7 +111,7 @@ export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB
     return { sizeMiB, ...problem && { problem } }
   }
   if (usedPercent < FULL_PERCENT) return {}
-  if (place.vm.type === 'replica')
+  if (isReplica(place.vm))
     return { problem: 'its disk is full; give its service a volume for that data, or a larger disk' }
   return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
 }
@@ -132,16 +133,16 @@ export async function releaseMounts (place: Place): Promise<void> {
  * @param root - the files of a container that does not run
  */
 export async function seedVolume (point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
-  const [content, seed, begun] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
+  const [content, seed, partial] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
   if (!exists('directory', seed)) {
     const source = directoryInside(root, path)
     if (source === null || readdirSync(content).length > 0) return
     try {
-      await rm(begun, { recursive: true, force: true })
-      await run('cp', ['--archive', '--', source, begun], { signal })
+      await rm(partial, { recursive: true, force: true })
+      await run('cp', ['--archive', '--', source, partial], { signal })
       await run('sync', ['--file-system', point])
-      renameSync(begun, seed)
-    } finally { await rm(begun, { recursive: true, force: true }) }
+      renameSync(partial, seed)
+    } finally { await rm(partial, { recursive: true, force: true }) }
   }
   const present = new Set(namesIn(content))
   for (const name of namesIn(seed)) if (!present.has(name)) renameSync(pathIn(seed, name), pathIn(content, name))

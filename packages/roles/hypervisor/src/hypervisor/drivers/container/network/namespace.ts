@@ -45,8 +45,8 @@ export const DOCKER_RESOLVER = '127.0.0.11'
 /** @param pid - its main process, which has not begun yet */
 export async function attachLinks (pid: number, links: readonly GuestLink[]): Promise<void> {
   const commands = ['link set lo up']
-  for (const [at, { device, mac, mtu, address, prefix }] of links.entries()) {
-    const name = `eth${at}`
+  for (const [index, { device, mac, mtu, address, prefix }] of links.entries()) {
+    const name = `eth${index}`
     await run('ip', ['link', 'set', 'dev', device, 'netns', String(pid), 'name', name])
     commands.push(`link set dev ${name} address ${mac} mtu ${mtu} up`)
     commands.push(`address add ${address}/${prefix} dev ${name}${address.includes(':') ? ' nodad' : ''}`)

@@ -13,7 +13,7 @@ function partsOf (version: string): readonly number[] {
 }
 
 const compare = (one: readonly number[], other: readonly number[]): number =>
-  one.map((part, at) => part - (other[at] ?? 0)).find(difference => difference !== 0) ?? 0
+  one.map((part, index) => part - (other[index] ?? 0)).find(difference => difference !== 0) ?? 0
 
 function hasFix (version: string, fixedIn: readonly string[]): boolean {
   const own = partsOf(version)

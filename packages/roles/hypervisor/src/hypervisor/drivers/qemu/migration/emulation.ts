@@ -9,13 +9,14 @@ import type { GuestPlace } from '../../../driver.ts'
 import type { Accelerator } from '../capabilities.ts'
 import type { Qmp } from '../qmp.ts'
 import { readRun } from '../qemu-process.ts'
+import { needsWholeMiB } from '../../../../compat.ts'
 
 const PADDING_KIB = 8
 const FIXED_IN = 9
 
-/** A guest without a processor may move to a hypervisor of 0.1.1, which only receives whole MiB. */
+/** The KiB of memory that a guest gets beyond its definition. */
 export const paddingFor = ({ vm }: Pick<GuestPlace, 'vm'>, accelerator: Accelerator): number =>
-  accelerator === 'tcg' && processorOf(vm) !== '' ? PADDING_KIB : 0
+  accelerator === 'tcg' && !needsWholeMiB(processorOf(vm)) ? PADDING_KIB : 0
 
 const version = z.object({ qemu: z.object({ major: z.int() }) })
 const kvm = z.object({ enabled: z.boolean() })
