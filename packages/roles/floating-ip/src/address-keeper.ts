@@ -235,7 +235,8 @@ export class AddressKeeper {
   /** Whether no other node can have an address any more. */
   #isFree ({ address: { former, version } }: AddressView, state: LocalState, context: KeeperContext): boolean {
     const nowMs = bootMs()
-    if (state.takeover?.version !== version) state.takeover = { version, seenMs: nowMs, answer: null, askedMs: -Infinity }
+    if (state.takeover?.version !== version)
+      state.takeover = { version, seenMs: nowMs, answer: null, askedMs: -Infinity }
     const { takeover } = state
     if (former !== ANYBODY && takeover.answer === null && nowMs - takeover.askedMs >= RENEW_MS) {
       takeover.askedMs = nowMs

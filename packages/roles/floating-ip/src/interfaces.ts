@@ -119,7 +119,9 @@ export async function runUntil (untilMs: number, command: readonly string[]): Pr
  * @param untilMs - it is not changed after that time
  * @returns false if it was too late
  */
-export async function renewAddress (ip: string, { interface: name, prefix }: Binding, untilMs: number): Promise<boolean> {
+export async function renewAddress (
+  ip: string, { interface: name, prefix }: Binding, untilMs: number
+): Promise<boolean> {
   const lifetime = ['valid_lft', String(LIFETIME_S), 'preferred_lft', String(LIFETIME_S)]
   const options = ipFamily(ip) === 4 ? [] : ['nodad']
   return await runUntil(untilMs, ['ip', 'address', 'replace', `${ip}/${prefix}`, 'dev', name, ...lifetime, ...options])

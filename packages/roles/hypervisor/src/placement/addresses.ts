@@ -88,7 +88,8 @@ const isIncomplete = ({ address, mac }: NetworkCard): boolean => address === '' 
 
 /** Whether the cards differ from those in the log. They may not, if a network is full or unknown. */
 const isNew = (vm: Vm | undefined, cards: readonly Card[]): boolean =>
-  cards.some(({ address = '', mac }, index) => vm?.networks[index]?.address !== address || vm.networks[index]?.mac !== mac)
+  cards.some(({ address = '', mac }, index) =>
+    vm?.networks[index]?.address !== address || vm.networks[index]?.mac !== mac)
 
 /** The hypervisors that lack an address in a VXLAN with guests. Each needs one to reach those guests. */
 function missingNodes (

@@ -105,6 +105,7 @@ const userBytes = z.object({ bytes: z.number().min(0), days: z.record(z.string()
 const groupsWithTargets = z.array(z.string()).nullable()
 const ANY_TARGET = ['*:*']
 
+/** Combines the reports of the proxies with the saved usage and the resets in the log. */
 class UsageTable implements LiveUsage {
   readonly #users: ReadonlyMap<string, User>
   readonly #members = new Map<string, MemberRow>()

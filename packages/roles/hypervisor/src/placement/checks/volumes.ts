@@ -36,7 +36,8 @@ export function volumeProblem (vm: Vm, view: PlacementView): string | null {
   if (!isContainer(vm)) return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
   const twice = volumes.find(({ path }, index) => volumes.findIndex(one => one.path === path) !== index)
   if (twice !== undefined) return `two volumes have the path ${twice.path}`
-  return oldNodeProblem(view) ?? volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
+  return oldNodeProblem(view) ??
+    volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
 }
 
 /** A container may move to any hypervisor, so all of them must know volumes. */

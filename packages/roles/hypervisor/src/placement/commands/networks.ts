@@ -67,13 +67,14 @@ export const networkAsks: Asks = {
     async ({ name, subnet, gateway, dns, range, bridge, vxlan, encrypted }, context) => {
       await context.refresh()
       const router = gateway ?? defaultGateway(subnet, bridge !== undefined)
+      const usedVxlans = context.view.networks.map(network => network.vxlan)
       const definition = {
         subnet,
         ...(router === 'none' ? {} : { gateway: router }),
         ...(dns === undefined ? {} : { nameServers: dns }),
         ...(range === undefined ? {} : { range }),
         ...(encrypted === true ? { encrypted } : {}),
-        ...(bridge === undefined ? { vxlan: vxlan ?? freeVxlan(context.view.networks.map(one => one.vxlan)) } : { bridge })
+        ...(bridge === undefined ? { vxlan: vxlan ?? freeVxlan(usedVxlans) } : { bridge })
       }
       const present = context.view.networks.find(one => one.name === name)
       if (present !== undefined)

@@ -12,7 +12,7 @@ import { isOff } from '../cluster/nodes.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
 import type { PlacementView } from '../view.ts'
-import { nextInstallation, reviseVm, type Revision } from './revisions.ts'
+import { NOT_MOVED, nextInstallation, reviseVm, type Revision } from './revisions.ts'
 
 type View = Pick<PlacementView, 'vms' | 'hosts'>
 

@@ -38,7 +38,8 @@ export async function undefine (vms: readonly Vm[], context: PlacementAskContext
   const results = await context.proposeAll(rows.map(({ id, version: from }) => ({
     type: 'resource-removed' as const, body: { id, from }
   })))
-  const left = results.flatMap(({ error }, index) => error === undefined ? [] : [`${rows[index]?.name}: ${error.message}`])
+  const left = results.flatMap(({ error }, index) =>
+    error === undefined ? [] : [`${rows[index]?.name}: ${error.message}`])
   if (left.length > 0)
     throw incomplete(`${left.length} of ${rows.length} guests were not removed: ${left.slice(0, 5).join('; ')}`)
   return notes

@@ -44,7 +44,8 @@ async function * awaitSwitch (ids: readonly string[], context: PlacementAskConte
   const isStalled = stallWatch()
   for (let shown = ''; ; await delay(POLL_MS, undefined, { signal: context.signal })) {
     const { view } = context
-    const status = restoreStatus(ids.flatMap(id => view.rows.get(id) ?? []), row => currentFact(row, view)?.problem ?? '')
+    const rows = ids.flatMap(id => view.rows.get(id) ?? [])
+    const status = restoreStatus(rows, row => currentFact(row, view)?.problem ?? '')
     if (status === undefined) throw incomplete('the restore was cancelled, or a later one has superseded it')
     if (status.phase === 'done') return
     const message = restoreText(status)
