@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { catalogueFiles, clientFiles, readShippedRoles } from './docs/catalogue.ts'
 import { checkDocuments } from './docs/checks.ts'
+import { commandTable } from './docs/command-table.ts'
 import { generatedPages, readDocuments } from './docs/documents.ts'
 import { routeTables } from './docs/route-tables.ts'
 
@@ -15,7 +16,7 @@ const root = join(import.meta.dirname, '..')
 const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false } } })
 
 const roles = await readShippedRoles(root)
-const catalogue = new Map([...catalogueFiles(roles), ...clientFiles(root)])
+const catalogue = new Map([...catalogueFiles(roles), ...clientFiles(root), commandTable(root)])
 const textOf = (path: string): string => existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : ''
 const outdated = (): Array<[string, string]> => [...catalogue].filter(([path, text]) => textOf(path) !== text)
 

@@ -81,7 +81,7 @@ export async function generatedPages (
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
   for (const [path, text] of printedRedirects([...pages.keys()])) made.set(path, { type: 'page', text })
-  const cli = join('packages', 'node', 'cli', 'src', 'framework', 'docs.ts')
+  const cli = join('packages', 'node', 'cli', 'src', 'program', 'docs.ts')
   if (existsSync(join(root, cli))) made.set('docs/reference/cli.md', printed(root, cli))
   return made
 }

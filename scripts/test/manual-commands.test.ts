@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { globalOptions, type OptionTable, readOptions } from '@hivemind/command'
 import t from 'tap'
-import { findCommand } from '../../packages/node/cli/src/framework/command-lookup.ts'
-import { checkOperands } from '../../packages/node/cli/src/framework/run.ts'
+import { findCommand } from '../../packages/node/cli/src/program/lookup.ts'
+import { checkOperands } from '../../packages/node/cli/src/program/run.ts'
 import { callsIn, codeByPage } from '../../test/upgrade/manual.ts'
 
 const io = {

@@ -22,7 +22,7 @@ const inPackage = (name: string, files: string): string[] =>
 
 /** They need a program that is not among `QUICK_PACKAGES` (scripts/setup/debian.js). */
 const WITH_MORE_PROGRAMS: readonly string[] = [
-  ...inPackage('cli', 'completion'),
+  ...inPackage('cli', 'program/completion'),
   ...inPackage('role-dns', `zone/challenges other-servers/dynamic-update other-servers/resolver resolvers
     other-servers/secondary`),
   ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images hypervisor/qemu/machines hypervisor/qemu/migration

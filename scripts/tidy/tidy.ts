@@ -3,8 +3,8 @@
  *
  * Pure.
  */
-
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { commandImportProblems } from './command-imports.ts'
 import { folderCycles, importCycles } from './import-cycles.ts'
 import { layoutProblems } from './layout.ts'
 import { leakProblems } from './leaks.ts'
@@ -24,6 +24,7 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
   const problems = [
     ...sources.flatMap(source => [
       ...importProblems(source, manifests),
+      ...commandImportProblems(source),
       ...purityProblems(source),
       ...nameProblems(source),
       ...oldNameProblems(source),

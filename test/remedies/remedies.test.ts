@@ -3,7 +3,7 @@
  * three real agents with all shipped roles, in networks of their own. A type that is quick to cause is raised there;
  * the others come from the real function that finds them. All commands are typed on the real cluster.
  *
- * That is a sweep. CI checks that each type has a case, and `packages/node/cli/test/help.test.ts` that the commands
+ * That is a sweep. CI checks that each type has a case, and `packages/node/cli/test/program/help.test.ts` that the commands
  * exist.
  *
  * Roles: all.

@@ -1,8 +1,9 @@
 /** What a command works with: the streams, the global options, the agent's location and its client. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { type ExitCode, HivemindError } from '@hivemind/base'
 import { CallRecord } from './call-record.ts'
+import type { AnyCommand } from './command.ts'
 import { type Credentials, credentialsFor } from './discovery/credentials.ts'
 import { type AgentLocation, type Environment, findAgent } from './discovery/discovery.ts'
 import { errorOf } from './errors.ts'
@@ -30,7 +31,16 @@ export interface CommandIo {
   cleansUp?: boolean
 }
 
+/** The program that runs the command. A command reaches other commands only through it, and never imports them. */
+export interface Program {
+  /** Run another command line in this process. Never rejects. */
+  readonly run: (argv: readonly string[], io: CommandIo) => Promise<ExitCode>
+  /** The commands that begin with a word. Those of the team's own roles come first, because they take precedence. */
+  readonly commandsUnder: (word: string, context: Context) => Promise<readonly AnyCommand[]>
+}
+
 export interface Context {
+  readonly program: Program
   readonly io: CommandIo
   readonly globals: GlobalValues
   readonly location: AgentLocation
@@ -43,7 +53,7 @@ export interface Context {
   readonly closing: Array<() => unknown>
 }
 
-export function contextOf (io: CommandIo, globals: GlobalValues): Context {
+export function contextOf (io: CommandIo, globals: GlobalValues, program: Program): Context {
   const { env } = io
   const styleOptions = { noColor: globals['no-color'], ascii: globals.ascii, env }
   const form = formOf(globals, env)
@@ -68,6 +78,7 @@ export function contextOf (io: CommandIo, globals: GlobalValues): Context {
     return await client
   }
   return {
+    program,
     io,
     globals,
     get location () { return locate() },

@@ -1,12 +1,20 @@
-/** Starts the agent process, or configures one on standby, and reports how it ended. */
+/**
+ * Starts the agent process, or configures one on standby, and reports how it ended.
+ *
+ * If systemd has a service for the data directory, the agent is started through it. An agent that ran beside its
+ * service would not be restarted, stopped or upgraded.
+ */
 import type { ChildProcess, SpawnOptions } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { type ErrorDetails, MALLOC_SETTINGS } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, MALLOC_SETTINGS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
-import { type AgentSettings, isAgentOf, lastError, waitingPid, writeSettings } from '@hivemind/command/local-agent'
-import { hasService, startService } from './service.ts'
+import {
+  type AgentSettings, isAgentOf, lastError, runningPid, waitingPid, writeSettings
+} from '@hivemind/command/local-agent'
+import { run } from '@hivemind/system'
 
 /** How often to check a process that is not a child of this one. */
 const CHECK_MS = 100
@@ -150,4 +158,33 @@ function lastLogLine (dataDir: string): string {
   } catch {
     return ''
   }
+}
+
+const UNIT = 'hivemind.service'
+const SERVICE_POLL_MS = 50
+const SERVICE_START_MS = 60_000
+
+/** Whether this account can start a service that is enabled for the directory. */
+export async function hasService (dataDir: string): Promise<boolean> {
+  if (process.getuid?.() !== 0 || !existsSync('/run/systemd/system')) return false
+  const shown = await run('systemctl', ['show', '--property=ExecStart,UnitFileState', UNIT]).catch(() => null)
+  return shown !== null && /^UnitFileState=enabled$/m.test(shown.stdout) &&
+    shown.stdout.includes(` --data-dir ${dataDir} `)
+}
+
+/**
+ * Start the service, or wait for the restart that systemd has planned.
+ *
+ * @returns the pid of the agent; null if it has already ended with an error
+ * @throws {HivemindError} HIVE_CLI_WAIT_OVER
+ */
+export async function startService (dataDir: string): Promise<number | null> {
+  await run('systemctl', ['start', '--no-block', UNIT])
+  for (const endMs = performance.now() + SERVICE_START_MS; performance.now() < endMs; await setTimeout(SERVICE_POLL_MS)) {
+    const hasFailed = lastError(dataDir) !== null // First, because an agent that runs may report an obstacle there.
+    const pid = runningPid(dataDir)
+    if (pid !== null || hasFailed) return pid
+  }
+  const hint = 'See why with: systemctl status hivemind'
+  throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', `${UNIT} has not started an agent`, { hint }))
 }

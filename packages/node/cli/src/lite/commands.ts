@@ -1,7 +1,8 @@
-/** The commands and options of `hivemind-lite`. */
+/** The commands and options of `hivemind-lite`, and its help. */
 import type { OptionTable } from '@hivemind/command'
 import type { LiteQuery } from '@hivemind/command/clients'
 import { LITE_QUERIES } from '../generated/lite-queries.ts'
+import { columns, optionRows } from '../terminal/help-layout.ts'
 
 export const LITE_COMMANDS = {
   'status': 'Show a summary of the cluster. This is the default.',
@@ -38,3 +39,12 @@ export const liteOptions = {
   help: { kind: 'flag', short: 'h', about: 'Show this help.' },
   version: { kind: 'flag', about: 'Show the version.' }
 } as const satisfies OptionTable
+
+export const liteHelp = (): string => [
+  'hivemind-lite [command] [options]\n\nShow the cluster through the agent of this node. This program cannot change ' +
+    'anything, works without a quorum,\nand prints the age of its data. Every account can use status, nodes and health.',
+  `Commands:\n${columns(Object.entries(LITE_COMMANDS))}`,
+  `Options:\n${columns(optionRows(liteOptions))}`,
+  'Examples:\n  hivemind-lite\n  hivemind-lite nodes -w\n  hivemind-lite log -f\n  hivemind-lite dns web.service ' +
+    'SRV\n  hivemind-lite health || page-somebody\n'
+].join('\n\n')

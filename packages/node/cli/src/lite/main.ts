@@ -1,5 +1,5 @@
 /** The program `hivemind-lite`. */
-import { exitWith, processIo } from '../framework/process-io.ts'
+import { exitWith, processIo } from '../terminal/process-io.ts'
 import { runLite } from './run.ts'
 
 // No top-level await: the launcher loads this file with require, which is twice as fast.

@@ -6,7 +6,7 @@ import { errorJson, errorText, type Form, type Output, outputTo, styleOf } from 
 import { explainUnreachable } from '../agent/unreachable.ts'
 import { LITE_QUERIES } from '../generated/lite-queries.ts'
 import { VERSION } from '../version.ts'
-import { LITE_COMMANDS, type LiteCommand, liteOptions } from './commands.ts'
+import { LITE_COMMANDS, type LiteCommand, liteHelp, liteOptions } from './commands.ts'
 import { exitOf, unknownHealth } from './health.ts'
 import { type Reader, readerOf } from './reader.ts'
 import { follow, type LiteResult, show } from './show.ts'
@@ -19,7 +19,7 @@ export async function runLite (argv: readonly string[], io: CommandIo): Promise<
   try {
     const { options, operands } = readOptions(liteOptions, argv)
     form = formOf(options, io)
-    if (options.help) return write(io, await helpText())
+    if (options.help) return write(io, liteHelp())
     if (options.version) return write(io, `hivemind-lite ${VERSION}\n`)
     const { command, words } = commandOf(operands)
     const output = outputTo(
@@ -132,11 +132,6 @@ function commandOf (operands: readonly string[]): { readonly command: LiteComman
 function formOf (options: Options, io: CommandIo): Form {
   const format = outputFormat(options, io.env)
   return format === 'wide' ? 'table' : format
-}
-
-async function helpText (): Promise<string> {
-  const { liteHelp } = await import('./help.ts')
-  return liteHelp()
 }
 
 function write (io: CommandIo, text: string): number {

@@ -7,12 +7,11 @@ import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/com
 import {
   conditionWord, formatDuration, type Output, paint, printable, type Result, renderTable, type Style
 } from '@hivemind/command/output'
-import { rowText } from '../output/log-text.ts'
+import { rowText } from '../terminal/log-text.ts'
 import { VERSION } from '../version.ts'
 import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
-import type { Reader } from './reader.ts'
-import { liteError } from './summary.ts'
+import { liteError, type Reader } from './reader.ts'
 
 export interface LiteResult {
   readonly shown: Result

@@ -135,3 +135,7 @@ export async function showOrWatch (
   }
   return EXIT.ok
 }
+
+export const dryRunOption = {
+  kind: 'flag', about: 'Show what would happen, without changing anything.'
+} as const

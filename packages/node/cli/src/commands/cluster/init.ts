@@ -1,8 +1,9 @@
-/** `hivemind init`. */
+/** `hivemind init`: creates a cluster, and starts its first agent on this machine. */
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { type Context, defaultDataDir, defineCommand } from '@hivemind/command'
 import { type AgentSettings, writeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
+import { showRecoveryKey } from '../../access/recovery-key.ts'
 import { checkFree, defaultAddress } from '../../agent/address-options.ts'
 import {
   checkedName,
@@ -14,7 +15,6 @@ import {
   waitUntilLeading
 } from '../../agent/first-start.ts'
 import { runAgent } from '../../agent/start.ts'
-import { showRecoveryKey } from '../secret/secret-text.ts'
 
 export const init = defineCommand({
   name: 'init',

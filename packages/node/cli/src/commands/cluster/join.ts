@@ -1,19 +1,22 @@
-/** `hivemind join PEER`. */
-import type { Client, JoinTokenText, Status } from '@hivemind/api'
-import { type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken } from '@hivemind/base'
+/**
+ * `hivemind join`: starts a new agent on this machine, and shows each step until it is a member of the cluster.
+ *
+ * With `--explain`, the agent only runs its join preflight, whose results become a list of checks for each peer.
+ */
+import type { Client, Joining, JoinTokenText, Status } from '@hivemind/api'
+import { areCompatible, type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
-import { checksText, missingText } from '@hivemind/command/health'
+import { capabilities, type Check, check, checksText, missingText, type Row } from '@hivemind/command/health'
 import { readText } from '@hivemind/command/input'
 import { removeSettings, runOffline, stopAgents } from '@hivemind/command/local-agent'
-import { errorFromProblem, formatDuration } from '@hivemind/command/output'
+import { bar, errorFromProblem, formatCount, formatDuration, type Progress } from '@hivemind/command/output'
 import { addressSettings, assertReachable, checkedAddresses } from '../../agent/address-options.ts'
 import {checkedName, cleanUpAndThrow, defaultName, newAgentOptions, settingsFrom,
   startNewAgent, waitUntilAnswering
 } from '../../agent/first-start.ts'
 import { exitError, type StartedAgent } from '../../agent/start.ts'
-import { waitForVoterChange } from '../cp/voter-wait.ts'
-import { exitOf, type PeerProbe, peerChecks } from './join-checks.ts'
-import { JoinSteps } from './join-steps.ts'
+import { waitForVoterChange } from '../../cluster/voters.ts'
+import { VERSION } from '../../version.ts'
 
 const POLL_MS = 60
 
@@ -61,7 +64,7 @@ export const join = defineCommand({
     const token = text === null ? null : await readToken(text)
     const named = { ...options, name: nameOf(options) }
     const replaces = options.replace !== undefined
-    warnOfStrangers(context, token, options.cluster)
+    warnOfUnverifiedPeer(context, token, options.cluster)
     if (options.explain) return await checkJoin(context, peers, text, token, { ...named, replaces })
     const settings = settingsFrom(named, {
       type: 'join',
@@ -76,7 +79,7 @@ export const join = defineCommand({
     try {
       const client = await waitUntilAnswering(context, dataDir, started, options.wait)
       if (options.detach) return showDetached(context, started, await client.status())
-      const status = await follow(context, client, started, token, options.wait)
+      const status = await followJoin(context, client, started, token, options.wait)
       if (options.voter) await waitForVoterChange(context, client, status, 'voter', options.wait)
       return showJoined(context, client, started, status)
     } catch (error) {
@@ -86,7 +89,7 @@ export const join = defineCommand({
 })
 
 /** What whoever answers at a mistyped address can do. */
-function warnOfStrangers (context: Context, token: JoinTokenText | null, cluster: string | undefined): void {
+function warnOfUnverifiedPeer (context: Context, token: JoinTokenText | null, cluster: string | undefined): void {
   if (token !== null && cluster !== undefined && cluster !== token.cluster)
     throw usageError(`--cluster ${cluster} conflicts with the token, which is for cluster ${token.cluster}`)
   if (token === null && cluster === undefined)
@@ -113,7 +116,7 @@ async function checkJoin (
   context.output.show({
     kind: 'CheckList', items: groups.flat(), text: style => groups.map(checks => checksText(checks, style)).join('\n\n')
   })
-  return exitOf(probes)
+  return preflightExitCode(probes)
 }
 
 /** With `--replace`, the node takes over that name. */
@@ -135,7 +138,7 @@ async function readToken (text: string): Promise<JoinTokenText> {
 }
 
 /** Show the progress until the node is ready. */
-async function follow (
+async function followJoin (
   context: Context,
   client: Client,
   started: StartedAgent,
@@ -178,7 +181,7 @@ function timeoutError ({ current, lacks }: JoinSteps, waited: string, next: stri
 async function isReady (context: Context, started: StartedAgent, steps: JoinSteps, status: Status): Promise<boolean> {
   const { joining, phase, cluster, appliedIndex } = status
   if (joining !== null) steps.update(joining, status.id)
-  if (joining?.refusal != null) await rejected(context, started, errorFromProblem(joining.refusal))
+  if (joining?.refusal != null) await failRejected(context, started, errorFromProblem(joining.refusal))
   if (phase !== 'member' || (joining !== null && joining.step !== 'ready')) return false
   // The node was ready at the first poll.
   const places = { appliedIndex, targetIndex: appliedIndex, lacks: [] }
@@ -201,7 +204,7 @@ async function readStatus (client: Client): Promise<Status | null> {
 }
 
 /** The agent exits after a rejection. Make sure of it, and clean up the directory for another try. */
-async function rejected (
+async function failRejected (
   context: Context,
   started: StartedAgent,
   error: ReturnType<typeof errorFromProblem>
@@ -246,3 +249,206 @@ function showJoined (context: Context, client: Client, started: StartedAgent, st
   })
   return EXIT.ok
 }
+
+const STEPS = ['reach', 'cluster', 'approval', 'catch-up', 'requires', 'ready'] as const
+type Step = (typeof STEPS)[number]
+
+/** Prints each step once, even if several were completed between two polls. */
+export class JoinSteps {
+  readonly #progress: Progress
+  readonly #token: JoinTokenText | null
+  readonly #began = performance.now()
+  #printedSteps = 0
+  #request = ''
+  #showedId = false
+  #lacks: Joining['lacks'] = []
+
+  constructor (progress: Progress, token: JoinTokenText | null) {
+    this.#progress = progress
+    this.#token = token
+  }
+
+  /** The current step, for an error message. */
+  get current (): Step { return STEPS[this.#printedSteps] ?? 'ready' }
+
+  /** Capabilities that the roles of this node are waiting for. */
+  get lacks (): Joining['lacks'] { return this.#lacks }
+
+  /** @param id the node ID of this node, for the operator who approves it */
+  update (joining: Joining, id: string): void {
+    if (joining.request !== '') this.#request = joining.request
+    const lacked = this.#lacks
+    this.#lacks = joining.lacks
+    if (lacked.length > 0 && joining.lacks.length === 0) this.#progress.done(`${capabilities(lacked)} available`)
+    if (joining.step === 'refused') {
+      this.#progress.failed(`${this.current}: ${joining.refusal?.detail ?? 'refused'}`)
+      return
+    }
+    const now = STEPS.indexOf(joining.step)
+    while (this.#printedSteps < now) this.#printDone(STEPS[this.#printedSteps++] ?? 'ready', joining)
+    if (joining.step === 'approval' && this.#token === null && this.#request !== '') this.#showId(id)
+    if (joining.step === 'ready') this.#progress.done(`ready in ${formatDuration(performance.now() - this.#began)}`)
+    else this.#progress.step(this.#stepText(joining.step, joining))
+  }
+
+  /** Only the ID is proved to the cluster, so the operator compares it before approving the request. */
+  #showId (id: string): void {
+    if (this.#showedId) return
+    this.#showedId = true
+    this.#progress.print(`node ID ${id}`)
+    this.#progress.hint(`compare it on a node of the cluster: hivemind join-request show ${this.#request}; then approve it: ` +
+      `hivemind join-request approve ${this.#request}`)
+  }
+
+  #printDone (step: Step, joining: Joining): void {
+    if (step === 'reach') this.#progress.done(`reached ${joining.peer}`)
+    if (step === 'cluster') {
+      this.#progress.done(`found cluster ${joining.clusterName}`)
+      if (this.#token !== null) this.#progress.done(showToken(this.#token))
+    }
+    if (step === 'approval') this.#progress.done(`approved${this.#request === '' ? '' : `, request ${this.#request}`}`)
+    if (step === 'catch-up') this.#progress.done(`caught up to index ${joining.targetIndex}`)
+  }
+
+  #stepText (step: Step, joining: Joining): string {
+    if (step === 'reach') return `reaching ${joining.peer}`
+    if (step === 'cluster') return `asking ${joining.peer} for its cluster`
+    if (step === 'approval') return `waiting for approval${this.#request === '' ? '' : ` of request ${this.#request}`}`
+    if (step === 'requires') return `joined; waiting for ${missingText(joining.lacks)}`
+    const { appliedIndex, targetIndex } = joining
+    return `${bar(this.#progress.style, targetIndex === 0 ? 0 : appliedIndex / targetIndex)} catching up ` +
+      `${formatCount(appliedIndex)}/${formatCount(targetIndex)}`
+  }
+}
+
+/** The control plane decides whether a token has expired, because the clock of this node may be wrong. */
+function showToken ({ id, expiresAt }: JoinTokenText): string {
+  const left = expiresAt - Date.now()
+  const shown = formatDuration(Math.abs(left))
+  return `token ${id}, ${left > 0 ? `expires in ${shown}` : `expired ${shown} ago by the clock of this node`}`
+}
+
+/** A wrong clock does not prevent a join, because the leader checks the token. It does make logs misleading. */
+const SKEW_MOST_MS = 1_000
+
+/** Result of the preflight for one peer. */
+export interface PeerProbe {
+  readonly address: string
+  readonly resolved: readonly string[] | null
+  readonly connectMs: number | null
+  readonly id: string | null
+  readonly roundTripMs: number | null
+  readonly clockAheadMs: number | null
+  readonly shown: {
+    readonly cluster: string
+    readonly clusterName: string
+    readonly epoch: number
+    readonly leader: string | null
+    readonly degraded: string
+    readonly version: string
+    readonly error: ErrorDetails | null
+    readonly address?: { readonly result: 'reached' | 'unreached' | 'unchecked', readonly reason: string }
+  } | null
+  readonly listenError: ErrorDetails | null
+  readonly trouble: ErrorDetails | null
+}
+
+export interface JoinRequestOptions {
+  readonly token: JoinTokenText | null
+  readonly voter: boolean
+}
+
+/** The checks of one peer in the order of the join, up to the first one that prevents the next. */
+export function peerChecks (probe: PeerProbe, asked: JoinRequestOptions): Check[] {
+  return probeRows(probe, asked).map(row => ({ ...check('peer', row), peer: probe.address }))
+}
+
+function probeRows (probe: PeerProbe, asked: JoinRequestOptions): Row[] {
+  const { address, resolved, connectMs, id, roundTripMs, shown, trouble } = probe
+  const ends = (name: string): Row =>
+    [name, 'failing', trouble === null ? 'no response' : `${trouble.code}: ${trouble.message}`, trouble?.hint ?? '']
+  const rows: Row[] = []
+  if (resolved === null) return [ends('name')]
+  rows.push(['name', 'ok', `${address} resolves to ${resolved.join(', ')}`])
+  if (connectMs === null) return [...rows, ends('connection')]
+  rows.push(['connection', 'ok', `TCP connected in ${millis(connectMs)}`])
+  if (shown === null || id === null || roundTripMs === null) return [...rows, ends('agent')]
+  rows.push(['agent', 'ok', `${id}, answered in ${millis(roundTripMs)}`])
+  return [
+    ...rows,
+    ...clusterRows(shown),
+    clockRow(probe),
+    ...addressRows(probe),
+    ...tokenRows(shown, asked),
+    admissionRow(shown, asked)
+  ]
+}
+
+function clusterRows ({ clusterName, cluster, epoch, degraded, version }: NonNullable<PeerProbe['shown']>): Row[] {
+  const named = `"${clusterName}" (${cluster}), epoch ${epoch}`
+  return [
+    degraded === ''
+      ? ['cluster', 'ok', named]
+      : [
+          'cluster', 'failing', `${named}, degraded: ${degraded}`,
+          'A join needs a quorum: start the voters that are down.'
+        ],
+    [
+      'version', areCompatible(version, VERSION) ? 'ok' : 'failing', `${VERSION} on this node, ${version} on the peer`,
+      'Install the same version as the cluster on this node.'
+    ]
+  ]
+}
+
+function clockRow ({ clockAheadMs, roundTripMs }: PeerProbe): Row {
+  const ahead = clockAheadMs ?? 0
+  const within = `± ${millis((roundTripMs ?? 0) / 2)}`
+  const side = ahead < 0 ? 'behind' : 'ahead of'
+  return [
+    'clock', Math.abs(ahead) <= SKEW_MOST_MS + (roundTripMs ?? 0) / 2 ? 'ok' : 'warning',
+    `the peer is ${formatDuration(Math.abs(ahead))} ${side} this node, ${within}`,
+    'Synchronize the clocks with NTP; otherwise, times in logs and the expiry of tokens are misleading.'
+  ]
+}
+
+/** Whether others will reach this node. A peer of an early release does not say. */
+function addressRows ({ shown, listenError }: PeerProbe): Row[] {
+  if (listenError !== null) return [['address', 'warning', listenError.message, listenError.hint]]
+  if (shown?.address === undefined) return []
+  const { result, reason } = shown.address
+  if (result === 'reached') return [['address', 'ok', 'the peer reaches this node at its advertised address']]
+  const found = result === 'unreached' ? 'the peer cannot reach this node at its advertised address' : 'not checked'
+  return [['address', 'warning', `${found}: ${reason}`,
+    'Open the port in the firewall of this node, or choose the address with --advertise.']]
+}
+
+function tokenRows ({ cluster }: NonNullable<PeerProbe['shown']>, { token }: JoinRequestOptions): Row[] {
+  if (token === null) return []
+  return [[
+    'token', token.cluster === cluster ? 'ok' : 'failing', `${token.id}, for cluster ${token.cluster}`,
+    'Use a peer of that cluster, or create a token on a node of this one: hivemind join-token create.'
+  ]]
+}
+
+function admissionRow ({ error }: NonNullable<PeerProbe['shown']>, { token, voter }: JoinRequestOptions): Row {
+  if (error !== null) return ['join', 'failing', `${error.code}: ${error.message}`, error.hint]
+  const as = voter ? 'as a voter' : 'as a member'
+  if (token !== null) return ['join', 'ok', `would be accepted immediately, ${as}`]
+  return [
+    'join', 'warning', `would wait for approval, ${as}`,
+    'Use a token (hivemind join-token create), or approve the request on a node of the cluster: hivemind ' +
+      'join-request approve.'
+  ]
+}
+
+/** The exit code of a join through the best of the peers. */
+export function preflightExitCode (probes: readonly PeerProbe[]): ExitCode {
+  const codes = probes.map(({ shown, trouble }) => {
+    if (shown === null) return trouble?.exit ?? EXIT.unreachable
+    if (shown.error !== null) return shown.error.exit
+    return shown.degraded === '' ? EXIT.ok : EXIT.degraded
+  })
+  return codes.find(code => code === EXIT.ok) ?? codes.find(code => code !== EXIT.unreachable) ?? EXIT.unreachable
+}
+
+const millis = (ms: number): string => ms < 10 ? `${ms.toFixed(1)} ms` : formatDuration(ms)

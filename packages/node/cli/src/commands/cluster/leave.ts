@@ -1,12 +1,12 @@
-/** `hivemind leave`. */
+/** `hivemind leave`: removes this node from its cluster. A voter first leaves the control plane. */
 import type { Client, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, isLocal, pause } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import { lastError, runningPid } from '@hivemind/command/local-agent'
 import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
-import { waitForVoterChange } from '../cp/voter-wait.ts'
-import { checkNoData } from '../node/node-data.ts'
+import { checkNoData } from '../../cluster/node-data.ts'
+import { waitForVoterChange } from '../../cluster/voters.ts'
 
 const POLL_MS = 50
 

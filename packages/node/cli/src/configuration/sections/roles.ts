@@ -10,7 +10,7 @@ import {
 } from '@hivemind/command/configuration'
 import { awaitReady, followUpdate, isRow } from '@hivemind/command/roles'
 import * as z from 'zod'
-import { distributeSource, type RoleSource } from '../../commands/role/role-source.ts'
+import { distributeSource, type RoleSource } from '../../roles/source.ts'
 import { jsonObject, nodesField, requireNodes } from './fields.ts'
 
 const READY_MS = 120_000

@@ -1,0 +1,154 @@
+/** Creates the data directory of a new cluster from a file, for `backup restore` and `state import`. */
+import type { Context } from '@hivemind/command'
+import { readRecoveryKey } from '@hivemind/command/input'
+import { operator, runOffline, waitingPid } from '@hivemind/command/local-agent'
+import { dryRunOption, fields, reasonOption } from '@hivemind/command/output'
+import { addressOptions, addressSettings } from './address-options.ts'
+import { checkedName, defaultName, waitUntilAnswering, waitUntilLeading } from './first-start.ts'
+import { startAgent, watchProcess } from './start.ts'
+
+export interface Restored {
+  readonly id: string
+  readonly dataDir: string
+  readonly cluster: { readonly id: string, readonly name: string }
+  readonly index: number
+  readonly chain: string
+  readonly stateHash: string
+  readonly entries: number
+  readonly lost: number
+  /** Roles and jobs that start with the agent or, if `paused`, would have; and roles whose nodes are all gone. */
+  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>> &
+    { readonly namingNodes: ReadonlyArray<{ readonly role: string, readonly namesAll: boolean }> }
+  readonly paused: boolean
+  readonly secrets: { readonly readable: number, readonly unreadable: readonly string[], readonly keys: number }
+  readonly written: ForcedEntry
+  /** Of the agent, if it runs already. */
+  readonly pid?: number
+}
+
+export const restoreOptions = {
+  name: { kind: 'text', value: 'NAME', about: 'Name of the new node. The default is its host name.' },
+  ...addressOptions,
+  paused: {
+    kind: 'flag',
+    about: 'Keep all roles and scheduled jobs off until you start them. Use it while the old cluster may be running.'
+  },
+  'recovery-key-file': {
+    kind: 'text', value: 'FILE',
+    about: 'File with the recovery key; - for stdin. Without it, secrets are unreadable until hivemind secret unlock.'
+  },
+  'dry-run': dryRunOption,
+  reason: reasonOption
+} as const
+
+export interface RestoreGiven {
+  readonly name: string | undefined
+  readonly listen: string | undefined
+  readonly advertise: string | undefined
+  readonly paused: boolean
+  readonly 'recovery-key-file'?: string | undefined
+  readonly 'dry-run': boolean
+  readonly reason: string | undefined
+  /** If its file was read already. */
+  readonly recoveryKey?: string
+}
+
+/** A long log takes a while to read. */
+const START_MS = 300_000
+
+/** Create a data directory from a backup or an exported state. */
+export async function restore (
+  context: Pick<Context, 'progress' | 'io'>,
+  type: 'backup-restore' | 'state-import',
+  file: string,
+  dataDir: string,
+  given: RestoreGiven
+): Promise<Restored> {
+  const keyFile = given['recovery-key-file']
+  const recoveryKey = given.recoveryKey ?? (keyFile === undefined ? undefined : await readRecoveryKey(context, keyFile))
+  return await runOffline<Restored>(context, {
+    type, file, dataDir, name: checkedName(given.name ?? defaultName()),
+    ...addressSettings(given), ...recoveryKey !== undefined && { recoveryKey },
+    paused: given.paused, dryRun: given['dry-run'], reason: given.reason ?? '', actor: operator()
+  })
+}
+
+/** Restore into this node's data directory. An agent that waits there, as the package's service does, takes over. */
+export async function restoreHere (
+  context: Context, type: Parameters<typeof restore>[1], file: string, given: RestoreGiven & { readonly starts?: true }
+): Promise<Restored> {
+  const { dataDir } = context.location
+  const waiting = waitingPid(dataDir)
+  const restored = await restore(context, type, file, dataDir, given)
+  if (given['dry-run'] || (waiting === null && given.starts !== true)) return restored
+  const started = waiting === null ? await startAgent(dataDir) : watchProcess(dataDir, waiting)
+  const client = await waitUntilAnswering(context, dataDir, started, START_MS)
+  await waitUntilLeading(context, dataDir, started, client, START_MS)
+  context.progress.done(`the agent runs, pid ${started.pid}`)
+  return { ...restored, pid: started.pid }
+}
+
+export function showRestored (context: Context, kind: string, restored: Restored, dryRun: boolean): void {
+  const { cluster, index, entries, lost, work, paused, secrets, written, dataDir, id } = restored
+  context.output.show({
+    kind,
+    item: restored,
+    text: style =>
+      fields(style, [
+        ['cluster', `${cluster.name} (${cluster.id})`],
+        [
+          'log',
+          entries === 0 ? `none; the state is the one after entry ${index}` : `${entries} entries, up to ${index}`
+        ],
+        ['epoch', written.epoch],
+        ['voter', id],
+        ['excluded', `${lost} old nodes; they can join again after hivemind agent reset`],
+        ['directory', dataDir],
+        ...secretRows(secrets),
+        [paused ? 'paused' : 'starts', workText(work)],
+        ...placelessRows(work)
+      ])
+  })
+  if (context.output.form !== 'table') return
+  if (dryRun) return context.progress.hint('(dry run: nothing was changed)')
+  if (restored.pid === undefined) context.progress.hint(`next: hivemind agent start --data-dir ${dataDir}`)
+  explainRevoked(context, written.revoked, dataDir)
+  if (secrets.unreadable.length > 0)
+    context.progress.hint('then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.')
+  if (work.rolesWithoutNode.length > 0)
+    context.progress.hint('then give each role that runs nowhere a node; it keeps its settings: hivemind node add NODE --role ROLE')
+  if (work.roles.length + work.jobs.length === 0) return
+  context.progress.hint(paused
+    ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
+    : 'These roles and jobs start with the agent. If the old cluster may still run them, stop the agent, run hivemind agent reset and ' +
+      'restore with --paused.')
+}
+
+function secretRows ({ readable, unreadable }: Restored['secrets']): ReadonlyArray<readonly [string, string]> {
+  if (readable + unreadable.length === 0) return []
+  return [['secrets', unreadable.length === 0 ? `${readable} readable` : `unreadable: ${unreadable.join(', ')}`]]
+}
+
+const placelessRows = ({ rolesWithoutNode: roles }: Restored['work']): ReadonlyArray<readonly [string, string]> =>
+  roles.length === 0 ? [] : [['nowhere', `roles ${roles.join(', ')}: they were enabled for nodes that are gone`]]
+
+function workText ({ roles, jobs }: Restored['work']): string {
+  const list = (what: string, names: readonly string[]) => names.length === 0 ? [] : [`${what} ${names.join(', ')}`]
+  return [...list('roles', roles), ...list('jobs', jobs)].join('; ') || 'no roles or jobs'
+}
+
+/** Say how people get in after a restore or a recovery has ended their tokens. */
+export function explainRevoked ({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {
+  if (tokens === 0) return
+  progress.hint(`All tokens and login links have ended (${tokens}). Commands on this machine need none: check ` +
+    `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${dataDir}`)
+}
+
+/** The entry with which a recovery or a restore begins, and how many tokens it has ended. */
+export interface ForcedEntry {
+  readonly index: number
+  readonly term: number
+  readonly epoch: number
+  readonly txid: string
+  readonly revoked: number
+}

@@ -1,0 +1,25 @@
+/** Data on a node, such as the disks of guests. It keeps the node from leaving or being removed by mistake. */
+import type { MemberShown } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+
+const NAMES_SHOWN = 10
+export function listNames (names: readonly string[]): string {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
+  return `${names.slice(0, NAMES_SHOWN).join(', ')}${more}`
+}
+
+/**
+ * Check it before anything is stopped. The agent refuses in the last step only.
+ *
+ * @param command - that was typed, for the hint
+ * @throws {HivemindError} HIVE_MEMBER_DATA
+ */
+export function checkNoData ({ name, data = [] }: MemberShown, command: string): void {
+  if (data.length === 0) return
+  throw new HivemindError({
+    code: 'HIVE_MEMBER_DATA', message: `"${name}" has the data of ${listNames(data)}`,
+    hint: `Move it first: hivemind node drain ${name}. If the node is gone for good, or its data is not needed: ` +
+      `hivemind ${command} --force --reason TEXT`,
+    exit: 6, status: 409, changed: 'no', retry: 'no'
+  })
+}

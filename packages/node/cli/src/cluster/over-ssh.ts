@@ -1,0 +1,123 @@
+/**
+ * What `setup` and `upgrade run` share: they find the cluster that is meant, confirm a plan, and work over ssh. This
+ * computer remembers how ssh reaches the nodes in `~/.hivemind/setups.json`.
+ */
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type ExitCode, HivemindError } from '@hivemind/base'
+import {
+  type AgentLocation, type Context, credentialsFor, dial, type Environment, errorOf, findAgent, isLocal, readContexts,
+  readPrivate, throwIfInterrupted, writePrivate
+} from '@hivemind/command'
+import { agrees, canAsk } from '@hivemind/command/input'
+import { type KnownCluster, type Reporter, Ssh } from '@hivemind/installer'
+import { PACKAGE_DIRECTORY, VERSION } from '../version.ts'
+
+export interface SetupRecord {
+  /** Random. It is written before the cluster is created, so that a run after an interruption recognises that. */
+  readonly id: string
+  /** Whether the recovery key has yet to be shown. */
+  readonly owesKey: boolean
+  readonly cluster?: string
+  /** The address of the context that `setup` has added. A context with another one is not ours. */
+  readonly addr?: string
+  /** ID of the node to which that context leads. */
+  readonly gateway?: string
+  /** How ssh reaches each node, by its ID. */
+  readonly destinations: Readonly<Record<string, string>>
+}
+
+export interface Target {
+  readonly name: string
+  readonly record: SetupRecord
+  /** Null if there is no such cluster yet. */
+  readonly known: KnownCluster | null
+  readonly needsContext: boolean
+  /** ID of the node to which the context leads, if that context does not answer. */
+  readonly silentGateway?: string | undefined
+}
+
+const FILE = 'setups.json'
+const UNAUTHORIZED = 401
+
+const readRecords = (env: Environment): Readonly<Record<string, SetupRecord>> => readPrivate(env, FILE, {})
+
+const recordOf = (env: Environment, name: string): SetupRecord =>
+  new Map(Object.entries(readRecords(env))).get(name) ??
+    { id: randomBytes(6).toString('hex'), owesKey: false, destinations: {} }
+
+export const changeRecord = (env: Environment, name: string, change: Partial<SetupRecord>): void =>
+  writePrivate(env, FILE, { ...readRecords(env), [name]: { ...recordOf(env, name), ...change } })
+
+/** The cluster of that name, or without a name the one that other commands use. A lab does not count. */
+export async function findTarget (context: Context, given: string | undefined): Promise<Target> {
+  const { io: { env }, location } = context
+  const name = given ?? location.context?.name ?? 'hivemind'
+  const record = recordOf(env, name)
+  const hasAgent = location.from !== 'lab' && (!isLocal(location) || existsSync(join(location.dataDir, 'member.json')))
+  const agent = given === undefined && hasAgent
+    ? location
+    : Object.hasOwn(readContexts(env).contexts, name) ? locateContext(env, name) : null
+  if (agent === null) return { name, record, known: null, needsContext: true }
+  const { cluster, addr, destinations } = record
+  try {
+    return { name, record, known: { ...await askCluster(context, agent), destinations }, needsContext: false }
+  } catch (error) {
+    if (!(error instanceof HivemindError) || cluster === undefined || addr !== agent.addr) throw error
+    // ssh still works when that agent is down or behind a jump host, and can replace a token that has expired.
+    const needsContext = error.details.status === UNAUTHORIZED
+    return {
+      name,
+      record,
+      known: { id: cluster, destinations, members: [] },
+      needsContext,
+      silentGateway: record.gateway
+    }
+  }
+}
+
+export const locateContext = (env: Environment, name: string): AgentLocation =>
+  findAgent({ 'data-dir': undefined, addr: undefined, context: name }, env)
+
+export async function askCluster (
+  { io: { env }, globals }: Context, agent: AgentLocation
+): Promise<Omit<KnownCluster, 'destinations'>> {
+  const client = await dial(agent.addr, globals.timeout, credentialsFor(agent, env))
+  try {
+    return { id: (await client.status()).cluster?.id ?? '', members: await client.members() }
+  } finally { client.close() }
+}
+
+/** The checkout from which this command runs; null if it is installed. */
+export function findCheckout (): { readonly root: string, readonly version: string } | null {
+  const root = join(PACKAGE_DIRECTORY, '../../..')
+  return existsSync(join(root, 'packaging/debian-package.ts')) ? { root, version: VERSION } : null
+}
+
+export async function overSsh (
+  context: Context, work: (tools: { readonly ssh: Ssh, readonly reporter: Reporter }) => Promise<ExitCode>
+): Promise<ExitCode> {
+  const { io, progress } = context
+  io.cleansUp = true
+  const ssh = new Ssh(io.stop, canAsk(context))
+  try {
+    return await work({ ssh, reporter: progress })
+  } catch (error) {
+    throwIfInterrupted(io.stop, 'A step that has begun goes on to its end. Run the command again for the rest.')
+    throw error
+  } finally { await ssh.close() }
+}
+
+/** Show a plan. @returns whether to perform it @throws {HivemindError} HIVE_CLI_UNCONFIRMED */
+export async function confirmPlan (
+  context: Context, plan: string, options: { readonly yes: boolean, readonly 'dry-run': boolean }
+): Promise<boolean> {
+  context.progress.clear()
+  context.progress.print(`\n${plan}\n`)
+  if (options['dry-run']) return false
+  if (options.yes || (await agrees(context, 'Go on?'))) return true
+  throw new HivemindError(
+    errorOf('HIVE_CLI_UNCONFIRMED', 'the plan was not confirmed', { hint: 'Answer y, or add --yes.' })
+  )
+}

@@ -1,0 +1,144 @@
+/** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
+import { newAccessToken } from '@hivemind/api'
+import { EXIT, type ExitCode, ipFamily, readScope } from '@hivemind/base'
+import { chosen, type Context, defineCommand, usageError } from '@hivemind/command'
+import {
+  ageText, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten
+} from '@hivemind/command/output'
+import { revokeTokensOf, scopeIn, scopeOptions, scopeText, tokenPermissionOption } from '../../access/permissions.ts'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
+
+/** Addresses and networks, separated by commas. @throws {HivemindError} HIVE_CLI_USAGE */
+function networksIn (text: string): string[] {
+  const networks = text.split(',').map(one => one.trim())
+  for (const network of networks) {
+    const [address = '', bits, ...more] = network.split('/')
+    const widest = ipFamily(address) === 4 ? 32 : 128
+    const fits = ipFamily(address) !== 0 && more.length === 0 && (bits === undefined || /^\d{1,3}$/.test(bits))
+    if (!fits || Number(bits ?? 0) > widest)
+      throw usageError(`--from has "${network}", expected a network such as 10.0.9.0/24, or an address`)
+  }
+  return networks
+}
+
+const NAME = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/
+
+export const accessTokenCreate = defineCommand({
+  name: 'access-token create',
+  about: 'Create a token with which a person or a program may use the cluster from anywhere.',
+  details: 'The token is shown only once, as the only output on stdout; the cluster stores a hash of it. With ' +
+    '--person it may do at most what that person may do, and is not valid any more when the person is removed.',
+  examples: [
+    'hivemind access-token create ann-laptop --person ann --permission admin',
+    'hivemind access-token create ci --permission operator --ttl 30d > token',
+    'hivemind access-token create previews --permission deployer --apps \'shop-pr-*\' --hosts \'*.pr.example.com\''
+  ],
+  operands: [{ name: 'NAME', about: 'Name of the token: lower-case letters, digits, dots and dashes.' }],
+  options: {
+    person: { kind: 'text', value: 'NAME', about: 'The person whose token it is; none for a program.' },
+    permission: tokenPermissionOption,
+    ...scopeOptions,
+    from: {
+      kind: 'text', value: 'NETWORKS', repeats: ',',
+      about: 'Where it is valid, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
+    },
+    ttl: {
+      kind: 'duration',
+      value: 'TIME',
+      plain: 's',
+      default: '90d',
+      minimum: 1_000,
+      about: 'Time until it expires.'
+    },
+    reason: reasonOption
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    if (!NAME.test(name))
+      throw usageError(`the name is "${name}", expected lower-case letters, digits, dots and dashes, like ann-laptop`)
+    const { person: owner = '', ttl, reason } = options
+    const permission = chosen('--permission', options.permission, tokenPermissionOption.choices)
+    const scope = scopeIn(permission, options)
+    if (scope !== undefined && owner !== '') throw usageError('a deployer is a program: remove --person')
+    const client = await context.client()
+    if (scope !== undefined)
+      for (const check of await ROLE_CLIENTS.extensionsOf('access-token create --apps')) await check(client)
+    const limits = scope && {
+      scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] }
+    }
+    if (owner !== '') await client.call('resource-show', { params: { name: `person/${owner}` } })
+    const { text, hash } = newAccessToken(name)
+    const from = options.from === undefined ? {} : { from: networksIn(options.from) }
+    const definition = { hash, permission, owner, expiresAt: Date.now() + ttl, ...from, ...limits }
+    const body = { kind: 'access-token', name, definition, tags: {}, parent: '', keys: [], ...reasonOf(reason) }
+    const reply = await client.call('resource-create', { body })
+    const { index, txid } = reply.item
+    const item = { token: text, name, permission, person: owner, expiresAt: definition.expiresAt, index, txid }
+    showReply(context, { ...reply, kind: 'AccessTokenCreated', item: { ...item, ...limits } }, () => text)
+    const rights = scope === undefined ? permission : `${permission} (${scopeText(scope)})`
+    if (context.output.form === 'table')
+      context.progress.hint(`${name}: ${rights}, ${formatDuration(ttl)}; it is not shown again`)
+    return EXIT.ok
+  }
+})
+
+export const accessTokenList = defineCommand({
+  name: 'access-token list',
+  about: 'List access tokens, without their secrets.',
+  examples: ['hivemind access-token list'],
+  operands: [],
+  options: {},
+  watches: true,
+  async run (_given, context) {
+    const client = await context.client()
+    return await showOrWatch(context, async () => {
+      const reply = await client.call('resource-list', { query: { kind: 'access-token' } })
+      // Others are logins that nobody has used yet, and the provider for single sign-on.
+      const tokens = reply.items.filter(({ definition }) => definition['hash'] !== undefined)
+      const items = tokens.map(({
+        name, createdAt, definition: { permission, scope, owner, expiresAt, usedOn, from }
+      }) => ({
+        name, permission: String(permission), scope: readScope(scope), person: String(owner ?? ''), createdAt,
+        expiresAt: new Date(Number(expiresAt)).toISOString(),
+        usedOn: usedOn === undefined ? null : String(usedOn), from: Array.isArray(from) ? from.map(String) : []
+      }))
+      return resultOf({ ...reply, kind: 'AccessTokenList', items }, style => renderTable({
+        columns: ['NAME', 'PERMISSION', 'PERSON', 'EXPIRES', 'LAST USED', 'FROM'].map(title => ({ title })),
+        rows: items.map(({ name, permission, scope, person, expiresAt, usedOn, from }) => [
+          name, scope === null ? permission : `${permission} of ${scope.apps.join()}`, person || '-',
+          ageText(style, expiresAt), usedOn ?? '-', from.join(',') || 'anywhere'
+        ]),
+        empty: 'no access tokens; create one with: hivemind access-token create NAME'
+      }, style))
+    })
+  }
+})
+
+export const accessTokenRevoke = defineCommand({
+  name: 'access-token revoke',
+  about: 'Revoke an access token at once, or all tokens and login links of a person.',
+  examples: ['hivemind access-token revoke ann-laptop', 'hivemind access-token revoke --person ann'],
+  operands: [{ name: 'NAME', about: 'Name of the token.', optional: true }],
+  options: {
+    person: { kind: 'text', value: 'NAME', about: 'End all sessions of this person, who may sign in again.' },
+    reason: reasonOption
+  },
+  async run ({ operands: [name], options: { person, reason } }, context) {
+    if ((name === undefined) === (person === undefined)) throw usageError('expected the name of a token, or --person')
+    if (person !== undefined) return await revokeAll(context, person, reason)
+    const client = await context.client()
+    const params = { name: `access-token/${name}` }
+    showWritten(context, await client.call('resource-remove', { params, query: reasonOf(reason) }), `revoked ${name}`)
+    return EXIT.ok
+  }
+})
+
+async function revokeAll (context: Context, person: string, reason: string | undefined): Promise<ExitCode> {
+  const client = await context.client()
+  await client.call('resource-show', { params: { name: `person/${person}` } })
+  const names = await revokeTokensOf(client, person, reason)
+  context.output.show({
+    kind: 'SessionsEnded', item: { person, tokens: names },
+    text: () => names.length === 0 ? `${person} was not signed in` : `revoked ${names.join(', ')}`
+  })
+  return EXIT.ok
+}

@@ -1,0 +1,221 @@
+/** `hivemind auth`: signs in and out, tells what the caller may do, and sets the provider for single sign-on. */
+import {
+  type CallerAccess, type Client, parseLoginLink, PATHS, readAccessToken, readLogin, type RouteName
+} from '@hivemind/api'
+import { EXIT, HivemindError } from '@hivemind/base'
+import { permissionText } from '@hivemind/catalogue'
+import { type AnyCommand, chosen, type Context, defineCommand, keepToken, usageError } from '@hivemind/command'
+import { readSecretValue } from '@hivemind/command/input'
+import { ageText, fields, reasonOf, reasonOption, showReply, showWritten } from '@hivemind/command/output'
+import { scopeText } from '../../access/permissions.ts'
+import { signIn, signOn } from '../../access/sign-in.ts'
+
+export const authLogin = defineCommand({
+  name: 'auth login',
+  about: 'Sign in to an agent with a login link or an access token.',
+  details: 'Commands on a node that does not vote may then change the cluster, and those in a context work at all. ' +
+    'Without a link, a token is read from --file, from stdin, or from a prompt that does not show it. It is kept in ' +
+    '~/.hivemind for this agent. Whoever controls this machine can read it, so sign out when you are done.',
+  examples: [
+    'hivemind auth login \'https://10.0.0.1:7443/#hml_ann....\'', 'hivemind auth login --sso',
+    'hivemind auth login', 'hivemind auth login --file token'
+  ],
+  operands: [{ name: 'LINK', about: 'A login link, in quotes: hivemind person link NAME.', optional: true }],
+  options: {
+    file: { kind: 'text', short: 'f', value: 'FILE', about: 'File with an access token; - for stdin.' },
+    sso: { kind: 'flag', about: 'Sign in at the OpenID provider of the cluster.' }
+  },
+  async run ({ operands: [link], options: { file, sso } }, context) {
+    const { location, io: { env }, output } = context
+    if (sso && (link !== undefined || file !== undefined)) throw usageError('--sso needs neither a link nor a file')
+    const token = sso
+      ? await signOn(context)
+      : link === undefined ? await readToken(context, file) : await tokenFor(context, link)
+    keepToken(location, token, env)
+    const name = readAccessToken(token)?.name ?? ''
+    const text = `signed in to ${location.addr} with the token ${name}`
+    output.show({ kind: 'TokenKept', item: { name, addr: location.addr }, text: () => text })
+    return EXIT.ok
+  }
+})
+
+async function readToken (context: Context, file: string | undefined): Promise<string> {
+  const token = (await readSecretValue(context, file, 'the token')).toString().trim()
+  if (readAccessToken(token) !== null) return token
+  throw usageError('this is no access token: it starts with hma_', 'Copy the whole token again.')
+}
+
+/** The agent is the one that the command is about: a link only brings the login. */
+async function tokenFor (context: Context, link: string): Promise<string> {
+  const login = readLogin(link) === null ? parseLoginLink(link).login : link.trim()
+  return (await signIn(await context.client(), login)).token
+}
+
+export const authWhoami = defineCommand({
+  name: 'auth whoami',
+  about: 'Show who you are for the cluster, and with which permission.',
+  examples: ['hivemind auth whoami', 'hivemind auth whoami --context prod'],
+  operands: [],
+  options: {},
+  async run (_given, context) {
+    const reply = await (await context.client()).call('access-show')
+    const { actor, permission, scope, token, node, votes } = reply.item
+    showReply(context, reply, style => fields(style, [
+      ['actor', actor], ['permission', permission ?? 'none'],
+      ...scope === undefined ? [] : [['scope', scopeText(scope)] as const],
+      ['token', token === null ? '-' : `${token.name}, ${permits(token)}expires ${ageText(style, token.expiresAt)}`],
+      ['node', votes ? `${node}, a voter` : `${node}, which does not vote: with a token, a voter does what it may not`]
+    ]))
+    return EXIT.ok
+  }
+})
+
+const permits = ({ permission }: NonNullable<CallerAccess['token']>): string =>
+  permission === undefined ? '' : `${permission ?? 'not valid'}, `
+
+export const authCan = defineCommand({
+  name: 'auth can',
+  about: 'Say whether you may do something, and why.',
+  details: 'VERB and OBJECT are those of a command, such as "remove node" for "hivemind node remove"; or the object ' +
+    'is a kind of resources. Exit code 0 for yes, 4 for no. Nothing is changed.',
+  examples: ['hivemind auth can remove node', 'hivemind auth can add user', 'hivemind auth can enable role'],
+  operands: [
+    { name: 'VERB', about: 'What to do, such as add, remove or enable.' },
+    { name: 'OBJECT', about: 'With what, such as node, role or user.' }
+  ],
+  options: {},
+  async run ({ operands: [verb = '', object = ''] }, context) {
+    const command = await roleCommand(verb.toLowerCase(), object.toLowerCase(), context)
+    const query = command === undefined ? routeOf(verb.toLowerCase(), object.toLowerCase()) : queryOf(command)
+    const client: Client = await context.client()
+    const reply = await client.call('access-show', { query }).catch(async (error: unknown) => {
+      // Agents of 0.1.1 know no permissions of asks, and let operators send all.
+      if (!('needs' in query) || (error as HivemindError).code !== 'HIVE_API_BAD_REQUEST') throw error
+      return await client.call('access-show', { query: { route: query.route } })
+    })
+    const decision = (command && scopedDecision(command, reply.item)) ?? reply.item.decision
+    const { allowed, reason } = decision ?? { allowed: false, reason: 'the agent did not decide' }
+    const note = allowed && command?.permission?.stricter !== undefined
+      ? `\npermission: ${permissionText(command.permission)}`
+      : ''
+    const item = { ...reply.item, decision }
+    showReply(context, { ...reply, item }, () => `${allowed ? 'yes' : 'no'}: ${reason}${note}`)
+    return allowed ? EXIT.ok : EXIT.permission
+  }
+})
+
+/** What a deployer may ask follows from the command's declaration and the token's grants. Null for other callers. */
+function scopedDecision ({ name, permission }: AnyCommand, { actor, scope }: CallerAccess): CallerAccess['decision'] {
+  if (scope === undefined) return null
+  if (permission?.scoped === undefined) return { allowed: false, reason: `${name} is closed to deployers` }
+  const { grant } = permission.scoped
+  return grant === undefined || scope.grants.includes(grant)
+    ? { allowed: true, reason: `${actor} may for the applications ${scope.apps.join(', ')}` }
+    : { allowed: false, reason: `${actor} lacks the grant ${grant}` }
+}
+
+/** The command of these words, if a role answers it. That of a team comes first, as when it is run. */
+async function roleCommand (verb: string, object: string, context: Context): Promise<AnyCommand | undefined> {
+  return (await context.program.commandsUnder(object, context))
+    .find(({ name, role, permission }) => name === `${object} ${verb}` && (role ?? permission) !== undefined)
+}
+
+function queryOf ({ permission }: AnyCommand) {
+  if (permission === undefined) return { route: 'role-ask' } as const
+  const { role, needs, ownNode = false } = permission
+  if (needs === 'viewer') return { route: 'role-look' } as const
+  return { route: 'role-ask', role, needs, ownNode: `${ownNode}` } as const
+}
+
+/** Nouns of commands whose routes have another one. */
+const NOUNS: Readonly<Record<string, string>> = {
+  node: 'member', voter: 'control-plane', cp: 'control-plane', setting: 'config'
+}
+/** Verbs of commands whose routes have another one. */
+const VERBS: Readonly<Record<string, readonly string[]>> = {
+  run: ['add'], start: ['want'], stop: ['want'], restart: ['want'], resume: ['pause'], create: ['add'],
+  delete: ['remove'],
+  read: ['list'], show: ['list'], get: ['list'], export: ['read'], change: ['set'], revoke: ['remove']
+}
+const OF_RESOURCES: ReadonlyArray<readonly [route: RouteName, verbs: readonly string[]]> = [
+  ['resource-list', ['list', 'show', 'get', 'read']], ['resource-create', ['create', 'add']],
+  ['resource-change', ['change', 'set', 'update']], ['resource-remove', ['remove', 'delete', 'revoke']]
+]
+
+/** @throws {HivemindError} HIVE_CLI_USAGE for a verb that the object does not have */
+export function routeOf (verb: string, object: string): { readonly route: RouteName, readonly kind?: string } {
+  const noun = NOUNS[object] ?? object
+  const names = [verb, ...VERBS[verb] ?? []].map(one => `${noun}-${one}`)
+  const route = names.find(name => Object.hasOwn(PATHS, name))
+  if (route !== undefined) return { route: route as RouteName }
+  const known = Object.keys(PATHS).filter(name => name.startsWith(`${noun}-`)).map(name => name.slice(noun.length + 1))
+  const [ofResource] = OF_RESOURCES.find(([, verbs]) => verbs.includes(verb)) ?? []
+  if (ofResource !== undefined && known.length === 0) return { route: ofResource, kind: object }
+  const verbs = known.length > 0 ? known : OF_RESOURCES.map(([, [first = '']]) => first)
+  throw usageError(`"${verb}" is no verb of "${object}"`, `Verbs: ${verbs.join(', ')}.`)
+}
+
+const PROVIDER_RESOURCE = 'sign-on-provider'
+
+export const authProvider = defineCommand({
+  name: 'auth provider',
+  about: 'Let people sign in with an OpenID provider, whose groups give them a permission here.',
+  details: 'Register a public client with the device authorization grant at the provider. Its tokens must have a ' +
+    'claim with the groups of the person. People then sign in with "hivemind auth login --sso", for 12 hours. ' +
+    'Running it again replaces the provider with all its groups and options.',
+  examples: [
+    'hivemind auth provider https://id.example.org --client-id hivemind --groups admins=admin,ops=operator'
+  ],
+  operands: [{ name: 'ISSUER', about: 'URL of the provider.' }],
+  options: {
+    'client-id': { kind: 'text', value: 'ID', default: 'hivemind', about: 'ID of the client at the provider.' },
+    groups: {
+      kind: 'text', value: 'GROUP=PERMISSION', repeats: ',', about: 'Permissions of groups, separated by commas.'
+    },
+    claim: { kind: 'text', value: 'NAME', default: 'groups', about: 'The claim with the groups.' },
+    scope: { kind: 'text', value: 'TEXT', default: 'openid profile groups', about: 'What to ask the provider for.' },
+    reason: reasonOption
+  },
+  async run ({ operands: [issuer = ''], options: { 'client-id': clientId, groups, claim, scope, reason } }, context) {
+    if (!URL.canParse(issuer) || !/^https?:/.test(issuer)) throw usageError(`"${issuer}" is no URL of a provider`)
+    const definition = { issuer, clientId, scope, claim, groups: groupsIn(groups) }
+    const client = await context.client()
+    const sentence = `people of ${issuer} can sign in with: hivemind auth login --sso`
+    try {
+      const before = await client.call('resource-show', { params: { name: `access-token/${PROVIDER_RESOURCE}` } })
+      const changed = { params: { name: `access-token/${PROVIDER_RESOURCE}` }, body: { definition, ...reasonOf(reason) } }
+      showWritten(context, await client.call('resource-change', changed), sentence)
+      const lost = Object.entries(Object(before.item.definition['groups']) as Record<string, string>)
+        .filter(([group]) => !Object.hasOwn(definition.groups, group)).map(pair => pair.join('='))
+      if (lost.length > 0) context.progress.print(`warning: these groups cannot sign in any more: ${lost.join()}`)
+    } catch (error) {
+      if (!(error instanceof HivemindError) || error.code !== 'HIVE_NOT_FOUND') throw error
+      const body = { kind: 'access-token', name: PROVIDER_RESOURCE, definition, tags: {}, parent: '', keys: [], ...reasonOf(reason) }
+      showWritten(context, await client.call('resource-create', { body }), sentence)
+    }
+    return EXIT.ok
+  }
+})
+
+/** @throws {HivemindError} HIVE_CLI_USAGE */
+function groupsIn (text = ''): Record<string, string> {
+  const pairs = text.split(',').filter(pair => pair.trim() !== '').map(pair => pair.split('='))
+  if (pairs.length === 0 || pairs.some(pair => pair.length !== 2))
+    throw usageError('--groups must have groups and their permissions', 'Such as --groups admins=admin,ops=operator.')
+  return Object.fromEntries(pairs.map(([group = '', permission = '']) =>
+    [group.trim(), chosen(`the permission of ${group}`, permission, ['viewer', 'operator', 'admin'])]))
+}
+
+export const authLogout = defineCommand({
+  name: 'auth logout',
+  about: 'Forget the access token for this agent. To end its use everywhere, revoke it.',
+  examples: ['hivemind auth logout'],
+  operands: [],
+  options: {},
+  async run (_given, context) {
+    const had = keepToken(context.location, null, context.io.env)
+    const text = had ? 'signed out' : 'there was no token for this agent'
+    context.output.show({ kind: 'TokenForgotten', item: { forgotten: had }, text: () => text })
+    return EXIT.ok
+  }
+})

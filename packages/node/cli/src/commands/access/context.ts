@@ -1,0 +1,108 @@
+/** `hivemind context`: manages the remote clusters that this machine knows, and chooses the default one. */
+import { EXIT } from '@hivemind/base'
+import {
+  changeContexts, contextNamed, defineCommand, dial, readContexts, type SavedContext, usageError
+} from '@hivemind/command'
+import { renderTable } from '@hivemind/command/output'
+import { contextUseText, saveContext } from '../../access/new-context.ts'
+import { signIn } from '../../access/sign-in.ts'
+
+const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i
+
+export const contextAdd = defineCommand({
+  name: 'context add',
+  about: 'Add a cluster elsewhere, so that commands on this machine can reach it.',
+  details: 'An admin makes the link with "hivemind person add" or "hivemind person link"; one from "hivemind agent ' +
+    'https" needs "hivemind auth login" afterwards. This machine needs no agent. It keeps the certificate of the ' +
+    'agent, and from then on accepts no other.',
+  examples: ['hivemind context add prod \'https://10.0.0.1:7443/#hml_ann....\''],
+  operands: [
+    { name: 'NAME', about: 'A name for the cluster on this machine.' },
+    { name: 'LINK', about: 'The link, in quotes.' }
+  ],
+  options: { replace: { kind: 'flag', about: 'Replace the context of that name.' } },
+  async run ({ operands: [name = '', link = ''], options: { replace } }, { io: { env }, globals, output, closing }) {
+    if (!NAME.test(name)) throw usageError(`the name is "${name}", expected letters, digits, dots and dashes`)
+    const before = readContexts(env)
+    if (Object.hasOwn(before.contexts, name) && !replace)
+      throw usageError(`there is already a context "${name}"`, 'Add --replace, or choose another name.')
+    const { parseLoginLink, pinnedCertificate, urlOf } = await import('@hivemind/api')
+    const { signIn } = await import('../../access/sign-in.ts')
+    const { host, port, pin, login } = parseLoginLink(link)
+    const addr = urlOf({ host, port })
+    const saved: SavedContext =
+      { addr, ...pin === '' ? {} : { certificate: await pinnedCertificate(host, port, pin) } }
+    const client = await dial(addr, globals.timeout, saved)
+    closing.push(() => client.close())
+    const person = login === '' ? null : await signIn(client, login)
+    if (person === null) await client.call('livez')
+    const token = person === null ? {} : { token: person.token }
+    const isUsed = saveContext(env, name, { ...saved, ...token })
+    const next = contextUseText(name, isUsed)
+    output.show({
+      kind: 'ContextAdded',
+      item: { name, addr, current: isUsed, person: person?.person ?? null, permission: person?.permission ?? null },
+      text: () =>
+        `added ${name}, ${addr}${person === null ? '' : `, as ${person.person}, ${person.permission}`}; ${next}`
+    })
+    return EXIT.ok
+  }
+})
+
+export const contextUse = defineCommand({
+  name: 'context use',
+  about: 'Choose the cluster that commands on this machine are about.',
+  details: '--context, --addr, --data-dir and their environment variables come before it.',
+  examples: ['hivemind context use prod', 'hivemind context use --local'],
+  operands: [{ name: 'NAME', about: 'Name of the context.', optional: true }],
+  options: { local: { kind: 'flag', about: 'Use the agent of this machine again.' } },
+  async run ({ operands: [name], options: { local } }, { io: { env }, output }) {
+    if (local === (name !== undefined)) throw usageError('expected the name of a context, or --local')
+    const current = name === undefined ? null : contextNamed(env, name).name
+    changeContexts(env, ({ contexts }) => ({ current, contexts }))
+    output.show({
+      kind: 'ContextUsed', item: { name: current },
+      text: () => `commands use ${current ?? 'the agent of this machine'}`
+    })
+    return EXIT.ok
+  }
+})
+
+export const contextList = defineCommand({
+  name: 'context list',
+  about: 'List the clusters elsewhere that this machine knows.',
+  examples: ['hivemind context list'],
+  operands: [],
+  options: {},
+  async run (_given, { io: { env }, output }) {
+    const { readAccessToken } = await import('@hivemind/api')
+    const { current, contexts } = readContexts(env)
+    const items = Object.entries(contexts).map(([name, { addr, token = '' }]) =>
+      ({ name, addr, token: readAccessToken(token)?.name ?? null, current: name === current }))
+    output.show({
+      kind: 'ContextList', items,
+      text: style => renderTable({
+        columns: [{ title: '' }, { title: 'NAME' }, { title: 'ADDRESS' }, { title: 'TOKEN' }],
+        rows: items.map(({ name, addr, token, current }) => [current ? '*' : '', name, addr, token ?? '-']),
+        empty: 'no contexts; add one with: hivemind context add NAME LINK'
+      }, style)
+    })
+    return EXIT.ok
+  }
+})
+
+export const contextRemove = defineCommand({
+  name: 'context remove',
+  about: 'Forget a cluster elsewhere, and the access token for it.',
+  details: 'The token stays valid until it expires or is revoked: hivemind access-token revoke.',
+  examples: ['hivemind context remove prod'],
+  operands: [{ name: 'NAME', about: 'Name of the context.' }],
+  options: {},
+  async run ({ operands: [name = ''] }, { io: { env }, output }) {
+    contextNamed(env, name)
+    changeContexts(env, ({ current, contexts: { [name]: _removed, ...contexts } }) =>
+      ({ current: current === name ? null : current, contexts }))
+    output.show({ kind: 'ContextRemoved', item: { name }, text: () => `removed ${name}` })
+    return EXIT.ok
+  }
+})

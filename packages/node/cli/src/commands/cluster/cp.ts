@@ -1,0 +1,178 @@
+/** `hivemind cp`: lists and changes the voters, which form the control plane. */
+import type { Client, ControlPlanePeer, Member } from '@hivemind/api'
+import { EXIT, HivemindError } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import {
+  conditionWord, formatCount, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten,
+  type Style, yesOption
+} from '@hivemind/command/output'
+import { membershipText, waitForVoterChange } from '../../cluster/voters.ts'
+
+export const cpPeers = defineCommand({
+  name: 'cp peers',
+  about: 'List the voters and learners, the leader, and their replication lag.',
+  details: 'Only the leader knows the values of MATCH and LAG; use --addr to ask it.',
+  examples: ['hivemind cp peers', 'hivemind cp peers -w'],
+  operands: [],
+  options: {},
+  watches: true,
+  async run (_given, context) {
+    const client = await context.client()
+    return await showOrWatch(context, async () => {
+      const reply = await client.call('control-plane-list')
+      return resultOf(reply, style => peerTable(reply.items, style))
+    })
+  }
+})
+
+const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
+  renderTable(
+    {
+      columns: [
+        { title: 'NAME' },
+        { title: 'RAFT ROLE' },
+        { title: 'MEMBERSHIP' },
+        { title: 'CONDITION' },
+        { title: 'MATCH', right: true },
+        { title: 'LAG', right: true },
+        { title: 'ID' }
+      ],
+      rows: peers.map(peer => [
+        peer.name,
+        peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
+        membershipText(peer),
+        conditionWord(peer.condition),
+        peer.match ?? '-',
+        peer.lag === null ? '-' : formatCount(peer.lag),
+        peer.id
+      ]),
+      empty: 'no voters known'
+    },
+    style
+  )
+
+export const cpAdd = defineCommand({
+  name: 'cp add',
+  about: 'Make a node a voter and wait until it votes.',
+  details: 'The node first catches up as a learner, so it never slows down the quorum. Ctrl-C stops the wait, not ' +
+    'the change.',
+  examples: ['hivemind cp add d', 'hivemind cp add d --detach'],
+  operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
+  options: {
+    reason: reasonOption,
+    wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait.' },
+    detach: { kind: 'flag', about: 'Return without waiting.' }
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    const client = await context.client()
+    const reply = await client.call('control-plane-add', { params: { name }, body: reasonOf(options.reason) })
+    if (!options.detach) await waitForVoterChange(context, client, reply.item.member, 'voter', options.wait)
+    showWritten(
+      context,
+      reply,
+      options.detach ? `adding voter ${reply.item.member.name}` : `added voter ${reply.item.member.name}`
+    )
+    return EXIT.ok
+  }
+})
+
+export const cpRemove = defineCommand({
+  name: 'cp remove',
+  about: 'Remove a voter from the control plane. The node remains a member.',
+  examples: ['hivemind cp remove c', 'hivemind cp remove c --yes --detach'],
+  operands: [{ name: 'NAME', about: 'Name or ID of a voter.' }],
+  options: {
+    reason: reasonOption,
+    yes: yesOption,
+    wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait.' },
+    detach: { kind: 'flag', about: 'Return without waiting.' }
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    const client = await context.client()
+    const found = await client.call('member-show', { params: { name } })
+    await confirm(context, options.yes, found.item.name, `remove ${found.item.name} from the control plane`)
+    const reply = await client.call('control-plane-remove', {
+      params: { name: found.item.id },
+      query: reasonOf(options.reason)
+    })
+    if (!options.detach) await waitForVoterChange(context, client, reply.item.member, 'none', options.wait)
+    showWritten(
+      context,
+      reply,
+      options.detach ? `removing voter ${reply.item.member.name}` : `removed voter ${reply.item.member.name}`
+    )
+    return EXIT.ok
+  }
+})
+
+export const cpReplace = defineCommand({
+  name: 'cp replace',
+  about: 'Replace a voter with another node, even if the voter is down.',
+  details:
+    'NEW first catches up as a learner. Then a single configuration change swaps the two, so the number of voters ' +
+      'never ' +
+    'drops. This requires a quorum. Both nodes remain members. Ctrl-C stops the wait, not the change; repeat the command to wait again.',
+  examples: ['hivemind cp replace c d', 'hivemind cp replace c d --yes --detach'],
+  operands: [{ name: 'OLD', about: 'Name or ID of a voter.' }, { name: 'NEW', about: 'Name or ID of another node.' }],
+  options: {
+    reason: reasonOption,
+    yes: yesOption,
+    wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait.' },
+    detach: { kind: 'flag', about: 'Return without waiting.' }
+  },
+  async run ({ operands: [old = '', by = ''], options }, context) {
+    const client = await context.client()
+    const found = await client.call('member-show', { params: { name: old } })
+    await confirm(context, options.yes, found.item.name, `replace voter ${found.item.name}`)
+    const reply = await client.call('control-plane-replace', {
+      params: { name: found.item.id },
+      body: { by, ...reasonOf(options.reason) }
+    }).catch(async (error: unknown) => {
+      if (await isReplaced(client, error, found.item, by)) return null
+      throw error
+    })
+    const { member, by: successor } = reply?.item ?? {
+      member: found.item, by: (await client.call('member-show', { params: { name: by } })).item
+    }
+    if (!options.detach) {
+      await waitForVoterChange(context, client, successor, 'voter', options.wait)
+      await waitForVoterChange(context, client, member, 'none', options.wait)
+    }
+    const sentence = `${options.detach ? 'replacing' : 'replaced'} voter ${member.name} with ${successor.name}`
+    if (reply !== null) showWritten(context, reply, sentence)
+    else {
+      const item = { member: namedOf(member), by: namedOf(successor), unchanged: true }
+      const text = () => `nothing changed: ${successor.name} votes, and ${member.name} does not`
+      context.output.show({ kind: 'VoterReplaced', item, text })
+    }
+    return EXIT.ok
+  }
+})
+
+const namedOf = ({ id, name }: { readonly id: string, readonly name: string }) => ({ id, name })
+
+/** Whether an earlier command did the same, such as one that was interrupted while it waited. */
+async function isReplaced (
+  client: Client, error: unknown, old: Pick<Member, 'id' | 'wanted'>, by: string
+): Promise<boolean> {
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_VOTER_NOT' || old.wanted === 'voter') return false
+  return (await client.call('member-show', { params: { name: by } })).item.wanted === 'voter'
+}
+
+export const cpTransfer = defineCommand({
+  name: 'cp transfer',
+  about: 'Transfer leadership to another voter.',
+  details: 'Nothing changes if NAME is the leader already. Without NAME, the voter with the most complete log becomes leader. This writes no log entry, so there is ' +
+    'no transaction ID.',
+  examples: ['hivemind cp transfer', 'hivemind cp transfer b'],
+  operands: [{ name: 'NAME', about: 'Name or ID of a voter.', optional: true }],
+  options: {},
+  async run ({ operands: [to] }, context) {
+    const client = await context.client()
+    const reply = await client.call('control-plane-transfer', { body: to === undefined ? {} : { to } })
+    showReply(context, reply, () =>
+      `${reply.item.leader.name} is the leader${reply.item.unchanged === true ? ' already; nothing changed' : ''}`)
+    return EXIT.ok
+  }
+})

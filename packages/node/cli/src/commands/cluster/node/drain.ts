@@ -1,0 +1,56 @@
+/** What `node drain` waits for: the roles and the data of a node must move to other nodes. */
+import type { Client } from '@hivemind/api'
+import { type Context, pause } from '@hivemind/command'
+import { listNames } from '../../../cluster/node-data.ts'
+
+const ROLE_POLL_MS = 100
+
+/** Wait until other nodes hold the roles. @returns the roles that stay */
+export async function waitForHandover (
+  { progress, io: { stop } }: Context, client: Client, id: string, roles: readonly string[], waitMs: number
+): Promise<readonly string[]> {
+  const end = performance.now() + waitMs
+  let left = [...roles]
+  while (left.length > 0 && performance.now() < end && !stop.aborted) {
+    const { items } = await client.call('role-list')
+    const held = new Map(items.map(({ name, holding }) => [name, holding]))
+    for (const role of left) {
+      const holding = held.get(role) ?? []
+      if (holding.some(one => one.id === id)) continue
+      progress.done(`moved ${role} to ${holding.map(one => one.name).join(', ') || 'no node'}`)
+    }
+    left = left.filter(role => held.get(role)?.some(one => one.id === id) === true)
+    if (left.length > 0) await pause(ROLE_POLL_MS, stop)
+  }
+  return left
+}
+
+const DATA_POLL_MS = 500
+/** A problem that lasts so long does not go away by itself. */
+const PROBLEM_MS = 10_000
+const KEPT = 'the node keeps earlier disks of it, which wait for a decision: hivemind vm disks'
+
+/** Wait until a node has no data, or all that is left has a problem. @returns a sentence for each that is left */
+export async function waitForDataToMove (
+  { progress, io: { stop } }: Context, client: Client, id: string, waitMs: number
+): Promise<readonly string[]> {
+  const end = performance.now() + waitMs
+  let before: readonly string[] = []
+  let lastUnblockedAt = performance.now()
+  for (;;) {
+    const { item: { name, data = [] } } = await client.call('member-show', { params: { name: id } })
+    const left = new Set(data)
+    for (const one of before) if (!left.has(one)) progress.done(`moved ${one}`)
+    if (data.length === 0) return []
+    if (data.length !== before.length) progress.step(`waiting for ${listNames(data)}`)
+    before = data
+    // The problem of kept disks may begin with those of another node.
+    const causes = new Map((await client.call('problem-list')).items.map(({ type, object, cause }) =>
+      [object, type === 'kept-disks' && !cause.startsWith(`${name} `) ? KEPT : cause]))
+    const now = performance.now()
+    if (data.some(one => !causes.has(one))) lastUnblockedAt = now
+    if (now >= end || now - lastUnblockedAt > PROBLEM_MS || stop.aborted)
+      return data.map(one => `${one} is still on ${name}${causes.has(one) ? `: ${causes.get(one)}` : ''}`)
+    await pause(DATA_POLL_MS, stop)
+  }
+}

@@ -1,0 +1,139 @@
+/**
+ * `hivemind setup`: installs machines over ssh. `@hivemind/installer` plans and performs the steps; this file asks the
+ * user, and saves the context and the ssh destinations on this computer.
+ */
+import { EXIT, parseName } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { chosen, type Context, defineCommand, parsedBy } from '@hivemind/command'
+import { checkOption, yesOption } from '@hivemind/command/output'
+import { performSetup, prepareSetup, type SetupKeeper, setupPlanText } from '@hivemind/installer'
+import { showRecoveryKey } from '../../access/recovery-key.ts'
+import { contextUseText, saveContext } from '../../access/new-context.ts'
+import {
+  askCluster, changeRecord, confirmPlan, findCheckout, findTarget, locateContext, overSsh, type Target
+} from '../../cluster/over-ssh.ts'
+
+export const setup = defineCommand({
+  name: 'setup',
+  about: 'Install hivemind on machines over ssh, and make them a cluster or add them to yours.',
+  details: 'It looks at all machines, shows its plan, and asks before it changes anything. It installs what ' +
+    'applications need, creates the cluster, joins the other machines, and adds a context here. If you have a cluster ' +
+    'already, the machines join that one. It runs your own ssh, so keys and jump hosts come from ~/.ssh/config. After ' +
+    'an interruption, run the same command again.',
+  examples: [
+    'hivemind setup root@10.0.0.1 root@10.0.0.2 root@10.0.0.3',
+    'hivemind setup admin@10.0.0.4:2222 --roles hypervisor',
+    'hivemind setup root@10.1.0.1 --cluster staging --package hivemind_0.1.3_amd64.deb'
+  ],
+  operands: [
+    { name: 'MACHINE', about: '[user@]host[:port], as root or with sudo that needs no password.', many: true }
+  ],
+  needsNoAgent: true,
+  options: {
+    cluster: {
+      kind: 'text', value: 'NAME',
+      about: 'Name of the cluster and its context; a new name creates a cluster. The default is the current one, or ' +
+        'else "hivemind". The ID of the cluster of a machine adds a context for it.'
+    },
+    package: {
+      kind: 'text', value: 'FILE',
+      about: 'The Debian package. The default is that of the cluster, or else one that is built in this checkout.'
+    },
+    roles: {
+      kind: 'text',
+      value: 'ROLES',
+      repeats: ',',
+      about: 'Also install all system packages of these shipped roles.'
+    },
+    'dry-run': checkOption,
+    yes: yesOption
+  },
+  async run ({ operands: destinations, options }, context) {
+    const { cluster: given, package: packageFile } = options
+    const packages = (options.roles?.split(',') ?? []).flatMap(packagesOf)
+    const target = await findTarget(
+      context,
+      given === undefined ? undefined : parsedBy('--cluster', () => parseName('label', given))
+    )
+    const { name, record: { id, owesKey }, known, needsContext, silentGateway } = target
+    const checkout = findCheckout()
+    const request = {
+      id,
+      name,
+      destinations,
+      known,
+      packageFile,
+      checkout,
+      packages,
+      needsContext,
+      silentGateway,
+      owesKey
+    }
+    return await overSsh(context, async tools => {
+      const prepared = await prepareSetup(request, tools)
+      const nodes = prepared.plan.nodes.map(({ machine: { destination }, name, address, action, isVoter }) =>
+        ({ destination, name, address, action, voter: isVoter }))
+      if (!await confirmPlan(context, setupPlanText(prepared), options)) {
+        context.output.show({ kind: 'SetupPlan', item: { name, nodes }, text: () => 'dry run: nothing was changed' })
+        return EXIT.ok
+      }
+      const isNew = prepared.inventory.cluster === null
+      changeRecord(context.io.env, name, { id, ...isNew && { owesKey: true } })
+      const keeper = new Keeper(context, target)
+      const cluster = await performSetup(prepared, keeper, tools)
+      if (prepared.request.needsContext) await checkContext(context, name, prepared.gateway.destination)
+      context.progress.clear()
+      context.output.show({
+        kind: 'ClusterSetUp', item: { name, cluster, nodes, recoveryKey: keeper.key },
+        text: () => `set up ${nodes.map(node => node.name).join(', ')} in the cluster ${name} (${cluster})`
+      })
+      if (keeper.key !== null) changeRecord(context.io.env, name, { owesKey: false })
+      return EXIT.ok
+    })
+  }
+})
+
+function packagesOf (text: string): readonly string[] {
+  const role = chosen('--roles', text, SHIPPED_ROLES.map(({ name }) => name))
+  return SHIPPED_ROLES.find(({ name }) => name === role)?.systemPackages ?? []
+}
+
+class Keeper implements SetupKeeper {
+  key: string | null = null
+  readonly #context: Context
+  readonly #target: Target
+
+  constructor (context: Context, target: Target) {
+    this.#context = context
+    this.#target = target
+  }
+
+  /** JSON has the key only in the result, so there it counts as shown at the end. */
+  recoveryKey (key: string, which: 'first' | 'new'): void {
+    const { io, output, progress } = this.#context
+    this.key = key
+    progress.clear()
+    showRecoveryKey(this.#context, key, which)
+    if (output.form === 'table') changeRecord(io.env, this.#target.name, { owesKey: false })
+  }
+
+  nodes (cluster: string, destinations: Readonly<Record<string, string>>): void {
+    const { name, record } = this.#target
+    const before = record.cluster === cluster ? record.destinations : {}
+    changeRecord(this.#context.io.env, name, { cluster, destinations: { ...before, ...destinations } })
+  }
+
+  context (saved: Parameters<SetupKeeper['context']>[0], gateway: string): void {
+    const [{ io: { env }, progress }, { name }] = [this.#context, this.#target]
+    changeRecord(env, name, { addr: saved.addr, gateway })
+    progress.done(`added the context ${name}, ${saved.addr}; ${contextUseText(name, saveContext(env, name, saved))}`)
+  }
+}
+
+/** The cluster is complete either way, so this is only a warning. */
+async function checkContext (context: Context, name: string, destination: string): Promise<void> {
+  await askCluster(context, locateContext(context.io.env, name)).catch(({ message }: Error) => {
+    context.progress.print(`warning: the context does not work from here: ${message}. Open its port in your provider's ` +
+      `firewall, or type commands on ${destination}. docs/how-to/setup.md shows a tunnel through a jump host.`)
+  })
+}

@@ -1,0 +1,280 @@
+/** `hivemind doctor`: checks the agent and its cluster, and gives a remedy for each finding. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import type { Client, ClusterProblem, Meta, Role, Setting, Status } from '@hivemind/api'
+import { hasNoQuorum, INCOMPLETE, type Reason, underCauses, type Verdict, verdictOf } from '@hivemind/api/health'
+import { openPlaces } from '@hivemind/api/open-permissions'
+import { EXIT, HivemindError } from '@hivemind/base'
+import { type Context, defineCommand, isLocal } from '@hivemind/command'
+import { causeText, type Check, check, checksText, isOnlyListed, placeText, type Row } from '@hivemind/command/health'
+import { formatDuration } from '@hivemind/command/output'
+import { localChecks } from '../../agent/local-checks.ts'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
+import { VERSION } from '../../version.ts'
+
+export const doctor = defineCommand({
+  name: 'doctor',
+  about: 'Check the agent of this node and its cluster, and show how to fix problems.',
+  details: 'This changes nothing. Exit code 7 means that there is no quorum, 1 that another check failed. Warnings ' +
+    'and problems do not affect the exit code. The last check, health, has the word that hivemind status shows.',
+  examples: ['hivemind doctor', 'hivemind doctor --production', 'hivemind doctor -o json'],
+  operands: [],
+  options: { production: { kind: 'flag', about: 'Also check that backups and notices are set up.' } },
+  async run ({ options }, context) {
+    const { location } = context
+    const local = isLocal(location)
+      ? [...localChecks(location.dataDir), ...openDirectoryRows(location.dataDir).map(row => check('local', row))]
+      : []
+    const { checks, degraded } = await checkCluster(context, options.production)
+    const items = [...local, ...checks]
+    context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
+    if (degraded) return EXIT.degraded
+    return items.some(({ verdict }) => verdict === 'failing') ? EXIT.failure : EXIT.ok
+  }
+})
+
+/** Clusters of release 0.1.0 let every member change everything. */
+function rightsCheck (settings: readonly Setting[]): Check {
+  const mayAll = settings.some(({ key, value }) => key === 'members.write' && value === 'all')
+  return check('cluster', [
+    'rights', mayAll ? 'warning' : 'ok',
+    mayAll ? 'any member may change everything, so one compromised node is enough' : 'only voters change everything',
+    'Let only voters do so: hivemind config set members.write own.'
+  ])
+}
+
+/** Problems are warnings, so that the exit code stays about the agent and the quorum. */
+async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly Row[]> {
+  if (problems === undefined || phase !== 'member') return []
+  const { items, complete } = await client.call('problem-list')
+  const rows = underCauses(items).flatMap(({ problem, effects }) => [problem, ...effects]).filter(isOnlyListed)
+    .map(problemRow)
+  if (!complete) rows.push(['problems', 'warning', INCOMPLETE, 'Run doctor on a voter.'])
+  return items.length === 0 && complete ? [['problems', 'ok', 'none']] : rows
+}
+
+function problemRow (problem: ClusterProblem): Row {
+  const { object, severity, remedy, nodeCount, causedBy } = problem
+  const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}` +
+    `${nodeCount === 0 ? '' : ` (${placeText(problem)})`}${causedBy ? `; this follows from ${causedBy.object}` : ''}`
+  return [object, severity === 'info' ? 'ok' : 'warning', found, remedy]
+}
+
+/** The last row has the word that `status` shows. Warnings above a healthy verdict are advice. */
+const verdictRow = ({ state, reasons: [worst] }: Verdict): Row => worst === undefined
+  ? ['health', 'ok', state.toUpperCase()]
+  : ['health', 'warning', `${state.toUpperCase()}: ${worst.text}`, worst.remedy]
+
+/** The checks that the clients of roles add. A warning about an object that has a problem would only repeat it. */
+async function roleRows (
+  client: Client, roles: readonly Role[], isProduction: boolean, problems: readonly Row[]
+): Promise<readonly Row[]> {
+  const extensions = await ROLE_CLIENTS.extensionsOf('doctor')
+  const warnings = await Promise.all(extensions.map(async one => await one.warnings?.(roles, client) ?? []))
+  const production = isProduction
+    ? await Promise.all(extensions.map(async one => await one.productionChecks?.(roles, client) ?? []))
+    : []
+  return [
+    ...extensions.flatMap(one => one.checks?.(roles) ?? []),
+    ...production.flat(),
+    ...warnings.flat().filter(({ object }) => !problems.some(([name]) => name === object))
+      .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
+  ]
+}
+
+async function checkCluster (context: Context, isProduction: boolean): Promise<{ checks: Check[], degraded: boolean }> {
+  try {
+    const client = await context.client()
+    const [reply, settings, roles] =
+      await Promise.all([client.call('status'), client.call('config-list'), client.call('role-list')])
+    const problems = await problemRows(client, reply.item)
+    const ofRoles = await roleRows(client, roles.items, isProduction, problems)
+    const checks = [
+      ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
+      ...[...ofRoles, ...problems].map(row => check('cluster', row)),
+      check('cluster', verdictRow(verdictOf(reply.item, reply.meta)))
+    ]
+    return { checks, degraded: hasNoQuorum(reply.item) }
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return {
+      checks: [
+        {
+          scope: 'cluster',
+          name: 'agent',
+          verdict: 'failing',
+          found: `${error.code}: ${error.message}`,
+          remedy: error.hint
+        }
+      ],
+      degraded: false
+    }
+  }
+}
+
+export function openDirectoryRows (dataDir: string): readonly Row[] {
+  if (!existsSync(dataDir)) return []
+  return openPlaces(dirname(resolve(dataDir)), statSync(dataDir).uid).map(({ path, remedy }) =>
+    ['directory above', 'warning', `other accounts can change ${path}, and so replace ${dataDir}`, `Run: ${remedy}`])
+}
+
+const LOOP_DELAY_MAX_MS = 200
+const LAG_MAX = 1_000
+
+/** Check the status of an agent and its cluster. */
+export function clusterChecks (status: Status, meta: Meta, now: number): Check[] {
+  return [...quorumChecks(status, meta), ...memberChecks(status, meta), ...agentChecks(status, now)]
+    .map(row => check('cluster', row))
+}
+
+/** Membership, leader and quorum. */
+function quorumChecks (status: Status, meta: Meta): Row[] {
+  const isJoining = status.phase === 'joining' && status.joining?.step !== 'refused'
+  const isWaiting = status.phase === 'joining' ? 'warning' : 'failing'
+  return [
+    [
+      'membership',
+      status.phase === 'member' ? 'ok' : isJoining ? 'warning' : 'failing',
+      `phase ${status.phase}`,
+      isJoining
+        ? joinRemedy(status)
+        : 'It was refused or removed, or belongs to an old epoch. Run hivemind agent reset, and join again.'
+    ],
+    [
+      'leader',
+      status.leader === null ? isWaiting : 'ok',
+      status.leader === null ? 'no leader' : `${status.leader.name}, term ${status.term}`,
+      quorumRemedy(status)
+    ],
+    [
+      'decisions',
+      status.degraded ? 'failing' : 'ok',
+      status.degraded ? status.degradedReason : `last contact with a leader ${formatDuration(meta.ageMs)} ago`,
+      quorumRemedy(status)
+    ]
+  ]
+}
+
+/** Voters, nodes, roles and pending joins. */
+function memberChecks (status: Status, meta: Meta): Row[] {
+  const { reasons } = verdictOf(status, meta)
+  const byRule = (name: Reason['rule']): Check['verdict'] => reasons.some(({ rule }) => rule === name) ? 'warning' : 'ok'
+  const { quorum, members, unmet, joinsWaiting, addressErrors } = status
+  const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
+  const rows: Row[] = [
+    [
+      'quorum',
+      quorum.reachable < quorum.needed ? 'failing' : quorum.tolerates === 0 || !isComplete ? 'warning' : 'ok',
+      `${quorum.reachable} of ${quorum.voters} voters, tolerates ${quorum.tolerates}`,
+      isComplete ? 'Add voters until there are three or five: hivemind cp add NAME.' : quorumRemedy(status)
+    ],
+    [
+      'voters',
+      quorum.voters % 2 === 0 && quorum.voters > 0 && !hasNoQuorum(status) ? 'warning' : 'ok',
+      `${quorum.voters}`,
+      'An even number of voters tolerates no more failures than one voter less. Add or remove one.'
+    ],
+    [
+      'members',
+      byRule('unreachable'),
+      members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`,
+      `Check them with: hivemind member list.${hasNoQuorum(status)
+        ? ''
+        : ' Remove nodes that will not return: hivemind node remove NAME.'}`
+    ]
+  ]
+  for (const { name, addresses, error } of addressErrors) {
+    const from = name === status.name ? 'by other nodes' : 'from here'
+    rows.push([`address of ${name}`, 'warning', `${addresses.join(', ')} cannot be reached ${from}: ${error}`,
+      `Open the port in its firewall, or restart ${name} with another address: hivemind agent start --advertise ADDR.`])
+  }
+  for (const { role, capability } of unmet) {
+    const remedy = 'Enable a role with that capability, or start the nodes that hold one: hivemind role list.'
+    rows.push([`role ${role}`, byRule('capability-missing'), `requires ${capability}, which no node provides`, remedy])
+  }
+  if (joinsWaiting > 0) {
+    rows.push(['joins', 'warning', `${joinsWaiting} waiting for approval`,
+      'Approve or deny them: hivemind join-request list.'])
+  }
+  return rows
+}
+
+/** Version, clock, disk and load of the agent. */
+const agentChecks = (status: Status, now: number): Row[] => [...releaseAndClock(status, now), ...diskAndLoad(status)]
+
+function releaseAndClock ({ agent, unknownEntries }: Status, now: number): Row[] {
+  return [
+    [
+      'version',
+      agent.version === VERSION ? 'ok' : 'warning',
+      `agent ${agent.version}, command line ${VERSION}`,
+      'Restart the agent after an upgrade: hivemind agent stop, then hivemind agent start.'
+    ],
+    [
+      'entries',
+      unknownEntries > 0 ? 'warning' : 'ok',
+      `${unknownEntries} of an unknown type`,
+      'They come from a newer release. Upgrade this agent.'
+    ],
+    clockRow(agent, now)
+  ]
+}
+
+/** A step is worth a warning until it is used, and for an hour. */
+function clockRow ({ startedAt, clockStep: step }: Status['agent'], now: number): Row {
+  const remedy = 'Use NTP. A wrong time of less than ten minutes has no effect on jobs and log entries.'
+  if (step == null || (step.used && Math.abs(now - Date.parse(step.at)) > 3_600_000))
+    return ['clock', Date.parse(startedAt) > now + 60_000 ? 'warning' : 'ok', new Date(now).toISOString(), remedy]
+  const by = `${step.byMs < 0 ? 'back' : 'forward'} by ${formatDuration(Math.abs(step.byMs))}`
+  return ['clock', 'warning', `the system clock stepped ${by} at ${step.at}`, remedy]
+}
+
+function diskAndLoad (status: Status): Row[] {
+  const { agent } = status
+  const remedy = 'The agent repairs this. If it happens again, check the disk.'
+  return [
+    [
+      'memory',
+      status.repair === null ? 'ok' : 'warning',
+      status.repair === null
+        ? 'the log is complete'
+        : `fetching missing entries up to ${status.repair.index}; the agent cannot lead until then`,
+      'Wait for the repair. If it does not finish, check whether the other nodes are reachable.'
+    ],
+    [
+      'applied',
+      status.commitIndex - status.appliedIndex > LAG_MAX ? 'warning' : 'ok',
+      `${status.commitIndex - status.appliedIndex} entries behind the committed index`,
+      'The agent is catching up, or the machine is too slow for the load.'
+    ],
+    [
+      'event loop',
+      agent.eventLoopDelayMs > LOOP_DELAY_MAX_MS ? 'warning' : 'ok',
+      `p99 delay ${Math.round(agent.eventLoopDelayMs)} ms`,
+      'The machine is overloaded, which can cause elections.'
+    ],
+    ...agent.diskNotes.map((note): Row => ['disk note', 'warning', note, remedy])
+  ]
+}
+
+export function joinRemedy ({ joining }: Status): string {
+  if (joining?.step === 'catch-up') {
+    return 'It is approved, and copies the log. If hivemind status shows no progress, repair the network between this ' +
+      'node and the voters.'
+  }
+  return joining?.step === 'reach' || joining?.step === 'cluster'
+    ? `The cluster has not taken its request yet. Check the agent at ${joining.peer}, and the network.`
+    : 'Approve it on another node: hivemind join-request list.'
+}
+
+/** What to do about the voters. Without a quorum, no command can add or remove one. */
+export function quorumRemedy ({ phase, quorum: { reachable, needed, voters } }: Status): string {
+  if (phase === 'joining') return 'This agent knows the voters and the leader once it has joined.'
+  if (reachable < needed) {
+    return 'See which voters this agent does not reach: hivemind cp peers. Start them, or repair the network if they ' +
+      'are up. If their disks are lost for good, stop this agent and run: hivemind recover plan DATA_DIRECTORY'
+  }
+  if (reachable < voters)
+    return 'Start the voters that are down: hivemind cp peers. Replace one that is lost: hivemind cp replace OLD NEW.'
+  return 'This agent reaches all voters, so wait a few seconds for the election, and run doctor again.'
+}

@@ -1,0 +1,428 @@
+/** `hivemind log`: appends to the replicated log, and reads, searches and exports its entries. */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import {
+  type AppendResult, type Client, isActor, isObject, type LogRow, type NewEvent, resourceIn, textsIn
+} from '@hivemind/api'
+import { EXIT, type ExitCode, HivemindError, parseJson } from '@hivemind/base'
+import { type Context, defineCommand, timeIn, usageError } from '@hivemind/command'
+import { jsonArgument, textLines } from '@hivemind/command/input'
+import {
+  ageText, errorFromProblem, fields, logPositionText, printable, reasonOf, reasonOption, resultOf, showReply,
+  terminalText, warnIfStale
+} from '@hivemind/command/output'
+import { rowText } from '../../terminal/log-text.ts'
+
+/** Events in one request. */
+const BATCH = 256
+const TRIES = 3
+
+export const logAppend = defineCommand({
+  name: 'log append',
+  about: 'Append a JSON event to the log, exactly once.',
+  details:
+    'With -, each line of stdin is an event: only the payload if you use --type, otherwise {"type": ..., "payload": ' +
+      '...}. Events keep their order. Exit code 10 means that some were rejected.',
+  examples: [
+    'hivemind log append --type user.created \'{"name":"ada"}\'',
+    'hivemind log append --type metric - < points.ndjson',
+    'hivemind log append --type deploy.done'
+  ],
+  operands: [{ name: 'JSON', about: 'Payload, or - to read lines from stdin. The default is null.', optional: true }],
+  options: {
+    type: { kind: 'text', value: 'NAME', about: 'Type of the event, such as user.created.' },
+    'dry-run': { kind: 'flag', about: 'Check all events, without appending any.' },
+    reason: reasonOption
+  },
+  async run ({ operands: [text], options: { type, reason, 'dry-run': dryRun } }, context) {
+    if (text === '-') return await appendLines(context, type, reason, dryRun)
+    if (type === undefined)
+      throw usageError('--type is missing', 'Example: --type user.created.')
+    const event = { type, payload: text === undefined ? null : jsonArgument(text, 'the payload', '{"name":"ada"}') }
+    const { eventJson } = await import('@hivemind/api')
+    eventJson(event.type, event.payload)
+    if (dryRun) return showChecked(context, 1)
+    const client = await context.client()
+    const [result] = await appendBatch(client, [event], randomBytes(12).toString('hex'), 1, reason)
+    if (result === undefined) throw new Error('the agent returned no result')
+    if (result.type === 'refused') throw new HivemindError(errorFromProblem(result.problem))
+    context.output.show({ kind: 'Appended', item: result, text: style => logPositionText(style, result) })
+    return EXIT.ok
+  }
+})
+
+function showChecked ({ output }: Context, events: number): ExitCode {
+  const text = (): string => `${events} valid events\n(dry run: nothing was changed)`
+  output.show({ kind: 'AppendChecked', item: { events }, text })
+  return EXIT.ok
+}
+
+async function appendLines (
+  context: Context, type: string | undefined, reason: string | undefined, dryRun: boolean
+): Promise<ExitCode> {
+  const { eventJson } = await import('@hivemind/api')
+  const session = randomBytes(12).toString('hex')
+  const count = { sent: 0, refused: 0 }
+  let batch: NewEvent[] = []
+  const flush = async (): Promise<void> => {
+    if (batch.length === 0) return
+    const results = dryRun ? [] : await appendBatch(await context.client(), batch, session, count.sent + 1, reason)
+    for (const result of results) {
+      if (result.type === 'refused') count.refused++
+      showResult(context, result)
+    }
+    count.sent += batch.length
+    batch = []
+  }
+  let line = 0
+  let unsent = 1
+  try {
+    for await (const text of textLines(context.io.stdin)) {
+      line++
+      if (text.trim() === '') continue
+      const event = eventOf(text, type, line, unsent)
+      checkLine(() => eventJson(event.type, event.payload), line, unsent)
+      batch.push(event)
+      if (batch.length === BATCH) {
+        await flush()
+        if (!dryRun) unsent = line + 1
+      }
+      if (context.io.stop.aborted) return EXIT.interrupted
+    }
+  } catch (cause) {
+    throw cause instanceof SyntaxError ? usageError(`cannot read stdin: ${cause.message}`, resumeHint(unsent)) : cause
+  }
+  await flush()
+  if (dryRun) return showChecked(context, count.sent)
+  if (count.refused > 0) return count.refused === count.sent ? EXIT.failure : EXIT.partial
+  return EXIT.ok
+}
+
+/** @param unsent - number of the first line that has not been appended */
+const resumeHint = (unsent: number): string => unsent === 1
+  ? 'No line was appended. Correct it and send all lines again.'
+  : `The lines before line ${unsent} were appended. Correct it and continue from line ${unsent}.`
+
+/** Name the line of an invalid event. */
+function checkLine (check: () => void, line: number, unsent: number): void {
+  try {
+    check()
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    throw new HivemindError({
+      ...error.details,
+      message: `line ${line} of stdin: ${error.message}`,
+      hint: resumeHint(unsent)
+    })
+  }
+}
+
+function eventOf (text: string, type: string | undefined, line: number, unsent: number): NewEvent {
+  let found: unknown
+  try {
+    found = parseJson(text, line)
+  } catch (cause) {
+    const hint = text.trim() === '[' ? 'Write the items of an array as lines, with: jq -c ".[]"' : resumeHint(unsent)
+    throw usageError(`line ${line} of stdin is not valid JSON: ${(cause as Error).message}`, hint)
+  }
+  if (type !== undefined) return { type, payload: found }
+  const event = found as Partial<NewEvent> | null
+  if (event === null || typeof event !== 'object' || typeof event.type !== 'string')
+    throw usageError(
+      `line ${line} of stdin has no type; expected {"type": ..., "payload": ...}`,
+      'To use the same type for all lines, add --type NAME.'
+    )
+  return { type: event.type, payload: event.payload ?? null }
+}
+
+/** Append events in order. Session and sequence make it safe to resend a batch whose response was lost. */
+async function appendBatch (
+  client: Client,
+  events: readonly NewEvent[],
+  session: string,
+  sequence: number,
+  reason: string | undefined
+): Promise<readonly AppendResult[]> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return (
+        await client.call('log-append', { body: { events: [...events], session, sequence, ...reasonOf(reason) } })
+      ).items
+    } catch (error) {
+      if (
+        !(error instanceof HivemindError) ||
+        error.details.changed !== 'unknown' ||
+        error.details.retry === 'no' ||
+        attempt === TRIES
+      )
+        throw error
+    }
+  }
+}
+
+function showResult (context: Context, result: AppendResult): void {
+  const { output, progress } = context
+  if (output.form !== 'table') output.write(`${JSON.stringify(result)}\n`)
+  else if (result.type === 'appended') output.write(`${logPositionText(output.style, result)}\n`)
+  else progress.error(errorFromProblem(result.problem))
+}
+
+export const logTail = defineCommand({
+  name: 'log tail',
+  about: 'Show the latest entries of the log.',
+  details:
+    'Entries come from the disk of this agent and may be out of date; --consistency linearizable asks the leader ' +
+      'first. With -f, the output continues without gaps or duplicates after a restart of the agent.',
+  examples: [
+    'hivemind log tail',
+    'hivemind log tail -f',
+    'hivemind log tail --from 100 -n 10',
+    'hivemind log tail -f -o ndjson | jq .type'
+  ],
+  operands: [],
+  options: {
+    follow: { kind: 'flag', short: 'f', about: 'Keep running and show new entries.' },
+    from: { kind: 'count', value: 'N', about: 'Start at index N.' },
+    number: {
+      kind: 'count',
+      short: 'n',
+      value: 'N',
+      default: '20',
+      about: 'Number of existing entries to show.'
+    },
+    type: { kind: 'text', value: 'NAME', about: 'Show only entries of this type.' },
+    consistency: {
+      kind: 'text',
+      value: 'C',
+      default: 'stale',
+      choices: ['stale', 'linearizable'],
+      about: 'stale reads from the disk of this agent; linearizable asks the leader first.'
+    }
+  },
+  async run ({ options }, context) {
+    const client = await context.client()
+    const { from, number, type, follow } = options
+    const range =
+      from === undefined ? { tail: Math.max(1, number) } : { from: Math.max(1, from), limit: Math.max(1, number) }
+    const page = await client.call('log-read', {
+      query: { ...range, consistency: options.consistency as 'stale', ...(type === undefined ? {} : { type }) }
+    })
+    const items = number === 0 ? [] : page.items
+    if (context.output.form === 'json' && !follow) context.output.show(resultOf({ ...page, items }, () => ''))
+    else for (const row of items) writeRow(context, row)
+    warnIfStale(context, page.meta)
+    return follow ? await followRows(context, client, page.page.next, type) : EXIT.ok
+  }
+})
+
+/** Show new entries until Ctrl-C. */
+async function followRows (
+  context: Context,
+  client: Client,
+  from: number,
+  type: string | undefined
+): Promise<ExitCode> {
+  for await (const row of client.log.follow({ from, signal: context.io.stop })) {
+    if (type === undefined || row.type === type) writeRow(context, row)
+  }
+  return EXIT.ok
+}
+
+function writeRow ({ output }: Context, row: Parameters<typeof rowText>[0]): void {
+  output.write(`${output.form === 'table' ? rowText(row, output.style) : JSON.stringify(row)}\n`)
+}
+
+export const logShow = defineCommand({
+  name: 'log show',
+  about: 'Show an entry of the log.',
+  examples: ['hivemind log show 812', 'hivemind log show 812 --consistency stale'],
+  operands: [{ name: 'N', about: 'Index of the entry.' }],
+  options: {
+    consistency: {
+      kind: 'text',
+      value: 'C',
+      default: 'linearizable',
+      choices: ['stale', 'linearizable'],
+      about: 'linearizable asks the leader first; stale reads from the disk of this agent, even without a quorum.'
+    }
+  },
+  async run ({ operands: [text = ''], options }, context) {
+    if (!/^[1-9]\d{0,14}$/.test(text)) throw usageError(`the index must be a whole number, at least 1; found "${text}"`)
+    const client = await context.client()
+    const reply = await client.call('log-show', {
+      params: { index: Number(text) },
+      query: { consistency: options.consistency as 'stale' }
+    })
+    const row = reply.item
+    showReply(context, reply, style =>
+      fields(style, [
+        ['index', String(row.index)],
+        ['term', String(row.term)],
+        ['epoch', String(row.epoch)],
+        ['kind', row.kind],
+        ['type', printable(row.type)],
+        ['at', ageText(style, row.at)],
+        ['actor', printable(row.actor ?? '-')],
+        ['txid', row.txid ?? '-'],
+        ...row.cause === undefined ? [] : [['cause', printable(row.cause)] as const],
+        ['reason', printable(row.reason) || '-'],
+        ['hash', row.hash],
+        ['payload', row.payload === undefined ? '-' : JSON.stringify(row.payload, null, 2)]
+      ])
+    )
+    return EXIT.ok
+  }
+})
+
+const PAGE = 1_000
+/** Leaders' clocks may differ, so the times of the log are not quite in order. */
+const CLOCKS_MS = 60_000
+
+export const logSearch = defineCommand({
+  name: 'log search',
+  about: 'Find entries of the log by time, by who wrote them, and by what they are about.',
+  details: 'Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. An actor is one such as person:ann, ' +
+    'which finds only that name, or any other part, such as ann or @px-1. ' +
+    'An object is the name or ID of a node, a resource, a role or anything else. Entries come from ' +
+    'the disk of this agent. Refused calls and uses of secrets are in the audit log of each node instead.',
+  examples: [
+    'hivemind log search --since 2h', 'hivemind log search --actor person:ann --since 7d',
+    'hivemind log search --object px-1 --since 2026-12-01T00:00:00Z -o json'
+  ],
+  operands: [],
+  options: {
+    since: { kind: 'text', value: 'TIME', default: '24h', about: 'Start of the time.' },
+    until: { kind: 'text', value: 'TIME', about: 'End of the time. The default is now.' },
+    actor: { kind: 'text', value: 'NAME', about: 'Who wrote it.' },
+    object: { kind: 'text', value: 'NAME', about: 'What it is about.' },
+    number: { kind: 'count', short: 'n', value: 'N', default: '100', minimum: 1, about: 'Show at most the latest N.' }
+  },
+  async run ({ options: { since, until, actor = '', object = '', number } }, context) {
+    const client = await context.client()
+    const [from, to] = [timeIn('--since', since), until === undefined ? Date.now() : timeIn('--until', until)]
+    const range = {
+      from: await indexAt(client, from - CLOCKS_MS, 'low'),
+      through: await indexAt(client, to + CLOCKS_MS, 'high')
+    }
+    const isInTime = ({ at }: LogRow): boolean => at !== null && Date.parse(at) >= from && Date.parse(at) <= to
+    const search = { ...range, actor, object, number, isInTime }
+    const items = actor === '' && object === ''
+      ? await scan(context, search)
+      : await lookUp(context, search).catch(async (error: unknown) => {
+        // Agents before 0.1.2 have no index.
+        if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
+        return await scan(context, search)
+      })
+    context.progress.clear()
+    if (context.io.stop.aborted) return EXIT.interrupted
+    const { meta } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
+    context.output.show(resultOf({ kind: 'LogRowList', items, meta }, style => items.length === 0
+      ? 'no such entries'
+      : items.map(row => rowText({ ...row, type: headOf(row) }, style)).join('\n')))
+    return EXIT.ok
+  }
+})
+
+interface Search {
+  readonly from: number
+  readonly through: number
+  readonly actor: string
+  /** Empty for any. */
+  readonly object: string
+  readonly number: number
+  readonly isInTime: (row: LogRow) => boolean
+}
+type Match = LogRow & { readonly object?: string | undefined }
+
+const readPage = (client: Client, from: number, limit: number) =>
+  client.call('log-read', { query: { from, limit, consistency: 'stale' } })
+
+/** An index at most a page below or above the entries of a time, found by bisection, since a log may have millions. */
+async function indexAt (client: Client, time: number, side: 'low' | 'high'): Promise<number> {
+  const { page: { first, end } } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
+  let [low, high] = [first, Math.max(first, end)]
+  while (high - low > PAGE) {
+    const middle = Math.floor((low + high) / 2)
+    const at = (await readPage(client, middle, 10)).items.find(row => row.at !== null)?.at
+    if (at == null ? side === 'high' : Date.parse(at) < time) low = middle
+    else high = middle
+  }
+  return side === 'low' ? low : high
+}
+
+/** Search with the index of the agent, from the end. */
+async function lookUp ({ client, io, progress }: Context, { number, isInTime, ...search }: Search): Promise<Match[]> {
+  const found: Match[] = []
+  let query = { ...search, ids: '', limit: Math.min(Math.max(number, 100), PAGE) }
+  while (!io.stop.aborted) {
+    const { items, page: { next, ids } } = await (await client()).call('log-search', { query })
+    found.push(...items.filter(isInTime))
+    if (next === null || found.length >= number) break
+    progress.step(`searching the log, ${next - search.from + 1} entries to go`)
+    query = { ...query, through: next, ids }
+  }
+  return found.slice(0, number).reverse()
+}
+
+/** Read all entries. */
+async function scan (context: Context, { from, through, actor, object, number, isInTime }: Search): Promise<Match[]> {
+  const client = await context.client()
+  const names = object === '' ? null : await namesOf(client, object)
+  const found: Match[] = []
+  for (let next = from; next <= through && !context.io.stop.aborted;) {
+    const { items, page } = await readPage(client, next, PAGE)
+    for (const row of items) {
+      // A resource that was removed since is known only from the entries that created or changed it.
+      const resource = resourceIn(row.type, row.payload)
+      if (resource !== null && isObject(resource, object)) names?.add(resource.id)
+      const isAbout = names === null || textsIn(row.payload).some(text => names.has(text))
+      if (isAbout && isInTime(row) && isActor(row.actor ?? '', actor)) found.push(row)
+      if (found.length > number) found.shift()
+    }
+    if (items.length === 0) break
+    next = page.next
+  }
+  return found
+}
+
+/** An object and its IDs: entries name some things by their ID. */
+async function namesOf (client: Client, object: string): Promise<Set<string>> {
+  const [members, { item: { tombstones } }, { items: resources }] =
+    await Promise.all([client.members(), client.call('debug-state'), client.call('resource-list')])
+  const nodes = [...members, ...tombstones].filter(({ name }) => name === object)
+  return new Set([object, ...[...nodes, ...resources.filter(one => isObject(one, object))].map(({ id }) => id)])
+}
+
+/** What a role wrote is shown by its own type, with the name of its resource. The reason is never cut off. */
+function headOf ({ actor, type, payload, object, reason }: Match): string {
+  const written = type === 'role-wrote' ? String(Object(Object(payload).fact).type) : type
+  const why = reason ? [`(reason: ${reason})`] : []
+  return [actor ?? '-', written, ...object === undefined ? [] : [object], ...why].join('  ')
+}
+
+export const logExport = defineCommand({
+  name: 'log export',
+  about: 'Export the log as NDJSON.',
+  details: 'Entries come from the disk of this agent, with or without a quorum. The hash of each entry covers all ' +
+    'entries before it: two nodes with the same last line have the same log.',
+  examples: ['hivemind log export > log.ndjson', 'hivemind log export --from 500 | jq -r .hash'],
+  operands: [],
+  options: { from: { kind: 'count', value: 'N', about: 'Start at index N. The default is the first entry on disk.' } },
+  async run ({ options: { from } }, context) {
+    const client = await context.client()
+    const { stdout, stop } = context.io
+    let rows = 0
+    for await (const row of client.log.export({
+      ...(from === undefined ? {} : { from: Math.max(1, from) }),
+      signal: stop
+    })) {
+      // Wait for a slow reader, such as a pager, instead of buffering the log in memory.
+      const isFull = stdout.write(terminalText(`${JSON.stringify(row)}\n`)) === false
+      if (isFull) await once(stdout as NodeJS.WritableStream, 'drain')
+      rows++
+    }
+    const isRedirected = context.progress.style.width !== null && context.output.style.width === null
+    if (isRedirected) context.progress.hint(`${rows} entries`)
+    return stop.aborted ? EXIT.interrupted : EXIT.ok
+  }
+})

@@ -1,0 +1,139 @@
+/** `hivemind problems`: lists what is wrong in the cluster, and mutes a problem for a time. */
+import { type ClusterProblem, errorOf } from '@hivemind/api'
+import { INCOMPLETE, verdictOf } from '@hivemind/api/health'
+import { didYouMean, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { defineCommand, timeIn, usageError } from '@hivemind/command'
+import { endedText, problemsText, reasonText } from '@hivemind/command/health'
+import {
+  formatDuration, printable, reasonOf, reasonOption, resultOf, showOrWatch, showWritten, type Style
+} from '@hivemind/command/output'
+
+export const problems = defineCommand({
+  name: 'problems',
+  about: 'List all that is wrong in the cluster, with the cause and what to do.',
+  details: 'critical: users are affected. warning: they will be. info: worth knowing, and the cluster is healthy. A ' +
+    'problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 also ' +
+    'with problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use hivemind-lite ' +
+    'health.',
+  examples: ['hivemind problems', 'hivemind problems --since 12h', 'hivemind problems -w', 'hivemind problems -o json'],
+  operands: [],
+  options: {
+    since: {
+      kind: 'text', value: 'TIME',
+      about: 'Also list the problems that have ended since then: an age such as 12h, or a time. They are kept 30 days.'
+    }
+  },
+  watches: true,
+  async run ({ options }, context) {
+    const since = options.since === undefined ? null : new Date(Math.max(0, timeIn('--since', options.since))).toJSON()
+    const client = await context.client()
+    let exit: ExitCode = EXIT.ok
+    return await showOrWatch(
+      context,
+      async () => {
+        const [reply, status] = await Promise.all([
+          client.call('problem-list').catch(explainOldAgent('0.1.2', 'knows no problems')), client.call('status')
+        ])
+        const past = since === null ? null : await client.call('problem-history', { query: { since } })
+          .catch(explainOldAgent('0.1.3', 'keeps no history of problems'))
+        const { items } = reply
+        const complete = reply.complete && past?.complete !== false
+        exit = complete ? EXIT.ok : EXIT.degraded
+        const verdict = verdictOf(status.item, status.meta)
+        const unlisted = verdict.reasons.filter(({ rule, listed }) => !listed && rule !== 'incomplete')
+        const presentText = (style: Style): string => [
+          problemsText(items, style), ...unlisted.map(reason => reasonText(reason, style)), complete ? '' : INCOMPLETE
+        ].filter(text => text !== '').join('\n') || 'no problems'
+        const shown = resultOf(reply, style => since === null || past?.complete !== true
+          ? presentText(style)
+          : `${endedText(past.items, since, style)}\n\nNow:\n${presentText(style)}`)
+        return { ...shown, more: { complete, verdict, ...past !== null && { ended: past.items } } }
+      },
+      () => exit
+    )
+  }
+})
+
+const explainOldAgent = (release: string, lack: string) => (error: unknown): never => {
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
+  const hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.'
+  throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })
+}
+
+const objectOperand = { name: 'OBJECT', about: 'What the problem is about, as hivemind problems shows it.' } as const
+const choiceOptions = {
+  type: { kind: 'text', value: 'TYPE', about: 'Type of the problem, if the object has several.' },
+  role: { kind: 'text', value: 'ROLE', about: 'Role that reports it, if several report that type.' }
+} as const
+
+export const problemsMute = defineCommand({
+  name: 'problems mute',
+  about: 'Mute a problem for a time, so that it sends no notice and fails no health check.',
+  details: 'The problem stays listed, as info, and so do the warnings that follow from it. It counts again when the ' +
+    'time is up, when it gets worse or more nodes report it, and when it returns after it has ended. Repeat the ' +
+    'command to extend the time. Problems of security and backups need an admin, and others an operator.',
+  examples: [
+    'hivemind problems mute node/d --for 7d --reason "away for repair"',
+    'hivemind problems mute route/shop --type server-errors --reason "load test"'
+  ],
+  operands: [objectOperand],
+  options: {
+    ...choiceOptions,
+    for: { kind: 'duration', value: 'TIME', default: '2h', minimum: 1_000, about: 'How long it lasts, up to 365d.' },
+    reason: { ...reasonOption, about: 'Reason, shown with the problem. It is required.' }
+  },
+  async run ({ operands: [text = ''], options }, context) {
+    const { reason = '' } = options
+    if (reason.trim() === '') throw usageError('--reason is missing', 'Tell others why the problem can wait.')
+    const client = await context.client()
+    const { role, type, object, severity } = selectProblem((await client.call('problem-list')).items, text, options, 'problem')
+    const forMs = Math.round(options.for)
+    const reply = await client.call('problem-mute', { body: { role, type, object, forMs, reason } })
+    showWritten(context, reply, `muted ${type} of ${printable(object)}, for at most ${formatDuration(forMs)}`)
+    if (role === '' && type === 'unreachable' && severity === 'critical')
+      context.progress.hint('(health checks still warn that the quorum lacks a voter)')
+    return EXIT.ok
+  }
+})
+
+export const problemsUnmute = defineCommand({
+  name: 'problems unmute',
+  about: 'Let a muted problem count again.',
+  examples: ['hivemind problems unmute node/d'],
+  operands: [objectOperand],
+  options: { ...choiceOptions, reason: reasonOption },
+  async run ({ operands: [text = ''], options }, context) {
+    const client = await context.client()
+    const all = (await client.call('problem-list')).items.filter(({ muted }) => muted !== undefined)
+    const { role, type, object, muted, causedBy } = selectProblem(all, text, options, 'muted problem')
+    if (muted?.by === 'drain')
+      throw usageError(`${object} is muted because ${muted.reason}`, 'End the drain: hivemind node drain NODE --undo.')
+    if (muted?.by === 'cause')
+      throw usageError(
+        `${object} is muted with its cause`,
+        `Unmute that: hivemind problems unmute ${causedBy?.object}.`
+      )
+    const reply = await client.call('problem-unmute', { body: { role, type, object, ...reasonOf(options.reason) } })
+    showWritten(context, reply, `${printable(type)} of ${printable(object)} counts again`)
+    return EXIT.ok
+  }
+})
+
+/** The only one that the command line names. @throws {HivemindError} HIVE_NOT_FOUND, HIVE_CLI_USAGE */
+function selectProblem (
+  all: readonly ClusterProblem[], object: string,
+  wanted: { readonly type: string | undefined, readonly role: string | undefined }, noun: string
+): ClusterProblem {
+  const ofObject = all.filter(one => one.object === object)
+  const named = ofObject.filter(({ type, role }) => type === (wanted.type ?? type) && role === (wanted.role ?? role))
+  // A node that is down also has the problems that roles report about it. Its absence is the one that is meant.
+  const [found, ...others] = named.length > 1 ? named.filter(({ causedBy }) => causedBy?.object !== object) : named
+  if (found !== undefined && others.length === 0) return found
+  const choices = ofObject.map(({ type, role }) => `--type ${type} --role ${role === '' ? '""' : role}`).join(', or ')
+  if (found !== undefined) throw usageError(`${object} has several ${noun}s`, `Choose one: ${choices}.`)
+  throw new HivemindError(ofObject.length > 0
+    ? errorOf('HIVE_NOT_FOUND', `${object} has no such ${noun}`, { hint: `Choose one: ${choices}.` })
+    : errorOf('HIVE_NOT_FOUND', `there is no ${noun} of "${object}"${didYouMean(object, all.map(one => one.object))}`, {
+      hint: 'List them: hivemind problems.'
+    }))
+}

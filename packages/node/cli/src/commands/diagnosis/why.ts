@@ -1,0 +1,65 @@
+/** `hivemind why`: asks the agent what is wrong with an object, and how the object came to its state. */
+import type { Client, Explanation, Reply } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Context, defineCommand } from '@hivemind/command'
+import type { WhyExtension } from '@hivemind/command/clients'
+import { type Answer, explanationsText, localZone } from '@hivemind/command/health'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
+import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
+
+export const why = defineCommand({
+  name: 'why',
+  about: 'Tell what is wrong with a route, application, node, role or anything else, and how it came to its state.',
+  details: 'It begins with the problems of the object and of all that it depends on, the deepest cause first. Then ' +
+    'it follows the latest changes back to a person or a measurement, also for what was removed, and lists the ' +
+    'problems that have ended within a day. A name that several objects have ' +
+    'shows them all. It reads the log of this agent, and needs no quorum. "hivemind log show" shows an entry, ' +
+    '"hivemind log search --object" all of them, and "hivemind member why" the evidence that a node is unreachable.',
+  examples: [
+    'hivemind why shop.example.com', 'hivemind why app/shop', 'hivemind why role/nginx', 'hivemind why node/b -o json'
+  ],
+  operands: [{ name: 'OBJECT', about: 'NAME, KIND/NAME, node/NAME, an ID, or the host and path of a route.' }],
+  options: {},
+  watches: true,
+  async run ({ operands: [object = ''] }, context) {
+    const client = await context.client()
+    const extensions = await ROLE_CLIENTS.extensionsOf('why')
+    const names = [object, ...extensions.flatMap(({ objectNames }) => objectNames?.(object) ?? [])]
+    return await showOrWatch(context, async () => {
+      const reply = await askWhy(client, names).catch(explainOldAgent)
+      const items = await Promise.all(reply.items.map(async one => await withLoggedErrors(context, one, extensions)))
+      return resultOf({ ...reply, items }, style => explanationsText(items, style))
+    })
+  }
+})
+
+/** Add the lines of logs with which the client of a role can explain a failure. */
+async function withLoggedErrors (
+  context: Context, explanation: Explanation, extensions: readonly WhyExtension[]
+): Promise<Answer> {
+  for (const { loggedErrors } of extensions) {
+    const logged = await loggedErrors?.(context, explanation)
+    if (logged !== undefined) return { ...explanation, logged }
+  }
+  return explanation
+}
+
+/** @throws the error for the first name, if none is known */
+async function askWhy (client: Client, names: readonly string[]): Promise<Reply<'why'>> {
+  let unknown: unknown
+  for (const object of names) {
+    try {
+      return await client.call('why', { query: { object, zone: localZone() } })
+    } catch (error) {
+      if (!(error instanceof HivemindError) || error.code !== 'HIVE_NOT_FOUND') throw error
+      unknown ??= error
+    }
+  }
+  throw unknown
+}
+
+function explainOldAgent (error: unknown): never {
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
+  const hint = 'Ask a node that is upgraded, or use: hivemind log search --object NAME.'
+  throw new HivemindError({ ...error.details, message: 'this agent is older than 0.1.2, and cannot tell why', hint })
+}

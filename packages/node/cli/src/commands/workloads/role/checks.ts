@@ -1,0 +1,161 @@
+/** Health checks of a role for `hivemind role doctor`. */
+import type { ClusterProblem, Reply, Role, RoleNode, Status } from '@hivemind/api'
+import { formatSize, HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import { causeText, type Check, check, type Row } from '@hivemind/command/health'
+import { formatDuration } from '@hivemind/command/output'
+import { look } from '@hivemind/command/roles'
+
+export type Examined = Reply<'role-describe'>['item'] | HivemindError
+
+/** Warn at three quarters of the memory limit. */
+const RSS_WARNING_BYTES = 384 * 1024 * 1024
+
+/** Most roles finish in seconds. */
+const RECONCILE_WARNING_MS = 60_000
+
+/** @param holder - the process to check instead of the one on this node */
+export const roleChecks = (role: Role, examined: Examined, status: Status, holder: RoleNode | null): Check[] =>
+  [
+    ...codeChecks(role, examined), ...kindChecks(role), ...holderChecks(role), degradedCheck(role, status),
+    ...holder === null ? processChecks(role) : holderProcessChecks(role, holder)
+  ].map(row => check('local', row))
+
+const VERDICTS = { critical: 'failing', warning: 'warning', info: 'ok' } as const
+
+export const problemCheck = (problem: ClusterProblem): Check =>
+  check('cluster', [problem.object, VERDICTS[problem.severity], causeText(problem), problem.remedy])
+
+/** Whether the schemas of its resource kinds match its code; an aborted update may leave others. */
+const kindChecks = ({ kinds }: Role): Row[] => kinds.length === 0 ? [] : [[
+  'kinds', kinds.every(({ alike }) => alike) ? 'ok' : 'warning',
+  kinds.map(({ name, alike }) => alike ? name : `the schema of ${name} differs`).join(', '),
+  'Compare it with: hivemind kind show KIND. Change resources that do not match, then enable the role again.'
+]]
+
+/** The code on this node: manifest, handshake, settings and version. */
+function codeChecks (role: Role, examined: Examined): Row[] {
+  if ('code' in examined) return [['code', 'failing', `${examined.code}: ${examined.message}`, examined.hint]]
+  const { name, version, fits, differs, undeclared } = examined
+  return [
+    ['code', 'ok', `${role.source.at} works with this agent and accepts its settings`],
+    [
+      'version', fits ? 'ok' : 'failing', `installed: ${name} ${version}; enabled: ${role.name} ${role.version}`,
+      `Install the same major version, at least as new; or roll this one out with: hivemind role update ${role.name}.`
+    ],
+    [
+      'manifest', differs.length === 0 ? 'ok' : 'warning',
+      differs.length === 0
+        ? 'matches the enabled version'
+        : `differs from the enabled version: ${differs.join(', ')}`,
+      `Update it with: hivemind role update ${role.name}.`
+    ],
+    ...undeclared === undefined ? [] : [permissionCheck(undeclared)]
+  ]
+}
+
+export const undeclaredText = (undeclared: readonly string[]): string =>
+  `no permission is declared for ${undeclared.join(', ')}: any node may send such an ask, any operator run an action`
+export const DECLARE = "Give each one needs: 'operator', or 'admin' if it runs a program or reads a path."
+
+const permissionCheck = (undeclared: readonly string[]): Row => undeclared.length === 0
+  ? ['permissions', 'ok', 'all asks and actions say who may use them']
+  : ['permissions', 'warning', undeclaredText(undeclared), DECLARE]
+
+/** Required capabilities, holders, and a running update. */
+function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, update }: Role): Row[] {
+  const away = holding.filter(({ reachable }) => !reachable).map(one => one.name)
+  const rows: Row[] = [
+    [
+      'requires', unmet.length === 0 ? 'ok' : 'failing',
+      unmet.length === 0 ? requires.join(', ') || 'nothing' : `no node provides ${unmet.join(', ')}`,
+      'Enable a role with that capability, or start the nodes that hold one: hivemind role list.'
+    ],
+    [
+      'holders', holdingCount === 0 ? 'failing' : away.length > 0 || holdingCount < holders ? 'warning' : 'ok',
+      `${holdingCount}${holders === 0 ? '' : ` of ${holders}`} reachable` +
+        (away.length === 0 ? '' : `; unreachable: ${away.join(', ')}`),
+      `Start the unreachable nodes, or allow others to run it: hivemind role update ${name} --on NAMES.`
+    ]
+  ]
+  if (update === null) return rows
+  const { failed, version } = update
+  return [...rows, [
+    'update', failed === null ? 'ok' : 'failing',
+    `update to ${version} ${failed === null ? 'in progress' : `stopped at ${failed.member}: ${failed.problem}`}`,
+    `Fix the problem and run hivemind role update ${name} --resume; or return to the old version with --abort.`
+  ]]
+}
+
+/** Whether the role behaves as declared without a quorum. */
+function degradedCheck ({ name, degraded, here }: Role, status: Status): Row {
+  const declared = degraded === 'stop' ? 'stops without a quorum' : 'continues without a quorum'
+  if (!status.degraded || here === null) return ['degraded', 'ok', declared]
+  const works = here.state === 'ready' || here.state === 'working'
+  const kept = degraded === 'stop' ? !works : here.state !== 'suspended'
+  const remedy = `The agent kills it if it does not react. Check its process with: hivemind role show ${name}`
+  return ['degraded', kept ? 'ok' : 'failing', `${declared}; there is no quorum, and it is ${here.state}`, remedy]
+}
+
+function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): Row[] {
+  if (here === null)
+    return [['here', 'failing', `on ${node}: ${problem ?? 'it does not run'}`, `Run hivemind doctor on ${node}.`]]
+  return processChecks({ ...role, here }).map(([name, verdict, found, ...rest]) => [
+    name,
+    verdict,
+    `on ${node}: ${found}`,
+    ...rest
+  ])
+}
+
+export const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
+  state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
+
+/** The process on one node. */
+function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): Row[] {
+  if (here === null) return [['here', 'ok', 'not running on this node']]
+  const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs } = here
+  return [
+    [
+      'here', isFailing(here) ? 'failing' : 'ok', `${state}${problem === '' ? '' : `: ${problem}`}`,
+      'Fix its code or settings. The agent retries by itself, or immediately when you enable the role again.'
+    ],
+    [
+      'reconcile', reconcilingMs > RECONCILE_WARNING_MS ? 'failing' : 'ok',
+      reconcilingMs === 0 ? 'finished' : `running for ${formatDuration(reconcilingMs)}`,
+      'It may never return, and until then no change reaches the role. Give each call in reconcile a time limit.'
+    ],
+    [
+      'crashes', crashes === 0 ? 'ok' : crashes < 3 ? 'warning' : 'failing',
+      crashes === 0
+        ? 'none recently'
+        : `${crashes}; the last: ${lastEnd}${words.length === 0 ? '' : `; last output: ${words.at(-1)}`}`,
+      `All its output is in agent.log. For the last lines: hivemind role logs ${name}`
+    ],
+    [
+      'memory', rssBytes > RSS_WARNING_BYTES ? 'warning' : 'ok', formatSize(rssBytes),
+      'The agent kills it at 512 MiB. Look for a memory leak.'
+    ]
+  ]
+}
+
+/** The process on a holder that fails, or else on any if this node holds none. */
+export async function holderOf (context: Context, { name, here, holding }: Role): Promise<RoleNode | null> {
+  const names = holding.filter(({ reachable }) => reachable).map(one => one.name)
+  const isHere = here !== null && here.fence !== null
+  if (names.length === 0 || (isHere && (names.length === 1 || isFailing(here)))) return null
+  const { nodes } = await look(await context.client(), name)
+  const holders = (nodes ?? []).filter(({ node }) => names.includes(node))
+  return holders.find(one => one.here !== null && isFailing(one.here)) ?? (isHere ? null : holders[0] ?? null)
+}
+
+/** The role's description by its own code. An error is a finding, too. */
+export async function describeCode (context: Context, name: string): Promise<Examined> {
+  try {
+    const client = await context.client()
+    return (await client.call('role-describe', { params: { name }, body: {} })).item
+  } catch (error) {
+    if (error instanceof HivemindError) return error
+    throw error
+  }
+}

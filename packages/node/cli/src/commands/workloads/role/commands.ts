@@ -1,0 +1,458 @@
+/** `hivemind role`: enables, updates, inspects and asks roles, and helps to write a new one. */
+import { resolve } from 'node:path'
+import type { Client, Role, RoleNode } from '@hivemind/api'
+import { EXIT, HivemindError } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { defineCommand, usageError } from '@hivemind/command'
+import { checksText } from '@hivemind/command/health'
+import { confirm, parseJsonObject, selectorOption, splitWords } from '@hivemind/command/input'
+import {
+  checkOption, dryRunOf, formatDuration, printable, reasonOf, reasonOption, renderTable, resultOf, showOrWatch,
+  showWritten, yesOption
+} from '@hivemind/command/output'
+import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
+import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
+import { distributeSource, ignorePermissionsOption, inPlaceOption } from '../../../roles/source.ts'
+import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
+import { setOption, settingsOf, writeSettings } from './settings.ts'
+import { countText, hereText, holdersText, nodesText, roleText } from './text.ts'
+import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
+import { changeNodes, confirmAgain, decide, isInPlace, nextSource, previousOf } from './update.ts'
+
+export const roleList = defineCommand({
+  name: 'role list',
+  about: 'List enabled roles, their holders, and their state on this node.',
+  details: 'HELD counts reachable holders. UNMET lists required capabilities that no node provides. HERE and REPORT ' +
+    'show the role on this node.',
+  examples: ['hivemind role list', 'hivemind role list -w'],
+  operands: [],
+  options: {},
+  watches: true,
+  async run (_given, context) {
+    const client = await context.client()
+    return await showOrWatch(context, async () => {
+      const reply = await client.call('role-list')
+      return resultOf(reply, style =>
+        renderTable(
+          {
+            columns: [
+              { title: 'ROLE' },
+              { title: 'VERSION' },
+              { title: 'HOLDERS' },
+              { title: 'HELD', right: true },
+              { title: 'BY', cut: true },
+              { title: 'UNMET' },
+              { title: 'HERE' },
+              { title: 'REPORT', cut: true }
+            ],
+            rows: reply.items.map(role => [
+              role.name,
+              role.version,
+              holdersText(role),
+              countText(role),
+              role.holding.map(({ name }) => name).join(',') || '-',
+              { text: role.unmet.join(',') || '-', paint: role.unmet.length > 0 ? 'red' : null },
+              hereText(role.here),
+              role.here?.problem || role.here?.report || '-'
+            ]),
+            empty: 'no roles; create one with: hivemind role scaffold NAME'
+          },
+          style
+        )
+      )
+    })
+  }
+})
+
+export const roleShow = defineCommand({
+  name: 'role show',
+  about: 'Show a role, its holders, and its processes on all nodes.',
+  details: 'Errors of its code have the file and line. With --on, it shows more about the process on that node.',
+  examples: ['hivemind role show pages', 'hivemind role show pages --on b', 'hivemind role show pages -w'],
+  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
+  options: { on: { kind: 'text', value: 'NODE', about: 'Show the process on this node.' } },
+  watches: true,
+  async run ({ operands: [name = ''], options: { on } }, context) {
+    const client = await context.client()
+    return await showOrWatch(context, async () => {
+      const reply = await client.call('role-show', { params: { name } })
+      if (on !== undefined) {
+        const { items: [there] } = await client.call('role-nodes', { params: { name }, query: { on } })
+        const item = { ...reply.item, here: there?.here ?? null }
+        return resultOf({ ...reply, item }, style => roleText(style, item, on))
+      }
+      const others = context.output.form === 'table' ? await nodesOf(client, reply.item) : []
+      return resultOf(reply, style => [roleText(style, reply.item), ...nodesText(style, others)].join('\n'))
+    })
+  }
+})
+
+/** Its processes on other nodes. An agent of an earlier release does not know them. */
+async function nodesOf (client: Client, { name, holding, here }: Role): Promise<readonly RoleNode[]> {
+  if (holding.length === 0 || (holding.length === 1 && here !== null)) return []
+  try {
+    return (await client.call('role-nodes', { params: { name } })).items
+  } catch (error) {
+    if (error instanceof HivemindError) return []
+    throw error
+  }
+}
+
+const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ companion }) => companion === name))
+  .map(({ name }) => name).join(', ')
+
+export const roleEnable = defineCommand({
+  name: 'role enable',
+  about: 'Enable a role, or change its settings, nodes or version.',
+  details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
+    'yet, or a secret is missing, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
+    'single ones, or only the nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
+    'need it. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
+    'agent that runs as root and an account that can read the code. Where that fails, the agent tries again every ' +
+    'ten seconds; see hivemind role doctor. Settings that cannot work are refused. A node that cannot use new ' +
+    'settings, for example because a file is missing there, keeps the last ones.',
+  examples: [
+    'hivemind role enable ./pages --on b,c',
+    'hivemind role enable /opt/roles/pages --config \'{"directory":"/var/www"}\'',
+    'hivemind role enable ./pages --in-place',
+    'hivemind role enable hivemind-role-pages -l zone=ams',
+    'hivemind role enable /opt/roles/pages --user www-data',
+    'hivemind role enable dns --on d,e --set zone=hive.internal'
+  ],
+  operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, or the name of a package.` }],
+  options: {
+    on: {
+      kind: 'text', value: 'NAMES', repeats: ',',
+      about: 'Nodes that may run it, separated by commas. The default is all nodes.'
+    },
+    selector: { ...selectorOption, about: 'Nodes with these tags may run it, also those that join or get them later. With --on, ' +
+        'of those nodes the ones that have the tags now.' },
+    user: {
+      kind: 'text', value: 'USER',
+      about: 'Account to run as. The default is the account of the agent.'
+    },
+    config: { kind: 'text', short: 'c', value: 'JSON', about: 'Settings: a JSON object, or @FILE.' },
+    set: setOption,
+    wait: { kind: 'duration', value: 'TIME', default: '2m', about: 'Maximum time to wait until the role is ready.' },
+    detach: { kind: 'flag', about: 'Return without waiting.' },
+    'in-place': inPlaceOption,
+    'ignore-permissions': ignorePermissionsOption,
+    'dry-run': checkOption,
+    reason: reasonOption,
+    yes: yesOption
+  },
+  async run ({ operands: [text = ''], options }, context) {
+    const { on, selector = '', user, reason, 'dry-run': dryRun } = options
+    const members = splitWords(on ?? '')
+    const client = await context.client()
+    const source = await distributeSource(context, client, text, options, dryRun)
+    const config = settingsOf(options, source)
+    const { items: enabled } = await client.call('role-list', {})
+    const before = (name: string): Role | undefined => enabled.find(role => role.name === name)
+    const body = { source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config } }
+    const losses = (name: string): string[] =>
+      enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
+    const reply = await writeSettings(context, options, name => before(name)?.config, async isTried =>
+      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }), losses)
+    const { role } = reply.item
+    showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
+    if (role.companion !== undefined)
+      context.progress.hint(`(with the role ${role.companion}, which it needs)`)
+    for (const kind of role.adopts ?? [])
+      context.progress.hint(`(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
+        'its resources stay)')
+    for (const loss of losses(role.name)) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${loss}`)
+    if (dryRun) return EXIT.ok
+    if (selector !== '' && members.length === 0 && role.selector === undefined)
+      context.progress.hint('(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
+        'others. Enable it again after hivemind upgrade status shows none.)')
+    if (options.detach) return EXIT.ok
+    const code = await awaitReady(context, role, options.wait)
+    if (code !== EXIT.ok || role.companion === undefined) return code
+    return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
+  }
+})
+
+export const roleDisable = defineCommand({
+  name: 'role disable',
+  about: 'Disable a role on all nodes or on one. Its process stops; its side effects remain.',
+  details: 'Disabled on all nodes, a role loses its settings. To use them again, save them first: hivemind role show ' +
+    'NAME -o json | jq .item.config. Disabling it on one node cancels a running update.',
+  examples: ['hivemind role disable pages', 'hivemind role disable pages --on b --yes'],
+  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
+  options: {
+    on: { kind: 'text', value: 'NAME', about: 'Disable it on this node only. Another node may take over.' },
+    reason: reasonOption,
+    yes: yesOption
+  },
+  async run ({ operands: [name = ''], options: { on, reason, yes } }, context) {
+    const client = await context.client()
+    const role = (await client.call('role-list', {})).items.find(one => one.name === name)
+    const losses = role === undefined ? [] : lostByDisabling(role, on)
+    const action = `disable role ${name} ${on === undefined ? 'on all nodes' : `on ${on}`}`
+    await confirm(context, yes, name, [action, ...losses].join(', and '))
+    for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
+    const reply = await client.call('role-disable', { params: { name }, query: { member: on, ...reasonOf(reason) } })
+    showWritten(context, reply, `disabled ${name}${on === undefined ? '' : ` on ${on}`}`)
+    return EXIT.ok
+  }
+})
+
+export const roleUpdate = defineCommand({
+  name: 'role update',
+  about: 'Update a role on one node at a time, change its nodes, or show the progress of its update.',
+  details: 'The agent first validates the new code and its settings. Then each holder replaces its process, and the ' +
+    'next one follows when the new process is ready. When a process does not start or exits three times, the update ' +
+    'stops with exit code 10 and that node returns to the old version. Fix the problem and use --resume, or use ' +
+    '--abort to return to the old version everywhere. Unreachable nodes update when they are back. Ctrl-C stops the ' +
+    'display, not the update. Without SOURCE, the command shows the running update; if there is none, it rolls out ' +
+    'the directory of the role again, after confirmation on a terminal. The cluster keeps the code of the version ' +
+    'before, for --abort and --rollback, unless the role is used in place. --on and -l change only the nodes, all at ' +
+    'once, and wait until the role is ready there. Taking the role from a node needs a confirmation.',
+  examples: [
+    'hivemind role update pages /opt/roles/pages-1.1',
+    'hivemind role update pages',
+    'hivemind role update dns --set listen=0.0.0.0:53',
+    'hivemind role update ssh-proxy --on a,c',
+    'hivemind role update hivemind-role-pages --config \'{"directory":"/srv"}\' --detach',
+    'hivemind role update pages --resume',
+    'hivemind role update pages --abort',
+    'hivemind role update pages --rollback'
+  ],
+  operands: [
+    { name: 'NAME', about: 'Name of an enabled role.' },
+    { name: 'SOURCE', about: 'Path or package of the new version.', optional: true }
+  ],
+  options: {
+    config: { kind: 'text', short: 'c', value: 'JSON', about: 'All settings anew: a JSON object, or @FILE.' },
+    set: { ...setOption, about: `${setOption.about} The others stay.` },
+    unset: { kind: 'text', value: 'KEYS', repeats: ',', about: 'Reset settings to their defaults.' },
+    on: {
+      kind: 'text',
+      value: 'NAMES',
+      repeats: ',',
+      about: 'All nodes that may run it from now on, separated by commas.'
+    },
+    selector: { ...selectorOption, about: 'From now on, nodes with these tags may run it; "" for all nodes.' },
+    resume: { kind: 'flag', about: 'Continue at the node where the update stopped.' },
+    abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
+    rollback: { kind: 'flag', about: 'Roll out the version and settings from before an update or a reset.' },
+    'in-place': inPlaceOption,
+    'ignore-permissions': ignorePermissionsOption,
+    wait: {
+      kind: 'duration',
+      value: 'TIME',
+      about: 'Maximum time to wait. The default is no limit; for new nodes, 2m.'
+    },
+    detach: { kind: 'flag', about: 'Return without waiting.' },
+    'dry-run': checkOption,
+    reason: reasonOption,
+    yes: yesOption
+  },
+  async run ({ operands: [name = '', source], options }, context) {
+    const { resume, abort, rollback, wait, detach, reason, 'dry-run': dryRun } = options
+    const isNew = [source, options.config, options.set, options.unset].some(given => given !== undefined)
+    if ([resume, abort, rollback].filter(Boolean).length > 1)
+      throw usageError('only one of --resume, --abort and --rollback can be used')
+    if ((resume || abort || rollback) && isNew)
+      throw usageError('SOURCE and settings cannot be changed with --resume, --abort or --rollback')
+    if ((resume || abort) && dryRun) throw usageError('--resume and --abort cannot be tried with --dry-run')
+    if (options.on !== undefined || options.selector !== undefined) {
+      if (!isNew && !resume && !abort && !rollback) return await changeNodes(context, name, options)
+      throw usageError('--on and -l change only the nodes', 'Change the code or the settings with a second command.')
+    }
+    const client = await context.client()
+    const { item: role } = await client.call('role-show', { params: { name } })
+    const config = settingsOf(options, role.source, role.config)
+    if (resume || abort) await decide(context, role, resume, reason)
+    else if (role.update === null || isNew || rollback || dryRun) {
+      if (!isNew && !rollback && !dryRun) await confirmAgain(context, options.yes, role)
+      const text = source ?? (config === undefined ? '' : null)
+      const next = rollback
+        ? await previousOf(context, role)
+        : { source: await nextSource(context, client, role, text, options), ...config !== undefined && { config } }
+      if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
+      const reply = await writeSettings(
+        context,
+        options,
+        () => config && role.config,
+        async isTried =>
+          await client.call('role-update', {
+            params: { name },
+            body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
+          })
+      )
+      const { version, revision } = reply.item.role
+      showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
+    }
+    return detach || abort || dryRun ? EXIT.ok : await followUpdate(context, name, wait)
+  }
+})
+
+export const roleDoctor = defineCommand({
+  name: 'role doctor',
+  about: 'Check a role and show how to fix problems.',
+  details: 'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
+    'without a quorum, its process (state, crashes, memory) on a holder where it fails, or else on this node or any holder, and the ' +
+    'problems that it reports. It changes nothing. Exit code 1 means that a check failed or a problem is critical, 5 ' +
+    'that there is no such role.',
+  examples: ['hivemind role doctor dns', 'hivemind role doctor pages -o json'],
+  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
+  options: {},
+  async run ({ operands: [name = ''] }, context) {
+    const client = await context.client()
+    const { item: role } = await client.call('role-show', { params: { name } })
+    const status = await client.status()
+    // An agent of 0.1.1 knows no problems.
+    const problems = status.problems === undefined ? [] : (await client.call('problem-list')).items
+    const items = [
+      ...roleChecks(role, await describeCode(context, name), status, await holderOf(context, role)),
+      ...problems.filter(problem => problem.role === name).map(problemCheck)
+    ]
+    context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
+    return items.some(({ verdict }) => verdict === 'failing') ? EXIT.failure : EXIT.ok
+  }
+})
+
+export const roleAsk = defineCommand({
+  name: 'role ask',
+  about: 'Send a request to a role and show its JSON response.',
+  details:
+    'The role may work on any node: if this one does not hold it, the agent asks a holder that can be reached. Some ' +
+      'requests are about the node itself, and need --on elsewhere. A streamed answer appears as it comes, until Ctrl-C. ' +
+      'The documentation of a role lists its requests; so does the error about an unknown one. Exit code 10 means ' +
+      'that some nodes did not answer.',
+  examples: [
+    'hivemind role ask host list',
+    'hivemind role ask host list --on all',
+    'hivemind role ask dns query \'{"name":"web.service"}\'',
+    'hivemind role ask pages draw @page.json'
+  ],
+  operands: [
+    { name: 'NAME', about: 'Name of an enabled role.' },
+    { name: 'ASK', about: 'Name of the request.' },
+    { name: 'INPUT', about: 'A JSON object, or @FILE. The default is {}.', optional: true }
+  ],
+  options: { on: onOption, 'dry-run': checkOption, reason: reasonOption },
+  async run ({ operands: [role = '', ask = '', input = '{}'], options }, context) {
+    const client = await context.client()
+    const { on, reason, 'dry-run': dryRun } = options
+    const request = { role, ask, input: parseJsonObject(input), on, reason, dryRun, signal: context.io.stop }
+    return await showAnswer(context, await client.askRole(request), request)
+  }
+})
+
+export const roleLogs = defineCommand({
+  name: 'role logs',
+  about: 'Show the latest output of a role and its programs on all nodes that hold it.',
+  details: 'It shows the last 20 lines of its process, also after that has exited, and of each of its programs. ' +
+    'Those of programs need an operator, and come from other nodes only if a voter is asked. All ' +
+    'output is in agent.log and in processes/ROLE.PROGRAM/output.log in the data directory of that node.',
+  examples: ['hivemind role logs pages', 'hivemind role logs pages --on b', 'hivemind role logs pages -w'],
+  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
+  options: { on: { kind: 'text', value: 'NODE', about: 'Show it on this node only.' } },
+  watches: true,
+  async run ({ operands: [name = ''], options: { on } }, context) {
+    const client = await context.client()
+    return await showOrWatch(context, async () => {
+      const reply = await client.call('role-nodes', { params: { name }, query: { on } })
+      const lines = reply.items.flatMap(({ node, here, programs = [], problem }) => problem === undefined
+        ? [...here?.words ?? [], ...programs.flatMap(({ name, lines }) => lines.map(line => `${name}: ${line}`))]
+            .map(line => `${node}: ${printable(line)}`)
+        : [`${node}: (${printable(problem)})`])
+      return resultOf(reply, () => lines.length === 0 ? `no output of ${name}` : lines.join('\n'))
+    }, () => EXIT.ok)
+  }
+})
+
+export const roleFacts = defineCommand({
+  name: 'role facts',
+  about: 'Show the facts that a role publishes, with the node and age of each.',
+  details: 'The nodes that hold the role are asked, so the facts are those of this moment.',
+  examples: ['hivemind role facts pages', 'hivemind role facts services -o json'],
+  operands: [{ name: 'NAME', about: 'Name of a role, or of a topic.' }],
+  options: {},
+  watches: true,
+  async run ({ operands: [name = ''] }, context) {
+    const client = await context.client()
+    return await showOrWatch(context, async () => {
+      const reply = await client.call('role-facts', { params: { name } })
+      const rows = reply.items.flatMap(({ topic, node, ageMs, facts, problem }) => {
+        const age = ageMs === null ? '-' : formatDuration(ageMs)
+        const entries = Object.entries(facts)
+        if (entries.length === 0) return [[topic, node, age, '-', problem ?? 'none']]
+        return entries.map(([key, value]) => [topic, node, age, key, JSON.stringify(value)])
+      })
+      const columns = [
+        { title: 'TOPIC' }, { title: 'NODE' }, { title: 'AGE', right: true }, { title: 'KEY' },
+        { title: 'VALUE', cut: true }
+      ] as const
+      return resultOf(reply, style => renderTable({ columns, rows, empty: `${name} publishes no facts` }, style))
+    })
+  }
+})
+
+export const roleScaffold = defineCommand({
+  name: 'role scaffold',
+  about: 'Create a working example of a role, with a test and documentation.',
+  details: 'This works without an agent and without installing anything.',
+  examples: ['hivemind role scaffold pages', 'hivemind role scaffold pages --dir /opt/roles/pages'],
+  operands: [{ name: 'NAME', about: 'Name of the role: lower-case letters, digits and dashes.' }],
+  options: {
+    dir: {
+      kind: 'text',
+      value: 'DIR',
+      about: 'A new or empty directory. The default is ./NAME.'
+    }
+  },
+  async run ({ operands: [name = ''], options: { dir } }, context) {
+    const item = await roleTool<ScaffoldResult>(['scaffold', name, ...(dir === undefined ? [] : [dir])])
+    context.output.show({
+      kind: 'RoleScaffolded',
+      item,
+      text: () => item.files.map(file => `${item.directory}/${file}`).join('\n')
+    })
+    context.progress.hint(
+      `try it with: hivemind role test ${item.directory}; then: hivemind role enable ${item.directory}`
+    )
+    return EXIT.ok
+  }
+})
+
+export const roleTest = defineCommand({
+  name: 'role test',
+  about: 'Test a role in isolation: the role contract, and its own tests.',
+  details: 'This works without an agent. The role runs with each of its samples and has real side effects, so choose ' +
+    'samples that are safe. Exit code 10 means that a check failed.',
+  examples: ['hivemind role test ./pages', 'hivemind role test /opt/roles/pages --json'],
+  operands: [{ name: 'PATH', about: 'File or directory of a role.' }],
+  options: {},
+  async run ({ operands: [path = ''] }, context) {
+    const item = await testRole(resolve(path))
+    context.output.show({
+      kind: 'RoleTried',
+      item,
+      text: style =>
+        renderTable(
+          {
+            columns: [
+              { title: 'CHECK' },
+              { title: 'SAMPLE', right: true },
+              { title: 'RESULT' },
+              { title: 'REASON', cut: true }
+            ],
+            rows: item.findings.map(({ check, sample, ok, reason }) => [
+              check,
+              sample,
+              { text: ok ? 'ok' : 'failed', paint: ok ? 'green' : 'red' },
+              reason.split('\n').at(-1) || '-'
+            ]),
+            empty: 'no checks'
+          },
+          style
+        )
+    })
+    if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
+    return item.findings.every(({ ok }) => ok) ? EXIT.ok : EXIT.partial
+  }
+})

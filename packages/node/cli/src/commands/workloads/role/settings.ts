@@ -1,0 +1,142 @@
+/** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
+import type { Role } from '@hivemind/api'
+import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import { type Context, parsedBy, usageError } from '@hivemind/command'
+import { canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
+import { isRow } from '@hivemind/command/roles'
+import { amountOf } from '../../../role-commands/options.ts'
+
+type Settings = Role['config']
+
+export const setOption = {
+  kind: 'text', value: 'KEY=VALUE', repeats: true,
+  about: 'One setting: a text, a number, a list with commas, or JSON. Dots reach into objects, as in smtp.host.'
+} as const
+
+export interface SettingOptions {
+  readonly config: string | undefined
+  readonly set: readonly string[] | undefined
+  readonly unset?: string | undefined
+}
+
+/**
+ * The settings that the options give; undefined if they give none.
+ *
+ * @param base - what --set and --unset change, unless --config replaces it
+ */
+export function settingsOf (
+  { config, set, unset }: SettingOptions, source: Role['source'], base: Settings = {}
+): Settings | undefined {
+  if (config === undefined && set === undefined && unset === undefined) return undefined
+  let settings: unknown = config === undefined ? base : parseJsonObject(config)
+  for (const key of splitWords(unset ?? '')) {
+    if (valueAt(settings, key) === undefined) throw usageError(`--unset ${key}: the role has no such setting`)
+    settings = withValue(settings, key.split('.'), undefined)
+  }
+  for (const [key, text] of Object.entries(parsePairs('--set', set ?? []))) {
+    const type = shippedRoleAt(source)?.settings.find(({ name }) => name === key)?.type ?? typeOf(valueAt(base, key))
+    settings = withValue(settings, key.split('.'), parsedBy(`--set ${key}`, () => readValue(key, text, type)))
+  }
+  return settings as Settings
+}
+
+const valueAt = (settings: unknown, key: string): unknown =>
+  key.split('.').reduce((inner, name) => isRow(inner) && Object.hasOwn(inner, name) ? inner[name] : undefined, settings)
+
+/** @param value - undefined to remove it */
+function withValue (settings: unknown, [name, ...rest]: readonly string[], value: unknown): unknown {
+  if (name === undefined) return value
+  if (settings != null && !isRow(settings))
+    throw usageError(
+      `${JSON.stringify(settings)} has no setting "${name}"`,
+      'Give the whole value, as JSON if need be.'
+    )
+  const entries = new Map(Object.entries(isRow(settings) ? settings : {}))
+  entries.set(name, withValue(entries.get(name), rest, value))
+  return Object.fromEntries([...entries].filter(([, one]) => one !== undefined))
+}
+
+/** In the words of the catalogue. Of a team's role, only the present value tells it. */
+const typeOf = (present: unknown): string =>
+  typeof present === 'string'
+    ? 'text'
+    : Array.isArray(present)
+      ? `list of ${typeOf(present[0] ?? '')}`
+      : typeof present === 'number'
+        ? 'number'
+        : ''
+
+function readValue (key: string, text: string, type: string): unknown {
+  if (type === 'text') return text
+  if (/^\s*(\{|\[(?![\da-f]*:))/i.test(text)) return jsonOf(text)
+  if (type.startsWith('list') && text !== 'null')
+    return splitWords(text).map(word => (/^list of (whole )?number/.test(type) ? amountOf(key, word) : word))
+  if (/^(whole )?number/.test(type) && text !== 'null') return amountOf(key, text)
+  try { return parseJson(text) } catch { return text }
+}
+
+function jsonOf (text: string): unknown {
+  try {
+    return parseJson(text)
+  } catch (cause) { throw new SyntaxError(`valid JSON: ${(cause as Error).message}`) }
+}
+
+/**
+ * Write settings. With --set they are tried first, since a role may ignore a mistyped name. Says which settings lose
+ * their value without being named; a command that has --yes first asks about that on a terminal.
+ *
+ * @param before - the present settings of the role that the reply names
+ * @param losses - what else that role loses, for the same question
+ */
+export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }> (
+  context: Context, options: SettingOptions & { readonly 'dry-run': boolean, readonly yes?: boolean },
+  before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>,
+  losses: (role: string) => readonly string[] = () => []
+): Promise<Reply> {
+  const { config, set = [], unset = '', 'dry-run': dryRun } = options
+  const keys = Object.keys(parsePairs('--set', set))
+  const asks = options.yes === false && !dryRun && canAsk(context)
+  const tried = keys.length > 0 || dryRun || asks ? await write(true).catch(error => unlessOld(error, dryRun)) : null
+  const kept = tried?.item.role.config
+  const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)
+  if (ignored !== undefined) throw usageError(`the role has no setting ${ignored}${didYouMean(ignored, Object.keys(kept ?? {}))}`)
+  const given = config === undefined ? [] : Object.keys(parseJsonObject(config))
+  const named = new Set([...given, ...[...keys, ...splitWords(unset)].map(key => key.split('.')[0])])
+  const lostBy = ({ name, config: after }: Written): Array<[string, unknown]> =>
+    Object.entries(after === undefined ? {} : before(name) ?? {})
+      .filter(([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
+  if (asks && tried !== null) {
+    const { role } = tried.item
+    await confirmLosses(context, role.name, lostBy(role).map(([key]) => key), losses(role.name))
+  }
+  const reply = dryRun && tried !== null ? tried : await write(false)
+  const lost = lostBy(reply.item.role)
+  for (const [key, value] of lost)
+    context.progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)
+  if (lost.length > 0 && !dryRun) warnOfReset(context, reply.item.role.name, lost.map(([key]) => key))
+  return reply
+}
+
+function warnOfReset ({ progress }: Context, role: string, keys: readonly string[]): void {
+  progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)
+  progress.hint(`To undo it: hivemind role update ${role} --rollback. To keep settings, change single ones with ` +
+    'role update --set, and nodes with role update --on.')
+}
+
+async function confirmLosses (
+  context: Context, role: string, keys: readonly string[], others: readonly string[]
+): Promise<void> {
+  const reset = `reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`
+  const losses = [...keys.length === 0 ? [] : [reset], ...others]
+  await confirm(context, losses.length === 0, role, losses.join('; and '))
+}
+
+/** Agents of 0.1.1 name no settings in their reply. */
+interface Written { readonly name: string, readonly config?: Settings | undefined }
+
+/** Agents of 0.1.1 cannot try an update. */
+function unlessOld (error: unknown, dryRun: boolean): null {
+  if (!dryRun && error instanceof HivemindError && error.code === 'HIVE_API_BAD_REQUEST') return null
+  throw error
+}

@@ -1,0 +1,63 @@
+/** Runs the tool of `@hivemind/role` that creates and tests roles, in a process of its own. */
+import { spawn } from 'node:child_process'
+import { rmSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { temporaryDirectory } from '@hivemind/command'
+
+/** Output that was written last may be read after the exit. */
+const LAST_OUTPUT_MS = 200
+
+/**
+ * Run the tool.
+ *
+ * @param variables - added to its environment
+ * @throws {HivemindError} the error of the tool
+ */
+export async function roleTool<Result> (words: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<Result> {
+  const tool = fileURLToPath(import.meta.resolve('@hivemind/role/tool'))
+  const child = spawn(process.execPath, [...process.execArgv, tool, ...words], {
+    env: { ...process.env, ...variables }, stdio: ['ignore', 'pipe', 'inherit']
+  })
+  let text = ''
+  child.stdout.on('data', chunk => { text += String(chunk) })
+  const code = await new Promise<number | null>(resolve => {
+    // A process that the role started may keep the output open after the tool has exited.
+    child.on('close', resolve).on('exit', code => { setTimeout(resolve, LAST_OUTPUT_MS, code) })
+  })
+  child.stdout.destroy()
+  const last = text.trimEnd().split('\n').at(-1) ?? ''
+  const result = parsed(last) as Result | ErrorDetails | null
+  if (result === null) throw new Error(`the role exited with code ${code} and without a result`)
+  if (isError(result)) throw new HivemindError(result)
+  return result
+}
+
+function parsed (text: string): unknown {
+  try { return JSON.parse(text) } catch { return null }
+}
+
+const isError = (value: unknown): value is ErrorDetails =>
+  typeof (value as ErrorDetails).code === 'string' && typeof (value as ErrorDetails).exit === 'number'
+
+interface RoleTestResult {
+  readonly name: string
+  readonly version: string
+  readonly undeclared: readonly string[]
+  readonly findings: ReadonlyArray<{
+    readonly check: string
+    readonly sample: number
+    readonly ok: boolean
+    readonly reason: string
+  }>
+}
+
+export async function testRole (path: string): Promise<RoleTestResult> {
+  const directory = temporaryDirectory('role', dirname(path))
+  try {
+    return await roleTool<RoleTestResult>(['test', path], { TMPDIR: directory })
+  } finally { rmSync(directory, { recursive: true, force: true }) }
+}
+
+export interface ScaffoldResult { readonly name: string, readonly directory: string, readonly files: readonly string[] }

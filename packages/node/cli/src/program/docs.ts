@@ -1,0 +1,135 @@
+/** Makes docs/reference/cli.md from the tables of the commands. Run as a program, it prints the page. */
+
+import { type AnyCommand, globalOptions, type OptionTable, usageOf } from '@hivemind/command'
+import { LITE_COMMANDS, liteOptions } from '../lite/commands.ts'
+import { aboutOption } from '../terminal/help-layout.ts'
+import { aboutWord, commandNames, firstWords, isListed, loadAll } from './catalogue.ts'
+import { EXIT_CODES, roleNote } from './help.ts'
+
+/** The whole page: an index by noun, then a section for each noun. */
+export async function cliPage (): Promise<string> {
+  const sections = Map.groupBy((await loadAll()).filter(isListed), ({ name }) => nounOf(name))
+  return `${[
+    '# Command line',
+    '<!-- Made by `npm run docs -- --fix` from packages/node/cli/src/commands and the roles; edit there. -->',
+    INTRODUCTION,
+    `## Commands\n\n${table('noun | commands | purpose', [...sections].map(([noun, members]) => [
+      `[${noun}](#${noun})`, members.map(({ name }) => linkTo(name, noun)).join(', '), aboutOf(noun, members)
+    ]))}`,
+    inputSection(),
+    `## Global options\n\n${optionTable(globalOptions)}`,
+    `## Exit codes\n\n${table('code | meaning', Object.entries(EXIT_CODES))}`,
+    ...[...sections].flatMap(([noun, members]) =>
+      [`## ${noun}\n\n${aboutOf(noun, members)}`, ...members.map(commandSection)]),
+    liteSection()
+  ].join('\n\n')}\n`
+}
+
+const inputSection = (): string => `## Input\n\n${table('value | accepted | refused', INPUT_ROWS)}\n\n` +
+  'To check a whole file without changing anything, add `--dry-run` to `hivemind log append -`, `state import`, ' +
+  '`backup restore`, `kind define`, `resource create`, `resource change` or `role enable`.'
+
+const INTRODUCTION = `\`hivemind\` manages a cluster through the agent of one node. It looks for the agent in this
+order:
+
+1. \`--addr\` or \`--data-dir\`
+2. \`HIVEMIND_ADDR\` or \`HIVEMIND_DATA_DIR\`
+3. the default data directory: \`/var/lib/hivemind\` for root, \`~/.hivemind/agent\` for other users
+4. a running lab (\`hivemind lab up\`)
+
+Data goes to stdout; progress, hints and errors go to stderr. Terminals get colors and relative times, pipes do not. IDs
+are never truncated.
+
+For scripts, \`-o json\` prints an envelope with \`apiVersion\`, \`kind\`, \`item\` or \`items\`, and \`meta\`;
+\`-o ndjson\` prints one item per line. An error says what happened, whether anything changed, and what to do next;
+with \`-o json\` it is JSON on stderr. Every write prints its transaction ID and log index.
+
+Commands of roles work like the others. They need their role, except for \`--help\`; lists of what is in the log also
+work while the role is down. Their removals ask on a terminal only. If a role of your own has a command with the name
+of one of ours, yours runs, and ours is \`hivemind hive:pool list\`.
+
+\`NO_COLOR\`, \`HIVEMIND_NO_COLOR\` and \`TERM=dumb\` disable colors; \`FORCE_COLOR\` and \`CLICOLOR_FORCE\` enable
+them.`
+
+const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
+  ['text in files, stdin and requests', 'UTF-8 and UTF-16, with or without a byte order mark; any line ends',
+    'other encodings, with the position of the first byte'],
+  ['JSON, or `@FILE` where a command says so', 'values that JSON keeps as they are',
+    'equal keys; numbers that would be written with other digits, such as `1234567890123456789`: send them as text'],
+  ['duration', '`30s`, `5 min`, `1h 30m`, `1 day`, `2w`; `--ttl 300` in seconds',
+    '`5M`, which may be minutes or months; other numbers without a unit'],
+  ['size', '`512 KiB`, `10GB`', '`5M`, which may be MB or MiB'],
+  ['list', '`--on a,b`, or `--on a --on b`', ''],
+  ['`KEY=VALUE`', 'one for each option; its value may contain commas', 'two values for one key'],
+  ['number', '`10000`, `10 000`', '`10,000`, which may be a fraction']
+]
+
+/** Commands without a noun are about this node's membership in the cluster, or about the program itself. */
+const SINGLE: Readonly<Record<string, string>> = {
+  completion: 'general', version: 'general', help: 'general', broadcast: 'broadcast'
+}
+const nounOf = (name: string): string => name.includes(' ') ? name.split(' ')[0] ?? '' : SINGLE[name] ?? 'cluster'
+
+const ABOUT: Readonly<Record<string, string>> = {
+  cluster: 'Create, join or leave a cluster, and check its health.',
+  broadcast: 'Send hints to all nodes, and watch them.',
+  general: 'Help, version and shell completion.'
+}
+const aboutOf = (noun: string, members: readonly AnyCommand[]): string => ABOUT[noun] ?? aboutWord(noun, members)
+
+/** Help texts are plain text. In the page, mark commands and options as code. */
+const NAMES = [...commandNames(), ...firstWords()].sort((one, other) => other.length - one.length)
+const CODE = new RegExp(
+  `hivemind (${NAMES.join('|')})( [A-Z]{3,})?( -o json)?|(?<![\\w-])(-o (json|wide|env|systemd)|--?[a-z][\\w-]*)`, 'g'
+)
+const markCode = (text: string): string => text.replace(CODE, code => `\`${code}\``)
+
+const cell = (text: string): string => text.replace(/\|/g, '\\|')
+
+/** A Markdown table. @param titles - separated by bars */
+const table = (titles: string, rows: ReadonlyArray<readonly string[]>): string => [
+  `| ${titles} |`,
+  `|${'---|'.repeat(titles.split('|').length)}`,
+  ...rows.map(row => `| ${row.map(cell).join(' | ')} |`)
+].join('\n')
+
+/** `[list](#hivemind-node-list)` for `node list`. */
+const linkTo = (name: string, noun: string): string =>
+  `[${name.startsWith(`${noun} `) ? name.slice(noun.length + 1) : name}](#hivemind-${name.replace(' ', '-')})`
+
+function optionTable (options: OptionTable): string {
+  const rows = Object.entries(options).map(([name, row]) => {
+    const short = row.short === undefined ? '' : `\`-${row.short}\` `
+    const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
+    const byDefault = row.default === undefined ? '' : `\`${row.default}\``
+    return [`${short}\`--${name}${value}\``, byDefault, markCode(aboutOption(row))]
+  })
+  return table('option | default | description', rows)
+}
+
+function commandSection (command: AnyCommand): string {
+  return [
+    `### hivemind ${command.name}`,
+    command.about,
+    `\`${usageOf(command)}\``,
+    ...(command.details === undefined ? [] : [markCode(command.details)]),
+    ...roleNote(command).map(note => note.replace(/hivemind .*/, '`$&`.')),
+    ...(command.operands.length === 0
+      ? []
+      : [command.operands.map(({ name, about }) => `- \`${name}\`: ${markCode(about)}`).join('\n')]),
+    ...(Object.keys(command.options).length === 0 ? [] : [optionTable(command.options)]),
+    `Examples:\n\n\`\`\`sh\n${command.examples.join('\n')}\n\`\`\``
+  ].join('\n\n')
+}
+
+const liteSection = (): string => [
+  '## hivemind-lite',
+  'Fast, read-only access for everyone and for monitoring. It cannot change anything, works without a quorum, and ' +
+    'prints the age of its data.',
+  table('command | purpose', Object.entries(LITE_COMMANDS)),
+  optionTable(liteOptions),
+  '`health` exits like a monitoring plugin: 0 ok, 1 warning, 2 critical, 3 unknown. The other commands use the exit ' +
+    'codes above.'
+].join('\n\n')
+
+if (import.meta.main) process.stdout.write(await cliPage())

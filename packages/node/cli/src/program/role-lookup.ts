@@ -1,0 +1,120 @@
+/**
+ * Finds a command whose first word is not reserved: one of a team's role, of a shipped role, or one that runs in the
+ * client. A team's command comes first, so that a new release takes no word away; `hive:WORD` always means ours.
+ */
+import { BUILT_IN_COMMANDS, didYouMean, HivemindError } from '@hivemind/base'
+import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
+import {
+  type AnyCommand, type CommandIo, type Context, type Environment, errorOf, readContexts, usageError
+} from '@hivemind/command'
+import {
+  allTeamCommands, type Enabled, listTeamCommands, type Location, NO_COMMANDS, type TeamCommands, withEnabledRoles
+} from '../role-commands/team-commands.ts'
+import { commandsUnder, firstCommandOf, firstWords } from './catalogue.ts'
+import { commandWords, type Found, VERBS } from './lookup.ts'
+
+const SHIPPED_PREFIX = 'hive:'
+
+/** @throws {HivemindError} HIVE_CLI_USAGE when there is no such command; HIVE_CLI_ROLE when that is unknown */
+export async function findRoleCommand (
+  argv: readonly string[], io: CommandIo, location: Location = locationIn(argv, io.env)
+): Promise<Found> {
+  const [first = { word: '', at: 0 }, second] = commandWords(argv)
+  const hasPrefix = first.word.startsWith(SHIPPED_PREFIX)
+  const word = hasPrefix ? first.word.slice(SHIPPED_PREFIX.length) : first.word
+  const shipped = word.includes(' ') ? undefined : await firstCommandOf(namesFor(word, second?.word))
+  const known = await withEnabledRoles(location, io, async (enabled, client) => {
+    const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
+    // The commands of a team have two words, so none can be meant by one of ours that is a single word.
+    const isSettled = hasPrefix || (shipped !== undefined && second === undefined) ||
+      (OLD_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
+    const isEnough = ({ commands, silent }: TeamCommands): boolean => second === undefined ||
+      matchIn(commands, word, second.word) !== undefined || !silent.some(({ role }) => role === word)
+    return { enabled, team: await listTeamCommands(client, isSettled ? [] : enabled.team, isEnough) }
+  })
+  const team = known instanceof HivemindError ? NO_COMMANDS : known.team
+  const ofTeam = team.commands.filter(({ name }) => name.startsWith(`${word} `))
+  const own = matchIn(ofTeam, word, second?.word)
+  const doubt = hasPrefix || own !== undefined ? undefined : doubtAbout(word, second?.word, shipped, known)
+  if (doubt !== undefined && shipped === undefined) throw doubt
+  const command = own ?? (shipped && withRoleChecks(shipped, known instanceof HivemindError ? null : known.enabled, doubt))
+  const rest = argv.filter((_, at) => at !== first.at && (at !== second?.at || command?.name === word))
+  if (command !== undefined) return { type: 'command', command, rest }
+  const isTaken = ({ name }: AnyCommand): boolean => ofTeam.some(one => one.name === name)
+  const ours = await commandsUnder(word)
+  const commands = [...ofTeam, ...ours.map(one => isTaken(one) ? { ...one, name: SHIPPED_PREFIX + one.name } : one)]
+  if (commands.length > 0 && second === undefined) return { type: 'group', name: word, commands, rest }
+  throw unknownCommand(first.word, second?.word ?? '', commands)
+}
+
+/** The commands of the team that begin with a word, and then the shipped ones. */
+export async function allCommandsUnder (word: string, { globals, io }: Context): Promise<readonly AnyCommand[]> {
+  const team = BUILT_IN_COMMANDS.includes(word) ? [] : await allTeamCommands(globals, io)
+  return [...team.filter(({ name }) => name.startsWith(`${word} `)), ...await commandsUnder(word)]
+}
+
+function unknownCommand (word: string, verb: string, under: readonly AnyCommand[]): HivemindError {
+  const verbs = [...new Set(under.map(({ name }) => name.split(' ')[1] ?? ''))]
+  return verbs.length === 0
+    ? usageError(`there is no command "${word}"${didYouMean(word, firstWords())}`, 'Show the commands: hivemind help.')
+    : usageError(
+        `there is no command "${word} ${verb}"${didYouMean(verb, verbs)}`,
+        `Its commands: ${verbs.join(', ')}.`
+      )
+}
+
+/** The commands that two words may mean, the best first. */
+const namesFor = (word: string, verb = ''): string[] => [`${word} ${verb}`, `${word} ${VERBS[verb]}`, word]
+
+const matchIn = (commands: readonly AnyCommand[], word: string, verb = ''): AnyCommand | undefined =>
+  namesFor(word, verb).flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
+
+/** Why a team may have a command of this name that nobody can find now; undefined if none can. */
+function doubtAbout (
+  word: string, verb: string | undefined, shipped: AnyCommand | undefined,
+  known: { readonly team: TeamCommands } | HivemindError
+): HivemindError | undefined {
+  const isNew = shipped !== undefined && !(OLD_WORDS.has(word) && shipped.name === `${word} ${verb}`)
+  if (known instanceof HivemindError) return isNew ? known : undefined
+  const { commands, silent } = known.team
+  const isPossible = isNew || (shipped === undefined && commands.some(({ name }) => name.startsWith(`${word} `)))
+  const silentRole = silent.find(({ role }) => role === word) ?? (isPossible ? silent[0] : undefined)
+  if (silentRole === undefined || (verb === undefined && shipped === undefined)) return undefined
+  return new HivemindError(errorOf('HIVE_CLI_ROLE',
+    `"${word} ${verb}" may be a command of the role ${silentRole.role}, which does not answer: ${silentRole.problem}`,
+    shipped === undefined ? {} : { hint: `For the command that hivemind ships, type: hivemind ${SHIPPED_PREFIX}${shipped.name}` }))
+}
+
+/** Our command, which says so when its role is off. While it is in doubt whether ours is meant, it only reads. */
+function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: HivemindError | undefined): AnyCommand {
+  const { name, role = '', watches: onlyReads = false } = command
+  if (command.needsNoAgent === true && enabled === null) return command
+  const run: AnyCommand['run'] = async (given, context) => {
+    if (doubt !== undefined && (!onlyReads || enabled === null)) throw doubt
+    if (doubt !== undefined) context.progress.hint(`(${doubt.message})`)
+    if (enabled?.team.includes(role) === true)
+      throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
+    // The role may have been enabled a moment ago on another node, so the agent is asked in any case.
+    return await command.run(given, context).catch((error: unknown) => {
+      const isOff = enabled?.shipped.includes(role) === false
+      if (!isOff || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
+      throw usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
+        `Enable it with: ${enableCommandOf(role)}`)
+    })
+  }
+  return { ...command, run }
+}
+
+/** The options that say where the agent is, among those of a command that is not known yet. */
+function locationIn (words: readonly string[], env: Environment): Location {
+  const argv = words.includes('--') ? words.slice(0, words.indexOf('--')) : words // The rest may be another program's.
+  const valueAfter = (name: keyof Location): string | undefined => {
+    const at = argv.findLastIndex(word => word === `--${name}` || word.startsWith(`--${name}=`))
+    const word = argv[at] ?? ''
+    return at < 0 ? undefined : word.includes('=') ? word.slice(word.indexOf('=') + 1) : argv[at + 1]
+  }
+  const [dataDir, addr, context = ''] = [valueAfter('data-dir'), valueAfter('addr'), valueAfter('context')]
+  // The role may have an option --context of its own.
+  const isName = dataDir === undefined && addr === undefined && Object.hasOwn(readContexts(env).contexts, context)
+  return { 'data-dir': dataDir, addr, context: isName ? context : undefined }
+}

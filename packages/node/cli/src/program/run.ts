@@ -1,0 +1,105 @@
+/** Runs one command line of `hivemind`, prints its error and returns its exit code. */
+import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import {
+  type AnyCommand, type CommandIo, contextOf, errorOf, globalOptions, type GlobalValues, type Program, readOptions,
+  rejectSingleDash, usageError, usageOf
+} from '@hivemind/command'
+import { errorJson, errorText, styleOf, terminalText } from '@hivemind/command/output'
+import { explainUnreachable } from '../agent/unreachable.ts'
+import { type Found, findCommand } from './lookup.ts'
+
+/** Run one command line, without the program's own name. Never rejects. */
+export async function run (argv: readonly string[], io: CommandIo): Promise<ExitCode> {
+  try {
+    return await perform(argv, io)
+  } catch (cause) {
+    const error = detailsOf(cause, io)
+    const noColor = argv.includes('--no-color')
+    const ascii = argv.includes('--ascii')
+    const text = wantsJson(argv, io)
+      ? errorJson(error)
+      : errorText(error, styleOf(io.stderr, { noColor, ascii, env: io.env }))
+    io.stderr.write(`${text}\n`)
+    return error.exit
+  }
+}
+
+const PROGRAM: Program = {
+  run,
+  commandsUnder: async (word, context) => await (await import('./role-lookup.ts')).allCommandsUnder(word, context)
+}
+
+async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCode> {
+  rejectSingleDash(globalOptions, argv)
+  const found = await findCommand(argv, io)
+  if (found.type !== 'command') return await showHelp(found, readOptions(globalOptions, found.rest).options, io)
+  const { command, rest } = found
+  if (asksForHelp(rest)) return await showHelp(found, null, io)
+  const { options, operands, overridden } =
+    readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
+  checkOperands(command, operands)
+  if (options.watch && command.watches !== true)
+    throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
+  // A role of an earlier release may have an option of that name, which is then its own.
+  const globals = command.options['context'] === undefined ? options : { ...options, context: undefined }
+  const context = contextOf(io, globals, PROGRAM)
+  if (command.isLocal === true && context.location.context !== undefined)
+    throw usageError(
+      `"${command.name}" works on the machine where it runs, and the context "${context.location.context.name}" is ` +
+        'a cluster elsewhere',
+      'Run it on the node itself. For an agent on this machine, add --data-dir DIR.'
+    )
+  for (const name of overridden.filter(name => !(name in globalOptions)))
+    io.stderr.write(`warning: --${name} is given more than once; only its last value is used\n`)
+  try {
+    const exit = await command.run({ options: options as never, operands }, context)
+    if (context.calls.tokenWarning !== null) context.progress.print(context.calls.tokenWarning)
+    return exit
+  } catch (cause) {
+    const error = await explainUnreachable(cause, context.location)
+    throw error instanceof HivemindError ? new HivemindError(context.calls.withWrites(error.details), { cause }) : error
+  } finally {
+    context.progress.clear()
+    for (const close of context.closing) await close()
+  }
+}
+
+async function showHelp (found: Found, options: GlobalValues | null, io: CommandIo): Promise<ExitCode> {
+  io.stdout.write(options?.version === true
+    ? `hivemind ${(await import('../version.ts')).VERSION}\n`
+    : terminalText(await (await import('./help.ts')).helpFor(found, io, options)))
+  return EXIT.ok
+}
+
+function asksForHelp (words: readonly string[]): boolean {
+  const end = words.indexOf('--')
+  return words.slice(0, end === -1 ? words.length : end).some(word => word === '--help' || word === '-h')
+}
+
+export function checkOperands (command: AnyCommand, operands: readonly string[]): void {
+  const least = command.operands.filter(({ optional }) => optional !== true).length
+  const most = command.operands.some(({ many }) => many === true) ? Number.POSITIVE_INFINITY : command.operands.length
+  const missing = command.operands[operands.length]
+  if (operands.length < least && missing !== undefined)
+    throw usageError(`${missing.name} is missing: ${missing.about}`, `Usage: ${usageOf(command)}`)
+  const extra = operands[most]
+  // Somebody may have typed the value of a secret.
+  const shown = command.name.startsWith('secret ') ? '' : ` "${extra}"`
+  if (operands.length > most) throw usageError(`unexpected argument${shown}`, `Usage: ${usageOf(command)}`)
+}
+
+function detailsOf (error: unknown, io: CommandIo): ErrorDetails {
+  if (error instanceof HivemindError) return error.details
+  const failure = error instanceof Error ? error : new Error(String(error))
+  const trace = io.env['HIVEMIND_DEBUG'] ? `\n${failure.stack}` : ''
+  return errorOf('HIVE_CLI_UNEXPECTED', `${failure.message}${trace}`)
+}
+
+function wantsJson (argv: readonly string[], io: CommandIo): boolean {
+  if (argv.includes('--json')) return true
+  const at = argv.findIndex(word => word === '-o' || word === '--output')
+  const asked = argv[at + 1]
+  if (at !== -1) return /^(nd)?json$/i.test(asked ?? '')
+  return argv.some(word => /^(-o|--output=)(nd)?json$/i.test(word)) ||
+    /^\s*(nd)?json\s*$/i.test(io.env['HIVEMIND_OUTPUT'] ?? '')
+}

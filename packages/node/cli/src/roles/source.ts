@@ -1,0 +1,90 @@
+/** Where the code of a role comes from: packs a directory, and sends it to the voters before the role is enabled. */
+import { existsSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { Client, Role } from '@hivemind/api'
+import { formatSize, HivemindError } from '@hivemind/base'
+import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
+import type { PackedRole } from './pack-role.ts'
+
+export type RoleSource = Role['source']
+
+export const inPlaceOption = {
+  kind: 'flag',
+  about: 'Use the directory itself, which must be at the same path on every node. For development.'
+} as const
+
+export const ignorePermissionsOption = {
+  kind: 'flag', about: 'Accept code that other accounts of this machine can change.'
+} as const
+
+export interface SourceOptions { readonly 'in-place': boolean, readonly 'ignore-permissions': boolean }
+
+/** Bytes of a request, which are a third more in Base64. */
+const PART_BYTES = 2 * 1024 * 1024
+const WAIT_MS = 1_000
+/** An agent of 0.1.0 has no such route; with a newer one, the cluster may still have older members. */
+const TOO_OLD = new Set(['HIVE_API_NO_ROUTE', 'HIVE_UPGRADE_PENDING'])
+
+/**
+ * Find the source that SOURCE means, and distribute the code of a directory.
+ *
+ * @throws {HivemindError} HIVE_CLI_OPEN_CODE, HIVE_CLI_PACK, HIVE_ROLE_CODE; the role is as it was
+ */
+export async function distributeSource (
+  context: Context, client: Client, text: string, options: SourceOptions, dryRun = false
+): Promise<RoleSource> {
+  const { 'in-place': inPlace, 'ignore-permissions': ignoresPermissions } = options
+  if (!/^[./]/.test(text) && !existsSync(text)) return { type: 'package', at: text }
+  const path = resolve(text)
+  const inPlaceSource = { type: 'path', at: path } as const
+  if (!ignoresPermissions) await refuseOpenCode(path)
+  if (!existsSync(path)) return inPlaceSource // It may be on the node of the agent, which reports it if not.
+  if (inPlace || !statSync(path).isDirectory()) return inPlaceSource
+  const { packRole } = await import('./pack-role.ts')
+  context.progress.step(`packing ${path}`)
+  try {
+    const packed = await packRole(path)
+    await sendArchive(context, client, packed, dryRun)
+    for (const note of packed.notes) context.progress.hint(note)
+    return { type: 'archive', at: packed.sha256, packedFrom: path }
+  } catch (error) {
+    if (!(error instanceof HivemindError) || !TOO_OLD.has(error.code)) throw error
+    const reason = error.code === 'HIVE_API_NO_ROUTE' ? 'the agent is of an older release' : error.message
+    context.progress.hint(`The code is not distributed, and must be at ${path} on every node: ${reason}.`)
+    return inPlaceSource
+  } finally { context.progress.clear() }
+}
+
+async function refuseOpenCode (path: string): Promise<void> {
+  const { openPlaces } = await import('@hivemind/api/open-permissions')
+  const open = openPlaces(path)
+  if (open.length === 0) return
+  const found = `other accounts can change ${open.map(place => place.path).join(', ')}, and with it the code in ${path}`
+  const remedy = open.map(place => place.remedy).join(' && ')
+  throw new HivemindError(errorOf('HIVE_CLI_OPEN_CODE', `${found}; run: ${remedy}`))
+}
+
+async function sendArchive (
+  { progress, io: { stop } }: Context, client: Client, { sha256, archive }: PackedRole, dryRun: boolean
+): Promise<void> {
+  const params = { sha256 }
+  const bytes = archive.length
+  const send = async (from: number, part: Uint8Array): Promise<number> => {
+    const body = { bytes, from, data: Buffer.from(part).toString('base64') }
+    return (await client.call('role-code-send', { params, body })).item.received
+  }
+  for (let received = await send(0, new Uint8Array()); received < bytes;) {
+    throwIfInterrupted(stop, 'The role is as it was.')
+    received = await send(received, archive.subarray(received, received + PART_BYTES))
+  }
+  if (dryRun) return // The agent needs the code to check it; the voters do not.
+  for (let before = -1; ;) {
+    throwIfInterrupted(stop, 'The role is as it was.')
+    const { item: { enough, copies } } = await client.call('role-code-share', { params, body: { waitMs: WAIT_MS } })
+    const sent = copies.reduce((sum, { received }) => sum + received, 0)
+    // Without progress, the agent reports why the role cannot be enabled.
+    if (enough || (sent === before && copies.some(({ problem }) => problem !== ''))) return
+    before = sent
+    progress.step(`distributing the code: ${formatSize(sent)} of ${formatSize(bytes * copies.length)}`)
+  }
+}

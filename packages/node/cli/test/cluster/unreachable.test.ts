@@ -1,0 +1,16 @@
+/** The hint for an agent that does not answer. */
+import { errorFactory, HivemindError, sharedErrors } from '@hivemind/base'
+import type { AgentLocation } from '@hivemind/command'
+import t from 'tap'
+import { explainUnreachable } from '../../src/agent/unreachable.ts'
+
+t.test('a context whose node is silent is named, unless a write may have arrived', async t => {
+  const hintFor = async (changed: 'no' | 'unknown', cause?: Error): Promise<string> => {
+    const error = new HivemindError(errorFactory(sharedErrors)('HIVE_TIMEOUT', 'no response', { changed }), { cause })
+    const explained = await explainUnreachable(error, { context: { name: 'shop' } } as AgentLocation)
+    return (explained as HivemindError).details.hint
+  }
+  t.match(await hintFor('no', new Error('aborted')), /context shop.*setup root@OTHER/)
+  t.notMatch(await hintFor('unknown', new Error('aborted')), /context/)
+  t.notMatch(await hintFor('no'), /context/)
+})

@@ -1,0 +1,146 @@
+/** The log commands against a mock agent. */
+import t from 'tap'
+import { type Answers, PLACE, problem, row } from '../answering.ts'
+import { answers as usual } from '../route-answers.ts'
+import { withAgent } from '../with-agent.ts'
+
+t.test('log append sends one event with a session and prints its log position', async t => {
+  const { exit, out, asked } = await withAgent(
+    t,
+    { 'log-append': () => ({ items: [{ type: 'appended', ...PLACE }] }) },
+    ['log', 'append', '--type', 'user.created', '{"name":"ada"}', '--reason', 'because']
+  )
+  t.equal(exit, 0)
+  t.match(asked[0], {
+    route: 'log-append',
+    body: { events: [{ type: 'user.created', payload: { name: 'ada' } }], sequence: 1, reason: 'because' }
+  })
+  t.match(out, /index 813 {2}term 2 {2}epoch 3 {2}txid 9f3c0a/)
+})
+
+t.test('log append - sends lines in ordered batches and exits 10 when some are rejected', async t => {
+  const stdin = Array.from({ length: 300 }, (_, at) => JSON.stringify({ type: 'n', payload: at })).join('\n')
+  const answers: Answers = {
+    'log-append': ({ body }) => ({
+      items: (body as { events: Array<{ payload: number }> }).events.map(({ payload }) =>
+        payload === 299 ? { type: 'refused', problem: problem() } : { type: 'appended', ...PLACE, index: payload + 1 }
+      )
+    })
+  }
+  const { exit, out, err, asked } = await withAgent(t, answers, ['log', 'append', '-'], { stdin })
+  t.equal(exit, 10)
+  t.strictSame(asked.map(({ body }) => (body as { sequence: number }).sequence), [1, 257])
+  t.equal(new Set(asked.map(({ body }) => (body as { session: string }).session)).size, 1)
+  t.equal(out.trimEnd().split('\n').length, 299)
+  t.match(err, 'HIVE_DEGRADED')
+})
+
+t.test('log append exits 7 when the cluster is degraded, with a JSON error for -o json', async t => {
+  const refused: Answers = { 'log-append': () => ({ problem: problem() }) }
+  const table = await withAgent(t, refused, ['log', 'append', '--type', 'x', '1'])
+  t.equal(table.exit, 7)
+  t.match(table.err, [
+    'error HIVE_DEGRADED: 1 of 3 voters reachable, 2 needed',
+    '  state  nothing was changed; you can retry the same command',
+    '  hint   Start the others'
+  ].join('\n'))
+  const json = await withAgent(t, refused, ['log', 'append', '--type', 'x', '1', '-o', 'json'])
+  t.equal(json.exit, 7)
+  t.equal(json.out, '')
+  t.match(JSON.parse(json.err), {
+    kind: 'Error',
+    error: { code: 'HIVE_DEGRADED', exit: 7, changed: 'no', retry: 'yes' }
+  })
+})
+
+const page = (items: readonly object[]) => ({ items, page: { first: 1, next: 813, end: 812 } })
+
+t.test('log tail reads the latest entries, or from an index', async t => {
+  const answers: Answers = { 'log-read': () => page([row(811), row(812, { type: 'deploy.done', payload: null })]) }
+  const tail = await withAgent(t, answers, ['log', 'tail', '-n', '2'])
+  t.match(tail.asked[0]?.query, { tail: '2', consistency: 'stale' })
+  t.match(tail.out, /811 {2}2026-01-02T03:04:05.000Z {2}user.created +\{"name":"ada"\}\n +812 .*deploy.done\n$/)
+  const from = await withAgent(t, answers, ['log', 'tail', '--from', '811', '-o', 'ndjson'])
+  t.match(from.asked[0]?.query, { from: '811', limit: '20' })
+  t.equal((JSON.parse(from.out.split('\n')[1]!) as { index: number }).index, 812)
+})
+
+t.test('log export writes the entries line by line', async t => {
+  const { exit, out } = await withAgent(t, { 'log-read': () => ({ lines: [row(1), row(2)] }) }, ['log', 'export'])
+  t.equal(exit, 0)
+  t.strictSame(out.trimEnd().split('\n').map(line => JSON.parse(line) as object), [row(1), row(2)])
+})
+
+t.test('log show shows every field of an entry', async t => {
+  const answers: Answers = { 'log-show': () => ({ item: row(812, { cause: '811' }) }) }
+  const { out, asked } = await withAgent(t, answers, ['log', 'show', '812'])
+  t.match(asked[0], { params: { index: '812' }, query: { consistency: 'linearizable' } })
+  for (const text of ['812', 'user.created', 'ab'.repeat(32), 'operator']) t.match(out, text)
+  t.match(out, /cause +811/)
+})
+
+const NO_INDEX: Answers = { 'log-search': () => ({ problem: problem({ code: 'HIVE_API_NO_ROUTE', status: 404 }) }) }
+
+t.test('log search filters by time, actor and object, also with an agent that has no index', async t => {
+  const items = [
+    row(1, { at: '2026-01-01T00:00:00.000Z', actor: 'person:ann', payload: { member: '12D3Koob' } }),
+    row(2, { actor: 'person:ann', payload: { member: '12D3Koob' } }),
+    row(3, { actor: 'person:anna@b', reason: 'moved', payload: { member: '12D3Koob' } }),
+    row(4, { actor: 'person:ann', payload: { member: '12D3Kooc' } })
+  ]
+  const answers: Answers = {
+    ...usual, ...NO_INDEX,
+    'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } }), 'resource-list': () => ({ items: [] })
+  }
+  const found = async (...words: readonly string[]): Promise<string> => {
+    const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '-o', 'json']
+    const { out } = await withAgent(t, answers, [...search, ...words])
+    return JSON.parse(out).items.map(({ index }: { index: number }) => index).join()
+  }
+  t.equal(await found(), '2,3,4')
+  for (const [actor, indexes] of Object.entries({
+    ann: '2,3,4', 'person:': '2,3,4', '@b': '3', 'person:ann': '2,4', 'person:anna': '3', 'person:anna@b': '3'
+  })) t.equal(await found('--actor', actor), indexes, actor)
+  const { out } = await withAgent(t, answers, ['log', 'search', '--since', '2026-01-02T00:00:00Z'])
+  t.match(out, /person:anna@b .*\(reason: moved\)/)
+  t.equal(await found('--actor', 'person:ann', '--object', 'b'), '2', 'a node is found by its name')
+  t.equal(await found('-n', '1'), '4')
+  t.equal(await found('--until', '2026-01-02T00:00:01Z'), '')
+})
+
+t.test('log search follows the pages of the index, and reads no entries itself', async t => {
+  const pages: Readonly<Record<string, object>> = {
+    9: { items: [row(9), row(7)], page: { next: 6, ids: 'R1' } },
+    6: { items: [], page: { next: 4, ids: 'R1' } },
+    4: { items: [row(2)], page: { next: null, ids: 'R1' } }
+  }
+  const answers: Answers = {
+    'log-read': () => ({ items: [], page: { first: 1, next: 10, end: 9 } }),
+    'log-search': ({ query }) => pages[String(query['through'])] as never
+  }
+  const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '--object', 'ada', '-o', 'json']
+  const { out, asked } = await withAgent(t, answers, search)
+  t.match(JSON.parse(out).items, [{ index: 2 }, { index: 7 }, { index: 9 }])
+  t.match(asked.findLast(({ route }) => route === 'log-search'), { query: { object: 'ada', ids: 'R1' } })
+  t.ok(asked.every(({ route, query }) => route !== 'log-read' || query['tail'] === '1'))
+})
+
+t.test('log search finds who removed a node or a resource', async t => {
+  const items = [
+    row(1, { type: 'resource-created', payload: { id: 'R1', kind: 'route', name: 'shop' } }),
+    row(2, { type: 'resource-removed', payload: { id: 'R1', from: 1 } }),
+    row(3, { type: 'member-removed', payload: { member: '12D3Kooold' } })
+  ]
+  const state = (await withAgent(t, usual, ['debug', 'state', '-o', 'json'])).out
+  const tombstone = { id: '12D3Kooold', name: 'px-1', how: 'removed', index: 3, epoch: 3, reason: '' }
+  const answers: Answers = {
+    'log-read': () => ({ items, page: { first: 1, next: 4, end: 3 } }), 'resource-list': () => ({ items: [] }),
+    ...NO_INDEX,
+    'debug-state': () => ({ item: { ...JSON.parse(state).item, tombstones: [tombstone] } })
+  }
+  for (const [object, expected] of [['px-1', [3]], ['shop', [1, 2]], ['route/shop', [1, 2]]] as const) {
+    const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '--object', object, '-o', 'json']
+    const { out } = await withAgent(t, answers, search)
+    t.same(JSON.parse(out).items.map(({ index }: { index: number }) => index), expected, object)
+  }
+})

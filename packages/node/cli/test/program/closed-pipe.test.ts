@@ -1,0 +1,28 @@
+/** What happens to a command when the reader of its output, such as `head`, is gone. */
+import { execFileSync } from 'node:child_process'
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+
+/** A command that prints until it is stopped, and then cleans up. */
+const SOURCE = (io: string, cleansUp: boolean, cleaned: string): string => `
+  import { writeFileSync } from 'node:fs'
+  import { setTimeout as pause } from 'node:timers/promises'
+  import { processIo } from '${io}'
+  const io = processIo()
+  ${cleansUp ? 'io.cleansUp = true' : ''}
+  while (!io.stop.aborted) { io.stdout.write('status\\n'); await pause(5) }
+  writeFileSync('${cleaned}', '')
+  process.exit(0)`
+
+for (const [name, cleansUp] of [['stops what it started', true], ['ends at once', false]] as const) {
+  t.test(`a command that ${cleansUp ? 'must clean up' : 'only prints'} ${name}`, t => {
+    const directory = t.testdir()
+    const [script, cleaned] = [join(directory, 'command.ts'), join(directory, 'cleaned')]
+    writeFileSync(script, SOURCE(join(import.meta.dirname, '../../src/terminal/process-io.ts'), cleansUp, cleaned))
+    const line = `"${process.execPath}" --conditions=hivemind-src "${script}" | head -1`
+    t.equal(execFileSync('/bin/sh', ['-c', line], { encoding: 'utf8' }), 'status\n')
+    t.equal(existsSync(cleaned), cleansUp)
+    t.end()
+  })
+}
