@@ -18,6 +18,8 @@ const READERS: ReadonlyArray<readonly [changed: RegExp, tests: RegExp]> = [
   [/^(docs\/|README\.md$|packages\/[^/]+\/[^/]+\/README\.md$)/, /^(test\/manual|scripts\/test)\//],
   [/^(bin|packaging)\//, /^test\/(installation|upgrade)\/|\/node-reboot\./],
   [/^(examples|scripts)\//, /^scripts\/test\//],
+  // The command line loads the client of a role even where that role is not enabled.
+  [/^packages\/roles\/[^/]+\/src\/client\//, /^(packages\/node\/cli|test)\//],
   [/^proto\//, /^packages\/core\/wire\//]
 ]
 

@@ -12,6 +12,7 @@ import { oldNameProblems } from './old-names.ts'
 import { importProblems, manifestProblems } from './package-imports.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
+import { roleClientProblems } from './role-clients.ts'
 import { roleLayoutProblems } from './role-layout.ts'
 import { sharedCodeProblems } from './shared-code.ts'
 import { largeFolders, sizeProblems } from './sizes.ts'
@@ -25,6 +26,7 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
     ...sources.flatMap(source => [
       ...importProblems(source, manifests),
       ...commandImportProblems(source),
+      ...roleClientProblems(source, SHIPPED_ROLES.map(({ name }) => name)),
       ...purityProblems(source),
       ...nameProblems(source),
       ...oldNameProblems(source),
