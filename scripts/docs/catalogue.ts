@@ -49,7 +49,9 @@ async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
 const jsonSchemaOf = (schema: Role['configSchema']): object | undefined =>
   schema?.toJSONSchema({ io: 'input', unrepresentable: 'any' })
 
-/** The schemas in the log have no descriptions, those of the contracts do, and the `kinds` that a role exports. */
+/**
+ * The schemas in the log have no descriptions. These come from the contracts, or from the `kinds` that a role exports.
+ */
 function describedSchema (kind: string, declared: readonly unknown[]): object | undefined {
   const found = declared.find(
     (one): one is contracts.Kind =>
@@ -129,7 +131,7 @@ function clientsAt (root: string, entry: string): { readonly imports: string, re
   return { imports: folders.map(importOf).join(''), names: folders.map(camelCase).join(', ') }
 }
 
-/** Without `secrets`, which only hold for the role that declares them. */
+/** The protected kinds of all roles. `secrets` is left out, because it holds only for the role that declares it. */
 function protectionsFile (roles: readonly ShippedRole[]): string {
   const lines = (['reserved', 'privileged', 'admin', 'data', 'managed'] as const).map(level =>
     `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`)

@@ -17,7 +17,7 @@ export interface Dependency {
   readonly type: 'part' | 'shared' | 'local' | 'related'
 }
 
-/** An object gives no service because somebody wants it so. No role reports that as a problem. */
+/** An object that is out of service on purpose, such as a stopped guest. No role reports that as a problem. */
 export interface Halt { readonly object: string, readonly cause: string, readonly remedy: string }
 
 interface Row {
@@ -99,7 +99,7 @@ const route: Rule = ({ name, definition, tags }, find) => {
   ]
 }
 
-/** A volume, a replica, or a guest of its own. */
+/** A resource of the kind `vm` is a volume, a replica of an application, or a standalone guest. */
 const guest: Rule = ({ name, definition, tags }) => {
   const object = `vm/${name}`
   const ofAnyGuest = [
@@ -152,6 +152,6 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   ['accounts user', user], ['fleet pool', pool], ['fleet machine', machine], ['floating-ip address', address]
 ])
 
-/** What a resource tells about itself and others. @param role - the one that has defined its kind */
+/** The dependencies and halts that follow from one resource. @param role - the role that has defined its kind */
 export const dependenciesOf = (role: string, row: Row & { readonly kind: string }, find: Find): ReturnType<Rule> =>
   RULES.get(`${role} ${row.kind}`)?.(row, find) ?? []

@@ -28,6 +28,9 @@ export function enableCommandOf (role: string): string | undefined {
   return enabled === undefined ? undefined : `hivemind role enable ${enabled.name}`
 }
 
-/** Words that shipped roles had in release 0.1.1, so that no team was first with them. This list never grows. */
+/**
+ * The first words of commands that shipped roles had in release 0.1.1. No team can have used them earlier, so they need
+ * not yield to a team's commands. This list never grows.
+ */
 export const OLD_WORDS: ReadonlySet<string> =
   new Set(['address', 'certificate', 'fleet', 'image', 'network', 'package', 'route', 'scale', 'user', 'vm'])

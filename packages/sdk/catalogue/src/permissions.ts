@@ -12,7 +12,11 @@ export function shippedPermission (role: string, ask: string): CommandPermission
   return permission && { ...permission, role }
 }
 
-/** For a command with two asks, that of the one which needs more. Undefined if its role declares none. */
+/**
+ * Who may use a command. If it sends two asks, the stricter permission counts.
+ *
+ * @returns undefined if the role declares no permission
+ */
 export function commandPermission (
   role: string, { permission, next }: Pick<RoleCommands['commands'][number], 'permission' | 'next'>
 ): CommandPermission | undefined {

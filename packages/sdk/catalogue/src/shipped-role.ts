@@ -3,22 +3,22 @@ import type { AskPermission, RoleCommands } from '@hivemind/api'
 
 /** A setting of a role, or a field of a kind. */
 export interface Property {
-  /** Nested ones have dots: `zone.ttl`. */
+  /** The name of a nested property has dots: `zone.ttl`. */
   readonly name: string
-  /** As people read it: `whole number, 1 to 65535`. */
+  /** The type in words: `whole number, 1 to 65535`. */
   readonly type: string
   readonly about: string
   readonly required: boolean
-  /** As JSON. */
+  /** The default value as JSON. */
   readonly default?: string
 }
 
 /** Resources that are of no use while no node holds a role. */
 export interface Served {
   readonly kind: string
-  /** Only those whose fields have these values. */
+  /** Only resources whose fields have these values count. */
   readonly where?: Readonly<Record<string, string>>
-  /** What users call one, and the command that lists them. */
+  /** What users call such a resource, and the command that lists them. */
   readonly noun: string
   readonly list: string
 }
@@ -26,11 +26,11 @@ export interface Served {
 export interface ShippedRole {
   readonly name: string
   readonly about: string
-  /** What `import` loads it from. */
+  /** The specifier with which the role's module is imported. */
   readonly module: string
   /**
-   * The role that is enabled with it. That one writes what this one must not, because it runs on nodes that are easier
-   * to break into.
+   * A second role that is enabled together with this one. This role runs on nodes that are easier to break into, so the
+   * companion makes the privileged writes for it.
    */
   readonly companion?: string
   readonly holders: 'one' | 'every' | number
@@ -45,7 +45,7 @@ export interface ShippedRole {
     /** While a member runs one of these releases, the role watches only these kinds of resources. */
     readonly watches?: { readonly releases: readonly string[], readonly resources: readonly string[] }
   }
-  /** Debian's packages that it needs. */
+  /** The Debian packages that the role needs. */
   readonly systemPackages: readonly string[]
   readonly topics: readonly string[]
   readonly secrets: readonly string[]
@@ -54,7 +54,7 @@ export interface ShippedRole {
   /** Kinds that not everybody may write. */
   readonly protects: Readonly<Record<'reserved' | 'privileged' | 'admin', readonly string[]>> &
     { readonly [Level in 'data' | 'managed' | 'secrets']?: readonly string[] | undefined }
-  /** Who may use each one. A test fails for one without a declaration. */
+  /** The asks, and who may send each. A test fails for an ask that declares no permission. */
   readonly asks: ReadonlyArray<{
     readonly name: string, readonly reads: boolean, readonly permission?: AskPermission | undefined
   }>

@@ -41,7 +41,7 @@ export async function applyConfiguration (context: Context, options: Configurati
   return plan.steps.every(({ state }) => state === 'done') ? EXIT.ok : EXIT.partial
 }
 
-async function makePlan (context: Context, { files, prune, reason }: ConfigurationOptions, onlyShows: boolean) {
+async function makePlan (context: Context, { files, prune, reason }: ConfigurationOptions, isPlanOnly: boolean) {
   const texts = files.map(name => ({ name, text: readText(name, FILE_LIMITS.charactersMax) }))
   const sectionsWith = await loadSections()
   const configuration = readConfiguration(texts, sectionsWith)
@@ -49,16 +49,16 @@ async function makePlan (context: Context, { files, prune, reason }: Configurati
   if (prune && source === undefined)
     throw usageError('--prune needs to know whose things to remove', 'Add a line such as "source: main" to the file.')
   const client = await context.client()
-  // The last resource of a kind may have left the file.
+  // Also read the kinds that the file does not name: their last resource may have left it, and must be pruned.
   const defined = (await client.call('kind-list', {})).items.map(({ name }) => name).filter(isTeamKind)
   const sections = sectionsWith([...configuration.kinds, ...source === undefined ? [] : defined])
   const cluster = await readCluster(context, client, sections)
-  const { changes, left } = compare(configuration, sections, cluster, prune)
+  const { changes, prunable } = compare(configuration, sections, cluster, prune)
   const cause = reason ?? `hivemind apply${source === undefined ? '' : ` of the source ${source}`}`
   const plan = new Plan(changes, { context, client, cluster, source, reason: cause })
-  await plan.check(onlyShows)
+  await plan.check(isPlanOnly)
   const missingSecrets = secrets.filter(name => !cluster.secrets.includes(name))
   const all = [...entries.values()].reduce((sum, { length }) => sum + length, 0)
   const unchanged = all - plan.steps.filter(({ change }) => change.wanted !== undefined).length
-  return { plan, summarise: (): Summary => ({ source, steps: plan.steps, unchanged, left, missingSecrets }) }
+  return { plan, summarise: (): Summary => ({ source, steps: plan.steps, unchanged, prunable, missingSecrets }) }
 }

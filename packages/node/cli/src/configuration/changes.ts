@@ -11,8 +11,8 @@ import { hide, restore } from './hidden.ts'
 export interface Comparison {
   /** In the order in which they are written. */
   readonly changes: readonly Change[]
-  /** What the source has created and no longer has, while it is not pruned. */
-  readonly left: readonly Change[]
+  /** The removals that `--prune` would add: objects that this configuration has created and no longer lists. */
+  readonly prunable: readonly Change[]
 }
 
 /** @throws {RefusedFile} when the configuration would change what is not its own */
@@ -34,11 +34,11 @@ export function compare (
     return [...writes, ...removals.map(present => ({ section, key: present.key, wanted: undefined, present }))]
   })
   if (problems.length > 0) throw errorAbout(problems)
-  const isDone = ({ wanted }: Change): boolean => prunes || wanted !== undefined
-  return { changes: all.filter(isDone), left: all.filter(change => !isDone(change)) }
+  const isIncluded = ({ wanted }: Change): boolean => prunes || wanted !== undefined
+  return { changes: all.filter(isIncluded), prunable: all.filter(change => !isIncluded(change)) }
 }
 
-/** @returns null for no change, or why there can be none */
+/** @returns the change; null if the cluster has the entry already; or the reason why the file may not change it */
 function changeOf (
   section: Section, entry: Entry, present: Present | undefined, source: string | undefined
 ): Change | string | null {
@@ -59,7 +59,7 @@ const shown = ({ isPublic }: Section, spec: Spec): Spec => isPublic ? spec : hid
 /** `from` or `to` is absent for a default. */
 export interface FieldChange { readonly field: string, readonly from?: unknown, readonly to?: unknown }
 
-/** The fields that a change changes, without passwords. */
+/** The fields that differ between cluster and file, with passwords hidden. */
 export function fieldsOf ({ section, wanted, present }: Change): readonly FieldChange[] {
   if (wanted === undefined || present === undefined) return []
   const [before, after] = [flat(shown(section, present.spec)), flat(shown(section, wanted.spec))]
@@ -71,10 +71,10 @@ export function fieldsOf ({ section, wanted, present }: Change): readonly FieldC
 const flat = (spec: Spec, prefix = ''): Map<string, unknown> => new Map(Object.entries(spec).flatMap(([name, value]) =>
   isRow(value) && Object.keys(value).length > 0 ? [...flat(value, `${prefix}${name}.`)] : [[prefix + name, value]]))
 
-/** The same in every locale. */
+/** Compares code units, so that an export has the same order in every locale. */
 const byKey = (one: { readonly key: string }, other: { readonly key: string }): number => one.key < other.key ? -1 : 1
 
-/** The order of fields that people or roles choose must not depend on how they were written. */
+/** Sort the keys of free JSON, so that an export does not depend on the order in which they were written. */
 function sorted (value: unknown): unknown {
   if (!isRow(value)) return Array.isArray(value) ? value.map(sorted) : value
   return Object.fromEntries(Object.keys(value).sort().map(name => [name, sorted(value[name])]))

@@ -13,13 +13,13 @@ const SOURCE_NAME = NAMES.label
 export const FILE_LIMITS = { charactersMax: 32 * 1024 * 1024, valuesMax: 1_000_000 }
 
 export interface Configuration {
-  /** Its name, under which the cluster records what it has created. */
+  /** The name of the configuration, with which the cluster tags the objects that it creates. */
   readonly source: string | undefined
-  /** Names of the secrets that it needs. */
+  /** Names of the secrets that the configuration needs. */
   readonly secrets: readonly string[]
-  /** Kinds of a team that it names. */
+  /** The kinds of a team that appear below `resources`. */
   readonly kinds: readonly string[]
-  /** By the path of the section, with dots. */
+  /** The entries of each section, by its path with dots. */
   readonly entries: ReadonlyMap<string, readonly Entry[]>
 }
 
@@ -41,7 +41,7 @@ class Reader {
   readonly #secrets = new Set<string>()
   readonly #kinds = new Set<string>()
   #source: string | undefined
-  /** In the file that is being read. */
+  /** Finds the line of a value in the file that is being read. */
   #placeOf: (path: Path) => Place = () => ({ file: '', line: 0, key: '' })
 
   constructor (sectionsWith: SectionsWith) { this.#sectionsWith = sectionsWith }
@@ -81,7 +81,7 @@ class Reader {
 
   #refuse (path: Path, message: string): void { this.#problems.push({ ...this.#placeOf(path), message }) }
 
-  /** One that is left empty has no entries. */
+  /** Require a YAML mapping. A key without a value counts as an empty mapping. */
   #mapping (value: unknown, path: Path): Fields {
     if (isRow(value)) return value
     if (value != null) this.#refuse(path, 'expected lines of "NAME: VALUE", without dashes')
@@ -142,6 +142,6 @@ const TYPES: Readonly<Record<string, string>> = {
 const typeProblem = ({ expected, input }: z.core.$ZodIssueInvalidType): string =>
   input == null ? 'it needs a value' : `expected ${TYPES[expected] ?? expected}`
 
-/** In the order of the lines. */
+/** One error with all problems, ordered by file and line. */
 export const errorAbout = (problems: readonly Remark[]): RefusedFile =>
   new RefusedFile(problems.toSorted((one, other) => one.file.localeCompare(other.file) || one.line - other.line))

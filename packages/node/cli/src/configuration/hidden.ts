@@ -1,6 +1,8 @@
 /**
- * Keeps what looks like a password out of files and plans. The cluster has no such value in the open unless somebody
- * has put it into a setting or a header instead of a secret, so this goes by names and forms. Pure.
+ * Keeps passwords out of exported files and plans, and puts them back when such a file is applied.
+ *
+ * Secrets are never exported, but somebody may have typed a password into a setting or a header. Nothing marks such a
+ * value, so it is recognised by the name of its field or by the text around it. Pure.
  */
 import { isSame, type Spec } from '@hivemind/command/configuration'
 
@@ -10,16 +12,16 @@ type Value = Spec[string]
 
 const PASSWORD = 'password|passwd|passphrase|pwd'
 const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash`
-/** Of a name in small letters, with dashes between its words. */
+/** Matches the name of a confidential field, after that was converted to kebab-case. */
 const FIELD = new RegExp(`(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)` +
   '-?key(-base)?)s?$')
-/** Other numbers, such as maxTokens, are counts. */
+/** Fields in which even a number is confidential. Other numbers, such as maxTokens, are counts. */
 const NUMBER_FIELD = new RegExp(`(${PASSWORD}|(^|-)(pass|pin))$`)
 const HEADER = `[\\w-]{0,40}(?:${WORDS}|key)[\\w-]{0,40}|(?:set-)?cookie(?=.*=)`
 const OPTIONS = `-P|--[\\w-]{0,40}(?:${WORDS}|-key)s?`
-/** The first group is what stands before the password. */
+/** Passwords inside a longer text. The first group of each pattern is the text before the password, which stays. */
 const FORMS = [
-  // Not keycloak:443, nor Access-Control-Allow-Credentials: true.
+  // An HTTP header, but neither "keycloak:443" nor "Access-Control-Allow-Credentials: true".
   new RegExp(`^((?:${HEADER}):\\s*)(?!(?:\\d{1,5}|\\*|true|false)$)\\S.*`, 'gis'),
   new RegExp(`(_header\\s+"?(?:${HEADER})"?\\s+)[^$\\s].*`, 'gis'),
   new RegExp(`((?:${WORDS}|key|(?:\\b|_)pass)s?=)(?:"[^"]*"|'[^']*'|[^\\s&;]+)`, 'gi'),
@@ -29,7 +31,7 @@ const FORMS = [
   /(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@)/g,
   /()-----BEGIN [A-Z ]*PRIVATE KEY-----.*/gs
 ]
-/** In a command line, the next word is one. */
+/** An option of a command line whose next word is a password. */
 const OPTION = new RegExp(`^(${OPTIONS})$`)
 
 const isObject = (value: unknown): value is Spec => typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -37,7 +39,7 @@ const isObject = (value: unknown): value is Spec => typeof value === 'object' &&
 function hideValue (value: Value, isSecret: boolean): Value {
   if (isObject(value)) return hide(value, isSecret)
   if (Array.isArray(value)) {
-    // As a whole: nobody could tell which of several hidden items a file has dropped.
+    // Hide the whole list: if a file dropped one of several hidden items, nobody could tell which.
     if (isSecret && value.length > 0) return HIDDEN
     return value.map((one, at) => hideValue(one, OPTION.test(String(value[at - 1]))))
   }
@@ -45,7 +47,7 @@ function hideValue (value: Value, isSecret: boolean): Value {
   return isSecret ? HIDDEN : FORMS.reduce((text, form) => text.replace(form, `$1${HIDDEN}`), value)
 }
 
-/** @param isSecret - whether all text in it is */
+/** Replace each password by `HIDDEN`. @param isSecret - whether every text in the object is confidential */
 export const hide = (spec: Spec, isSecret = false): Spec =>
   Object.fromEntries(Object.entries(spec).map(([name, value]) => {
     const words = name.replace(/(?<=[a-z\d])(?=[A-Z])|[_.]/g, '-').toLowerCase()
@@ -54,10 +56,9 @@ export const hide = (spec: Spec, isSecret = false): Spec =>
   }))
 
 /**
- * Put back what `hide` took. An item of a list may have moved.
+ * Replace each `HIDDEN` of a file by the value that the cluster has, even if items of a list were reordered.
  *
- * @param present - what the cluster has
- * @throws {SyntaxError} when it has no such value
+ * @throws {SyntaxError} when the cluster has no such value
  */
 export const restore = (wanted: Spec, present: Spec): Spec => restoreValue(wanted, present, hide(present), []) as Spec
 

@@ -1,4 +1,4 @@
-/** Shows a plan, and what has become of it. Pure. */
+/** The plan of a configuration, and the outcome of applying it, as text and as JSON. Pure. */
 import type { Change } from '@hivemind/command/configuration'
 import { paint, printable, type Result, type Style } from '@hivemind/command/output'
 import { fieldsOf } from './changes.ts'
@@ -9,7 +9,7 @@ export interface Summary {
   readonly steps: readonly Step[]
   readonly unchanged: number
   /** What `--prune` would remove. */
-  readonly left: readonly Change[]
+  readonly prunable: readonly Change[]
   readonly missingSecrets: readonly string[]
 }
 
@@ -20,7 +20,7 @@ const ACTIONS = {
 } as const
 type Action = keyof typeof ACTIONS
 
-/** Names in a note. */
+/** How many names the note about `--prune` lists. */
 const NAMED_MAX = 10
 
 export const actionOf = ({ wanted, present }: Change): Action =>
@@ -29,10 +29,10 @@ export const actionOf = ({ wanted, present }: Change): Action =>
 const nameOf = ({ section, key }: Change) => ({ section: section.path.join('.'), name: key })
 
 export function resultOf (summary: Summary, text: (summary: Summary, style: Style) => readonly string[]): Result {
-  const { source = null, steps, unchanged, left, missingSecrets } = summary
+  const { source = null, steps, unchanged, prunable, missingSecrets } = summary
   const changes = steps.map(({ change, state, notes }) =>
     ({ action: actionOf(change), ...nameOf(change), fields: fieldsOf(change), state, notes }))
-  const item = { source, changes, unchanged, prunable: left.map(nameOf), missingSecrets }
+  const item = { source, changes, unchanged, prunable: prunable.map(nameOf), missingSecrets }
   return { kind: 'ConfigurationPlan', item, text: style => text(summary, style).join('\n') }
 }
 
@@ -48,9 +48,9 @@ function countsOf (steps: readonly Step[], word: (action: Action) => string): st
   return (Object.keys(ACTIONS) as Action[]).map(action => `${groups[action]?.length ?? 0} ${word(action)}`).join(', ')
 }
 
-export function planLines ({ steps, unchanged, left, missingSecrets }: Summary, style: Style): readonly string[] {
-  const names = left.slice(0, NAMED_MAX).map(titleOf).join(', ') +
-    (left.length > NAMED_MAX ? ` and ${left.length - NAMED_MAX} more` : '')
+export function planLines ({ steps, unchanged, prunable, missingSecrets }: Summary, style: Style): readonly string[] {
+  const names = prunable.slice(0, NAMED_MAX).map(titleOf).join(', ') +
+    (prunable.length > NAMED_MAX ? ` and ${prunable.length - NAMED_MAX} more` : '')
   return [
     ...steps.flatMap(({ change, notes }) => [
       headOf(change, style),
@@ -61,12 +61,12 @@ export function planLines ({ steps, unchanged, left, missingSecrets }: Summary, 
     steps.length === 0
       ? `nothing to change; ${unchanged} unchanged`
       : `${countsOf(steps, action => `to ${action}`)}; ${unchanged} unchanged`,
-    ...left.length === 0 ? [] : [printable(`--prune would remove: ${names}`)],
+    ...prunable.length === 0 ? [] : [printable(`--prune would remove: ${names}`)],
     ...missingSecrets.map(name => paint(style, 'yellow', `the secret ${name} is missing: hivemind secret set ${name}`))
   ]
 }
 
-/** If not all was done, it names what was. */
+/** The counts after `apply`. If only a part was applied, each change that was made or is waiting gets a line. */
 export function outcomeLines ({ steps }: Summary, style: Style): readonly string[] {
   const done = steps.filter(({ state }) => state === 'done')
   const counts = countsOf(done, action => ACTIONS[action].done)

@@ -1,16 +1,17 @@
 /**
- * The changes of a configuration, as they are checked and written.
+ * Checks and writes the changes of a configuration.
  *
- * Each change is tried before the first write. Only a role can try what belongs to it; so what needs a role, or its
- * settings, that the same plan brings is tried when the roles are written, and before anything else is.
+ * So that a bad file changes nothing, every change gets a dry run before the first write. But only a running role can
+ * check its own entries. If the same plan enables that role or changes its settings, the roles are written first, then
+ * these entries are checked, and only then is anything else written.
  *
- * If no reachable node has that role, its entries are skipped, and their section is not pruned.
+ * If no reachable node has the role, its entries are skipped, and nothing is pruned from their section.
  */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { errorOf } from '@hivemind/command'
 import {
-  ANY_ROLE, type Change, isPassing, isSame, type Outcome, pickFields, type Report, type Session, type Spec
+  ANY_ROLE, type Change, isSame, isTransient, type Outcome, pickFields, type Report, type Session, type Spec
 } from '@hivemind/command/configuration'
 import type { Remark } from '@hivemind/compose'
 import { errorAbout } from './file.ts'
@@ -18,17 +19,17 @@ import { CODE_FIELDS, companionOf, roles } from './sections/roles.ts'
 
 export interface Step {
   change: Change
-  /** `unchecked`: it is tried after the roles. `waiting`: no node has the role that must try it. */
+  /** `unchecked`: the dry run follows when the roles are written. `waiting`: no node has the role that must do it. */
   state: 'planned' | 'unchecked' | 'waiting' | 'done' | 'failed'
   notes: readonly string[]
 }
 
 export class Plan {
-  readonly #session: Omit<Session, 'isTrial'>
+  readonly #session: Omit<Session, 'isDryRun'>
   readonly #steps: Map<Change, Step>
   readonly #roleChanges: readonly Change[]
 
-  constructor (changes: readonly Change[], session: Omit<Session, 'isTrial'>) {
+  constructor (changes: readonly Change[], session: Omit<Session, 'isDryRun'>) {
     this.#session = session
     this.#steps = new Map(changes.map(change => [change, { change, state: 'planned', notes: [] }]))
     this.#roleChanges = changes.filter(({ section }) => section === roles)
@@ -37,27 +38,27 @@ export class Plan {
   get steps (): readonly Step[] { return [...this.#steps.values()] }
 
   /**
-   * Try all changes.
+   * Give every change a dry run.
    *
-   * @param onlyShows - whether what the caller may not try is only noted
+   * @param isPlanOnly - set by `plan`, for which a missing permission is only a note
    * @throws {RefusedFile} with all refusals, or {HivemindError}
    */
-  async check (onlyShows: boolean): Promise<void> {
+  async check (isPlanOnly: boolean): Promise<void> {
     const problems: Remark[] = []
     const tried = [...this.#steps.keys()].filter(change => {
       const role = this.#roleOf(change)
       if (role === undefined || this.#isEnabled(role)) return true
-      if (this.#awaits(change)) this.#set(change, 'unchecked', ['it is checked when its role is enabled'])
+      if (this.#dependsOnPlan(change)) this.#set(change, 'unchecked', ['it is checked when its role is enabled'])
       else if (role === ANY_ROLE) return true // Its section says that nothing defines the kind.
       else if (change.wanted === undefined) return true
       else problems.push(remarkOn(change, `it needs the role ${role}; add that under roles`))
-      return change.section.isTriedWithoutRole === true && this.#awaits(change)
+      return change.section.checksWithoutRole === true && this.#dependsOnPlan(change)
     })
-    await this.#try(tried, problems, (change, error) => {
+    await this.#dryRun(tried, problems, (change, error) => {
       if (error.details.exit === EXIT.permission || error.code === 'HIVE_WRITE_DENIED') {
-        if (!onlyShows) throw new HivemindError({ ...error.details, message: `${titleOf(change)}: ${error.message}` })
+        if (!isPlanOnly) throw new HivemindError({ ...error.details, message: `${titleOf(change)}: ${error.message}` })
         this.#set(change, 'planned', [`it was not checked: ${error.message}`])
-      } else if (!this.#awaits(change) || !DEPENDS_ON_ROLE.has(error.code)) return false
+      } else if (!this.#dependsOnPlan(change) || !DEPENDS_ON_ROLE.has(error.code)) return false
       else if (this.#isEnabled(this.#roleOf(change) ?? ''))
         this.#set(change, 'unchecked', [`it is checked again when its role is changed; now: ${error.message}`])
       return true
@@ -66,12 +67,12 @@ export class Plan {
 
   /** Write all changes, until one fails. @throws {HivemindError} the steps tell what was done */
   async write (): Promise<void> {
-    const session = { ...this.#session, isTrial: false }
+    const session = { ...this.#session, isDryRun: false }
     const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))
     await this.#write(changedRoles)
     const unready = await roles.settle?.(changedRoles, session) ?? null
     if (unready !== null) throw new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', unready))
-    await this.#try(this.#changesIn('unchecked', 'waiting'), [], () => false)
+    await this.#dryRun(this.#changesIn('unchecked', 'waiting'), [], () => false)
     await this.#write(this.#changesIn('planned'))
   }
 
@@ -84,14 +85,14 @@ export class Plan {
     if (step !== undefined) Object.assign(step, { state, notes })
   }
 
-  /** @param excuses - whether an error is no refusal */
-  async #try (
-    changes: readonly Change[], problems: Remark[], excuses: (change: Change, error: HivemindError) => boolean
+  /** @param handles - deals with an error that should not refuse the file, and then returns true */
+  async #dryRun (
+    changes: readonly Change[], problems: Remark[], handles: (change: Change, error: HivemindError) => boolean
   ): Promise<void> {
     for (const [change, { error, notes, spec }] of await this.#perform(changes, true)) {
       if (error === undefined) this.#accept(change, notes, spec)
-      else if (isPassing(error)) throw error
-      else if (excuses(change, error)) continue
+      else if (isTransient(error)) throw error
+      else if (handles(change, error)) continue
       else if (error.code === 'HIVE_ROLE_ELSEWHERE' && change.wanted !== undefined)
         this.#set(change, 'waiting', [`it waits for a node with the role ${this.#roleOf(change)}, which must check it`])
       else problems.push(remarkOn(change, error.message))
@@ -100,7 +101,7 @@ export class Plan {
     this.#holdRemovals()
   }
 
-  /** An entry that waits may be the replacement of one that has left the file. */
+  /** Postpone the removals of each section that has a waiting entry, which may be the replacement of a removed one. */
   #holdRemovals (): void {
     const held = new Set(this.#changesIn('waiting').map(({ section }) => section))
     for (const change of this.#changesIn('planned'))
@@ -124,21 +125,21 @@ export class Plan {
       throw new HivemindError({ ...error.details, message: `${titleOf(change)}: ${error.message}` }, { cause: error })
   }
 
-  /** Section by section. */
-  async #perform (changes: readonly Change[], isTrial: boolean): Promise<ReadonlyMap<Change, Outcome>> {
+  /** Hand the changes to their sections in order, until one section fails. */
+  async #perform (changes: readonly Change[], isDryRun: boolean): Promise<ReadonlyMap<Change, Outcome>> {
     const { progress, io: { stop } } = this.#session.context
     const outcomes = new Map<Change, Outcome>()
     let hasFailed = false
     const report: Report = (change, outcome) => {
       const { error } = outcome
       outcomes.set(change, outcome)
-      hasFailed ||= error !== undefined && (!isTrial || isPassing(error))
-      if (!isTrial) this.#set(change, error === undefined ? 'done' : 'failed', error && [error.message])
+      hasFailed ||= error !== undefined && (!isDryRun || isTransient(error))
+      if (!isDryRun) this.#set(change, error === undefined ? 'done' : 'failed', error && [error.message])
       if (outcomes.size % PROGRESS_EVERY === 0)
-        progress.step(`${isTrial ? 'checked' : 'wrote'} ${outcomes.size} of ${changes.length} changes`)
+        progress.step(`${isDryRun ? 'checked' : 'wrote'} ${outcomes.size} of ${changes.length} changes`)
     }
     for (const [section, some] of Map.groupBy(changes, ({ section }) => section))
-      if (!hasFailed) await section.perform(some, { ...this.#session, isTrial }, report)
+      if (!hasFailed) await section.perform(some, { ...this.#session, isDryRun }, report)
     progress.clear()
     if (stop.aborted)
       throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'stopped', { hint: 'Run the command again.' }))
@@ -151,8 +152,10 @@ export class Plan {
 
   #isEnabled (role: string): boolean { return this.#session.cluster.roles.some(({ name }) => name === role) }
 
-  /** Whether the plan brings the role of a change, or what the check of that role depends on. */
-  #awaits (change: Change): boolean {
+  /**
+   * Whether this plan enables the role that checks a change, or changes code or settings on which the check depends.
+   */
+  #dependsOnPlan (change: Change): boolean {
     const role = this.#roleOf(change)
     const { dependsOn } = change.section
     return this.#roleChanges.some(one => {
@@ -161,15 +164,15 @@ export class Plan {
       const isNewCode = present === undefined || !isSame(codeOf(spec), codeOf(present.spec))
       if (role === ANY_ROLE) return isNewCode && !SHIPPED_ROLES.some(({ name }) => name === key)
       if (key !== role) return role !== undefined && companionOf(key, spec) === role && !this.#isEnabled(role)
-      const counting = ({ settings = {} }: Spec): unknown =>
+      const relevantSettings = ({ settings = {} }: Spec): unknown =>
         dependsOn === undefined ? settings : pickFields(settings as Spec, dependsOn)
-      return isNewCode || !isSame(counting(spec), counting(present.spec))
+      return isNewCode || !isSame(relevantSettings(spec), relevantSettings(present.spec))
     })
   }
 }
 
 const PROGRESS_EVERY = 100
-/** Refusals that another version of a role, or other settings, may not give. */
+/** Refusals that may disappear once the role has its new code or settings. */
 const DEPENDS_ON_ROLE: ReadonlySet<string> =
   new Set(['HIVE_ROLE_DECLINED', 'HIVE_ROLE_UNKNOWN', 'HIVE_TASK_ACTION', 'HIVE_RESOURCE_DEFINITION'])
 

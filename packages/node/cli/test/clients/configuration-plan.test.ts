@@ -9,13 +9,13 @@ const SESSION = {
   cluster: { roles: [{ name: 'nginx' }] }
 } as unknown as Session
 
-/** A route gets another name. @param errorOfTrial - for the new one */
-function renaming (errorOfTrial: () => object | null) {
+/** A route gets another name. @param errorOfDryRun - for the new one */
+function renaming (errorOfDryRun: () => object | null) {
   const written: string[] = []
-  const perform = oneByOne(async ({ key, wanted }, { isTrial }) => {
-    const details = wanted === undefined ? null : errorOfTrial()
+  const perform = oneByOne(async ({ key, wanted }, { isDryRun }) => {
+    const details = wanted === undefined ? null : errorOfDryRun()
     if (details !== null) throw new HivemindError({ message: 'no', ...details } as HivemindError['details'])
-    if (!isTrial) written.push(key)
+    if (!isDryRun) written.push(key)
     return {}
   })
   const section = { noun: 'route', roleOf: () => 'nginx', perform } as unknown as Section

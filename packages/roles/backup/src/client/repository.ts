@@ -52,7 +52,11 @@ export function readRepository (given: string, keysFile: string | undefined): Re
   return { location, keys }
 }
 
-/** In the spelling that is the password of the cluster's repository. @throws {HivemindError} HIVE_CLI_USAGE */
+/**
+ * Read the recovery key, and return its canonical spelling, which is the password of the cluster's repository.
+ *
+ * @throws {HivemindError} HIVE_CLI_USAGE
+ */
 export async function readExactRecoveryKey (context: Context, file: string | undefined): Promise<string> {
   const key = parseRecoveryKey(await readRecoveryKey(context, file))
   if (typeof key !== 'string') return encodeRecoveryKey(key)

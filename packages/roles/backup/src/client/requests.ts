@@ -21,7 +21,7 @@ export async function askBackupRole (context: Context, request: Request): Promis
   })
 }
 
-/** Show the progress of an ask. @returns the backup that it has made, if it makes one */
+/** Send a request, and show its progress. @returns the backup, if the request has made one */
 export async function followBackup (context: Context, request: Request): Promise<BackupEntry | undefined> {
   const answer = await askBackupRole(context, request)
   if (answer.type === 'reply') return undefined
@@ -35,7 +35,7 @@ export async function followBackup (context: Context, request: Request): Promise
   return backup
 }
 
-/** The admin may discard the old key as soon as the command has ended. */
+/** Make a backup that the new recovery key opens, since the admin may discard the old key after `secret rotate`. */
 export async function backUpCluster (context: Context): Promise<void> {
   try {
     if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })

@@ -1,7 +1,7 @@
 /** When the command line takes a rollout for ended, and with which outcome. */
 import type { AppStatus, Plan } from '@hivemind/contracts'
 import t from 'tap'
-import { endingOf } from '../../src/client/rollout/result.ts'
+import { resultOf } from '../../src/client/rollout/result.ts'
 
 const PLAN: Plan = {
   app: 'shop', version: 2, release: 2, changed: true, services: [], exposed: [], needsAdmin: [], refusals: [], notes: []
@@ -36,26 +36,26 @@ t.test('a rollout has ended only when its own release serves, has failed or was 
     [{ version: 3, wanted: 3, serving: 3 }, 'replaced'],
     [{ version: 3, state: 'removing' }, 'replaced']
   ]
-  for (const [over, outcome] of cases) t.equal(endingOf(PLAN, status(over))?.outcome, outcome, JSON.stringify(over))
+  for (const [over, outcome] of cases) t.equal(resultOf(PLAN, status(over))?.outcome, outcome, JSON.stringify(over))
 })
 
-t.test('an update does not wait for a service that it has left alone, and names what that lacks', async t => {
+t.test('an update does not wait for an unchanged service, and reports its missing replicas', async t => {
   const db = { ...WEB, service: 'db', ready: 0, note: 'b does not report' }
   const changing = (service: string): Plan => ({
     ...PLAN,
     services: [{ service, action: 'change', replicas: 1, changes: [] }]
   })
   const incomplete = status({ state: 'incomplete', services: [WEB, db] })
-  t.match(endingOf(changing('web'), incomplete), {
+  t.match(resultOf(changing('web'), incomplete), {
     outcome: 'serving',
     reason: 'db has 0 of 1 replicas: b does not report'
   })
-  t.equal(endingOf(changing('db'), incomplete), null)
+  t.equal(resultOf(changing('db'), incomplete), null)
 })
 
 t.test('a shadow keeps its verdict when a later order has followed it', async t => {
   const releases = [{ ...FAILED, state: 'shadowed', verdict: 'same' }] as const
-  t.match(endingOf(PLAN, status({ version: 3, wanted: 3, serving: 1, releases })), { verdict: 'same' })
+  t.match(resultOf(PLAN, status({ version: 3, wanted: 3, serving: 1, releases })), { verdict: 'same' })
 })
 
 t.test('scaling down has ended when the other replicas have stopped', async t => {
@@ -76,6 +76,6 @@ t.test('scaling down has ended when the other replicas have stopped', async t =>
       memoryLimit: '',
       note: ''
     }))
-    t.equal(endingOf(plan, status({ replicas }))?.outcome, outcome, last)
+    t.equal(resultOf(plan, status({ replicas }))?.outcome, outcome, last)
   }
 })

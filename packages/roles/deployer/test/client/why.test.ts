@@ -2,7 +2,7 @@
 import t from 'tap'
 import { lastErrors } from '../../src/client/commands/why.ts'
 
-t.test('of the logs, the last error of each service is chosen', async t => {
+t.test('the last error of each service is chosen from the logs', async t => {
   const lines = [
     ['web', 'KeyError: cart'], ['db', 'FATAL:  sorry, too many clients already'],
     ['web', 'django.db.utils.OperationalError: connection failed'], ['web', 'GET /error.html 500'], ['cache', 'Ready']

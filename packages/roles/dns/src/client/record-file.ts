@@ -51,7 +51,7 @@ export function readRecordFile (text: string, given: FileFormat | null, zone: st
   }
 }
 
-/** Lines that show the format: the first ones that are no comments. */
+/** How many lines, not counting comments, are examined to guess the format. */
 const LINES_LOOKED_AT = 10
 
 function formatOf (text: string): FileFormat {

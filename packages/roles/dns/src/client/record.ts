@@ -18,7 +18,7 @@ const FORMS: Readonly<Record<string, { readonly form: string, readonly fits: (te
 }
 export const RECORD_TYPES = Object.keys(FORMS)
 
-/** The root means that there is no target (RFC 7505, RFC 2782). */
+/** The root "." is allowed, and means that a record has no target (RFC 7505, RFC 2782). */
 function isName (text: string): boolean {
   try {
     return text === '.' || parseDomainName(text) !== ''
@@ -72,7 +72,7 @@ export function unquotedText (value: string): string {
 /** A byte that no UTF-8 text has, for escapes above 255. */
 const NO_UTF8 = 255
 
-/** The resource name of a record set, made from its type and name. Where that is no valid one, a hash is added. */
+/** The resource name of a record set: its type and name, shortened and with a hash if that would be invalid. */
 export function resourceName ({ name, type }: { readonly name: string, readonly type: string }): string {
   const plain = `${type.toLowerCase()}.${name.replace('*', '_any')}`
   if (NAMES.resource.pattern.test(plain)) return plain

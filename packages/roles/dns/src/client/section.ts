@@ -10,7 +10,7 @@ import { recordFrom, resourceName } from './record.ts'
 const { values, ttlSeconds } = DNS_RECORD.schema.shape
 const FIELDS = ['values', 'ttlSeconds']
 /** A zone may have thousands of records. */
-const AT_ONCE = 16
+const CONCURRENCY = 16
 
 /** @throws {SyntaxError} */
 function recordOf (key: string, values: readonly string[] = []): { name: string, type: string } {
@@ -42,7 +42,7 @@ export const section: RoleSection = {
     const record = recordOf(change.key)
     const definition = { ...record, ...change.wanted.spec }
     return await writeResource(change, { kind: DNS_RECORD.name, name: resourceName(record), definition }, session)
-  }, AT_ONCE)
+  }, CONCURRENCY)
 }
 
 /** A name with a CNAME has no other records (RFC 1034 3.6.2). */

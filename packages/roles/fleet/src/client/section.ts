@@ -47,7 +47,7 @@ export const section: RoleSection = {
   perform: oneByOne(send)
 }
 
-/** The fields that the file decides. An application only borrows a pool, and sets what it follows. */
+/** The fields that the file decides. While an application uses the pool, it sets `service` and `scaleBy` itself. */
 const ownFields = (row: Resource | undefined): readonly string[] =>
   row?.tags[APP_TAG] === undefined ? FIELDS : FIELDS.filter(field => field !== 'service' && field !== 'scaleBy')
 
@@ -66,33 +66,40 @@ async function send (change: Change, session: Session): Promise<Outcome> {
   const { key: name, wanted, present } = change
   if (wanted === undefined) return await remove(change, session)
   const fields = { ...providerDefaults(wanted.spec), ...wanted.spec }
-  const notes = session.isTrial ? await tryCommand(change, fields, session) : []
+  const notes = session.isDryRun ? await dryRunCommand(change, fields, session) : []
   const { portCheck = NEW_POOL_FIELDS.portCheck, ...rest } = withAmounts(fields, amount => Math.round(amount * 100))
   const definition = { ...stateOf(present, ownFields(present?.row)), ...rest, ...portCheck === 'on' && { portCheck } }
   await writeResource(change, { kind: POOL.name, name, definition }, session)
   return { notes }
 }
 
-/** The role asks the provider whether it has what is ordered. @returns what follows for the machines */
-async function tryCommand ({ key: name, present }: Change, fields: Spec, session: Session): Promise<readonly string[]> {
+/**
+ * Check a change with a dry run of `pool add` or `pool change`, in which the role asks the provider whether it offers
+ * such machines.
+ *
+ * @returns the role's notes about the consequences for the machines
+ */
+async function dryRunCommand (
+  { key: name, present }: Change, fields: Spec, session: Session
+): Promise<readonly string[]> {
   const before = { ...DEFAULTS, ...providerDefaults(present?.spec ?? {}), ...present?.spec }
-  // Only what changes: some fields need an admin. With another provider, all of the order is new.
-  const isOtherOrder = before['provider'] !== fields['provider']
+  // Send only changed fields, since some need an admin. For another provider, region, size and image are all new.
+  const isOtherProvider = before['provider'] !== fields['provider']
   const changed = Object.entries({ ...DEFAULTS, ...fields })
-    .filter(([field, value]) => !isSame(value, before[field]) || (isOtherOrder && field in LOCAL_ORDER))
+    .filter(([field, value]) => !isSame(value, before[field]) || (isOtherProvider && field in LOCAL_ORDER))
   if (changed.length === 0) return []
   const { notes } = await ask<{ notes: readonly string[] }>(
     session, ROLE, present === undefined ? 'pool-add' : 'pool-change', { name, ...Object.fromEntries(changed) })
   return notes.filter(note => !note.startsWith('--')) // The plan has the values already.
 }
 
-/** A line that is missing in a file is too little reason to delete machines. */
+/** Only an empty, unused pool is pruned: a line that is missing in a file is too little reason to delete machines. */
 async function remove (change: Change, session: Session): Promise<Outcome> {
   const { key: name, present } = change
   const app = present?.row?.tags[APP_TAG]
   if (app !== undefined)
     throw new HivemindError(errorOf('HIVE_CLI_IN_USE', `it follows the application ${app}; take it out of that first`))
-  const { machines } = await ask<{ machines: number }>({ ...session, isTrial: true }, ROLE, 'pool-remove', { name })
+  const { machines } = await ask<{ machines: number }>({ ...session, isDryRun: true }, ROLE, 'pool-remove', { name })
   if (machines === 0) return await removeResource(change, session)
   throw new HivemindError(errorOf('HIVE_CLI_IN_USE',
     `it has ${machines} machines; set its minimum and maximum to 0 first, or run: hivemind pool remove ${name}`))

@@ -122,7 +122,7 @@ function checkText (check: ServiceList['services'][number]['service']['check']):
   }
 }
 
-/** Release 0.1.2 does not say what it has dropped. */
+/** `dropped` names the parts of a replaced registration that the new one lacks. Release 0.1.2 does not report them. */
 interface Registered { readonly replaced: boolean, readonly dropped?: readonly string[] }
 
 export const serviceRegister = defineCommand({

@@ -17,11 +17,11 @@ interface LocalImage {
   readonly name: string
   /** Path of a file, or of a directory with an OCI layout. */
   readonly file: string
-  /** Chooses one of several images in it. */
+  /** Chooses one of several images in the file. */
   readonly tag?: string
   readonly initrd?: string
   readonly parameters?: string
-  /** What the file must have. */
+  /** The expected hash of the file. */
   readonly sha256?: string
 }
 
@@ -34,7 +34,7 @@ const UPLOAD = {
 const SHOW = { name: 'image show', ask: 'image-show', reads: true, fields: [] } as const
 const TAR_HEADER_BYTES = 512
 
-/** This machine cannot hold an archive without its compression, or the archive is damaged. */
+/** This machine has no room for the decompressed archive, or the archive is damaged. */
 class DecompressionError extends HivemindError {}
 
 const isOnNode = ({ location }: Context): boolean => location.addr.startsWith('unix:')
@@ -49,7 +49,7 @@ export const sendImport: typeof sendCommand = async (context, role, command, inp
 async function uploadImage (context: Context, image: LocalImage, options: SendOptions): Promise<RoleReply> {
   const { file, initrd = '', sha256 = '', ...rest } = image
   const content = await contentOf(image)
-  // The node may read all that is in it.
+  // The node may read every file of an offered directory, so a wrong path must not be offered.
   if (content === 'layout' && !existsSync(join(file, 'oci-layout')))
     throw usageError('this directory is no OCI layout', 'For the files of a system, import a tar archive of them.')
   if (initrd !== '' && statSync(initrd, { throwIfNoEntry: false })?.isFile() !== true)
@@ -63,9 +63,10 @@ async function uploadImage (context: Context, image: LocalImage, options: SendOp
 }
 
 /**
- * `hivemind image import`. The agent on this machine reads disks and kernels by itself.
+ * Import an image by uploading it, where that is needed or saves layers.
  *
- * @returns null if it is no upload
+ * @returns null if the hypervisor should read the source itself: a URL, the demo, a disk or kernel on its own node, or
+ * an archive on its own node that cannot be split into layers
  */
 export async function importByUpload (
   context: Context, input: unknown, options: SendOptions
@@ -75,7 +76,7 @@ export async function importByUpload (
   const isOwnNode = isOnNode(context) && options.on === undefined
   if (demo === true || file === '' || /^https?:\/\//i.test(file)) return null
   const found = await contentOf(image).catch((error: Error) => error)
-  // It may be on the node, where only root reads it.
+  // The hypervisor runs as root, and may be able to read a file that this user cannot.
   if (found instanceof Error && isOnNode(context)) return null
   if (found instanceof Error) throw usageError(`cannot read ${file}: ${found.message}`)
   if (isOwnNode && found === 'any') return null
@@ -91,8 +92,8 @@ export async function importByUpload (
 }
 
 /**
- * Whether guests use an image of that name that is one file, as release 0.1.1 made them. With layers the same archive
- * has another hash, and could not replace it.
+ * Whether guests use an image of that name that is stored as one file, as release 0.1.1 stored archives. Split into
+ * layers, the same archive would get another hash, and an image that is in use cannot be replaced.
  */
 async function isUsedWhole (context: Context, name: string): Promise<boolean> {
   const reply = await sendCommand(context, 'placement', SHOW, { name }, { on: undefined }).catch(() => null)
@@ -124,7 +125,7 @@ async function compressionOf (file: string): Promise<'gzip' | 'zstd' | null> {
 }
 
 async function * decompress (file: string): AsyncGenerator<Buffer, void, void> {
-  // Reading the result throws its errors.
+  // The callbacks ignore errors, because iterating over the stream throws them.
   if (await compressionOf(file) === 'gzip') return yield * connect(createReadStream(file), createGunzip(), () => {})
   // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
   for (let [start, { size }] = [0, statSync(file)]; start < size;) {

@@ -1,8 +1,9 @@
 /** The section `networks` of a configuration file: networks of guests, with the defaults of `network add`. */
 import { NAMES } from '@hivemind/base'
 import {
-  ask, type Change, type Cluster, type Entry, nameOf, type Outcome, oneByOne, pickFields, presentOf, type RoleSection,
-  removeResource, repeated, type Section, type Session, type Spec, shippedRows, stateOf, writeResource
+  ask, type Change, type Cluster, duplicates, type Entry, nameOf, type Outcome, oneByOne, pickFields, presentOf,
+  type Remark, type RoleSection, removeResource, type Section, type Session, type Spec, shippedRows, stateOf,
+  writeResource
 } from '@hivemind/command/configuration'
 import { defaultGateway, freeVxlan, GUEST_KINDS } from '@hivemind/contracts'
 import * as z from 'zod'
@@ -42,7 +43,7 @@ export const section: RoleSection = {
   order: 10,
   path: ['networks'], noun: 'network', kind: KIND, schema, keyOf: nameOf(NAMES.resource), specOf, list, complete,
   clashes: entries => [
-    ...repeated(entries, ({ spec: { vxlan } }) => vxlan === undefined ? [] : [String(vxlan)],
+    ...duplicates(entries, ({ spec: { vxlan } }) => vxlan === undefined ? [] : [String(vxlan)],
       ({ key }) => `vxlan: the network ${key} has the same number`),
     ...overlaps(entries)
   ],
@@ -51,7 +52,7 @@ export const section: RoleSection = {
   perform: oneByOne(send)
 }
 
-/** A network without a number keeps its own, or gets the smallest free one. */
+/** If the file gives no VXLAN, an existing network keeps its number, and a new one gets the smallest free number. */
 function complete (entries: readonly Entry[], cluster: Cluster): readonly Entry[] {
   const numbers = new Map(list(cluster).map(({ key, spec }) => [key, spec['vxlan']]))
   const used = new Set([...numbers.values(), ...entries.map(({ spec }) => spec['vxlan'])])
@@ -63,7 +64,7 @@ function complete (entries: readonly Entry[], cluster: Cluster): readonly Entry[
   })
 }
 
-function overlaps (entries: readonly Entry[]): ReturnType<typeof repeated> {
+function overlaps (entries: readonly Entry[]): readonly Remark[] {
   const sorted = entries.toSorted((one, other) => boundsOf(one.spec)[0] - boundsOf(other.spec)[0])
   return sorted.flatMap(({ spec, place }, at) => {
     const before = sorted[at - 1]
@@ -76,10 +77,11 @@ function overlaps (entries: readonly Entry[]): ReturnType<typeof repeated> {
 async function send (change: Change, session: Session): Promise<Outcome> {
   const { key: name, wanted, present } = change
   if (wanted === undefined) {
-    await ask({ ...session, isTrial: true }, ROLE, 'network-remove', { name }) // It refuses one with guests.
+    // The role refuses to remove a network that has guests.
+    await ask({ ...session, isDryRun: true }, ROLE, 'network-remove', { name })
     return await removeResource(change, session)
   }
-  if (session.isTrial && present === undefined) {
+  if (session.isDryRun && present === undefined) {
     const { nameServers: dns, ...options } = wanted.spec
     await ask(session, ROLE, 'network-add', { name, dns, ...options })
   }

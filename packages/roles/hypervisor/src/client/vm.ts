@@ -71,7 +71,7 @@ async function toFile (path: string, exportTo: (write: WriteContent) => Promise<
   }
 }
 
-/** The last value has the hash of all before it. */
+/** Write the streamed archive, and compare it with the hash that the last value of the stream has. */
 async function receive (reply: RoleReply, write: WriteContent, { progress, io }: Context): Promise<Received> {
   const hash = createHash('sha256')
   let bytes = 0

@@ -1,4 +1,7 @@
-/** `hivemind volume promote`: shows what would be lost, asks, gives the order, and follows it. */
+/**
+ * `hivemind volume promote`: shows which writes would be lost, asks for confirmation, orders the promotion of a
+ * standby, and waits until the containers work on its node.
+ */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemind/command'
@@ -10,7 +13,7 @@ import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
 const ROLE = 'placement'
 const ASK = 'volume-promote'
 const POLL_MS = 250
-/** How long it waits for the containers, once the volumes are switched. */
+/** How long the command waits for the containers, once the volumes are switched. */
 const START_MS = 180_000
 const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
 const MAY_GO_ON = 'The cluster may have the order: hivemind volume list.'
@@ -33,7 +36,10 @@ const progressOf = async (context: Context, { volumes, containers }: PromotionPl
   await withRetries(context, abortHint, async () => await askHolder<PromotionProgress>(
     context, ROLE, 'volume-promotion', { id: volumes[0]?.id, containers }, { reads: true }))
 
-/** It is never repeated, because a second order could promote the next standby. @returns the plan that is followed */
+/**
+ * Order the promotion. The order is never repeated, because a second one could promote the next standby. If its answer
+ * is lost, the progress tells whether it has arrived.
+ */
 async function sendOrder (
   context: Context, planned: PromotionPlan, order: object, reason: string | undefined
 ): Promise<PromotionPlan> {
@@ -46,7 +52,7 @@ async function sendOrder (
   }
 }
 
-/** @returns how far it is when it has ended, or the time is up */
+/** Poll until the promotion ends or the time is up. @returns its last progress */
 async function follow (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
   let endMs = performance.now() + waitMs
   for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {

@@ -12,14 +12,14 @@ import { type RecordedRequest, recordedRequest } from '@hivemind/contracts'
 
 type Chunks = AsyncIterable<Buffer>
 
-/** A recorded request with the largest body. Longer lines are cut here. */
+/** Enough for a recorded request with the largest body. Longer lines are truncated. */
 const LINE_BYTES_MAX = 524_288
 
 const HEAD_BYTES = 4
 const GZIP = '1f8b'
-/** By the first bytes of their files. */
+/** Compression formats that cannot be read, by their magic numbers. */
 const OTHER_PACKERS = { '28b52ffd': 'zstd', '425a68': 'bzip2', 'fd377a58': 'xz', '504b0304': 'zip' }
-/** It may stand in the middle of files that were joined. */
+/** Removed from every line, because concatenated files have it in their middle. */
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
 /** The lines, without their ends. @throws when the file cannot be read or unpacked */
@@ -77,13 +77,16 @@ export interface LogEntry {
   readonly request: RecordedRequest
   /** The route or the host that the line names, in a log that may have several. */
   readonly site?: string
-  /** Whether its time has only whole seconds. */
+  /** Whether the time of the line has only whole seconds. */
   readonly isRounded: boolean
 }
 
-/** Servers refuse longer requests, and a regular expression needs a stack for each character. */
+/** A longer line could overflow the stack of the regular expression, and servers refuse such requests anyway. */
 const LOG_LINE_MAX = 65_536
-/** A websocket may have begun hours before all other requests of its file, and the replay would wait as long. */
+/**
+ * Limits how far a request is dated back by its duration. A websocket may have begun hours before all other requests of
+ * its file, and the replay would be idle for that long.
+ */
 const EARLIER_SECONDS_MAX = 60
 const QUOTED = String.raw`"((?:[^"\\]|\\.)*)"`
 /** Before the time are the client and the user, and perhaps a host, or what syslog or Docker has added. */
@@ -91,7 +94,7 @@ const LINE = new RegExp(
   String.raw`^(.{0,512}?)\[(\d[^\]]{15,40})\]\s+${QUOTED}\s+(\d{3}|-)(?:\s+\S+(?:\s+${QUOTED}\s+${QUOTED})?(.*))?$`, 's'
 )
 const VIRTUAL_HOST = /^([\w.-]*[a-z][\w.-]*):\d+ \S+ \S+ \S+ $/i
-/** The id of the request, its route, the instances, and the seconds. */
+/** What our balancers append to a line: the ID of the request, its route, the instances, and its duration. */
 const OWN_FIELDS = /^ [\w-]+ (\S+) "[^"]*" (\d+\.\d{3})(?:\s|$)/
 const REQUEST_LINE = /^([A-Z-]{1,32}) +(?:https?:\/\/[^/ ]+)?(\/[^ ]*)(?: +HTTP\/\d(?:\.\d)?)?$/
 const LOCAL_TIME = /^(\d\d?)\/([a-z]{3})\/(\d{4}):(\d\d:\d\d:\d\d(?:\.\d+)?) ([+-]\d\d):?(\d\d)$/i
@@ -99,7 +102,7 @@ const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 const ESCAPED: Readonly<Record<string, string>> = { b: '\b', n: '\n', r: '\r', t: '\t', v: '\v' }
 
-/** @param line - each character is one byte @returns the entry, or why the line is none */
+/** @returns the entry, or the reason why the line cannot be read */
 export function parseEntry (line: string): LogEntry | string {
   const text = line.replace(/^[\0 \t]+/, '')
   return text.startsWith('{') ? parseRecorded(text) : parseLogged(text)

@@ -8,7 +8,7 @@ import { CALIBRATION_REQUESTS_MAX, type Calibration, type RecordedRequest, SAFE_
 import { fileOptions, filesFor, numberOption } from './request-files.ts'
 
 const REQUEST = { name: 'route calibrate', ask: 'route-calibrate', reads: false, fields: [] } as const
-/** What one request to a role may have, with room to spare. */
+/** Keeps the sample well below the size limit of a request to a role. */
 const SAMPLE_CHARACTERS_MAX = 800_000
 
 export const routeCalibrate = defineCommand({
@@ -71,13 +71,13 @@ export const routeCalibrate = defineCommand({
   }
 })
 
-/** Each safe request of the file has the same chance (Vitter 1985, algorithm R). */
+/** Draw a uniform sample of the requests that change no data, by reservoir sampling (Vitter 1985, algorithm R). */
 async function sampleOf (requests: AsyncIterable<RecordedRequest>): Promise<readonly RecordedRequest[]> {
   const sample: RecordedRequest[] = []
   let count = 0
   for await (const request of requests) {
     if (!SAFE_METHODS.includes(request.method)) continue
-    // Each new one takes a random place, so that the first ones are a sample too.
+    // Each request takes a random place, so that the sample stays uniform when its end is cut off below.
     const place = Math.floor(Math.random() * ++count)
     if (count <= CALIBRATION_REQUESTS_MAX) sample.push(sample[place] ?? request)
     if (place < CALIBRATION_REQUESTS_MAX) sample[place] = request

@@ -14,7 +14,7 @@ import { overlay } from './timeline.ts'
 const ASK = 'route-replay'
 const NO_BODY = 'body not recorded'
 const PART_CHARACTERS = 262_144
-/** A slow line takes its time for a part. */
+/** The deadline for sending one part, which allows for a slow connection. */
 const PART_MS = 60_000
 
 export const routeReplay = defineCommand({
@@ -97,7 +97,11 @@ async function * partsOf (all: AsyncIterable<RecordedRequest>, endMs: number): A
 
 interface ReplayRequest { readonly input: object, readonly on: string | undefined, readonly dryRun: boolean }
 
-/** @returns the last summary, also after Ctrl-C */
+/**
+ * Start the replay, and send the next part whenever the balancer's progress asks for one.
+ *
+ * @returns the last summary, also after Ctrl-C
+ */
 async function sendParts (
   context: Context, request: ReplayRequest, parts: AsyncGenerator<Part, undefined>
 ): Promise<ReplaySummary> {

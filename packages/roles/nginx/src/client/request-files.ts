@@ -18,14 +18,14 @@ export const fileOptions = {
   }
 } as const
 
-/** What each file tells of its bad lines, and of the sites that it has. */
+/** How many bad lines and other sites are named for each file. */
 const EXAMPLES_MAX = 3
 
 type Input = Pick<Context['io'], 'stdin' | 'stop'>
 type Headers = Readonly<Record<string, string>>
 
 export class RequestFiles {
-  /** Numbers of lines, by the reason. */
+  /** How many lines were left out for each reason. */
   readonly skipped: Record<string, number> = {}
   /** Sentences about the first bad lines, and about files that break off. */
   readonly notes: string[] = []
@@ -40,7 +40,7 @@ export class RequestFiles {
     this.#io = io
   }
 
-  /** In the order of their times. @throws {HivemindError} HIVE_CLI_USAGE if the file has none */
+  /** The requests of a file, ordered by time. @throws {HivemindError} HIVE_CLI_USAGE if the file has no request */
   async * read (path: string): AsyncGenerator<RecordedRequest> {
     const name = path === '-' ? 'stdin' : path
     const sorter = new TimeSorter()
@@ -99,11 +99,11 @@ function parseHeader (text: string): readonly [string, string] {
   const name = text.slice(0, Math.max(0, colon)).trim().toLowerCase()
   const value = Buffer.from(text.slice(colon + 1).trim()).toString('latin1')
   if (recordedRequest.shape.headers.safeParse({ [name]: value }).success) return [name, value]
-  // The value may be a secret.
+  // The message does not quote the header, whose value may be a secret.
   throw usageError('--header: expected "NAME: VALUE" on one line')
 }
 
-/** @throws {HivemindError} when there is no such route */
+/** Make a reader for the lines of one route. @throws {HivemindError} when there is no such route */
 export async function filesFor (
   route: string, { from, header = [] }: { from: string | undefined, header: readonly string[] | undefined },
   context: Context

@@ -10,7 +10,7 @@ import { TURNED_OFF } from '../routes/defaults.ts'
 
 const ROLE = 'nginx'
 const FIELDS = Object.keys(routeSettings)
-/** With the fields that have no default in the log, as they are turned off. */
+/** The defaults of the schema, and for each optional field the value that turns its feature off. */
 const DEFAULTS: Spec = {
   ...z.object(routeSettings).omit({ to: true }).parse({}) as Spec,
   ...pickFields(TURNED_OFF as Spec, FIELDS)
@@ -38,9 +38,9 @@ async function send (change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
   if (wanted === undefined) return await removeResource(change, session)
   const fields = { ...defaultsOf(key), ...wanted.spec }
-  const { adminTargets = [] } = session.isTrial || hasUrl(fields) ? await tryCommand(change, fields, session) : {}
+  const { adminTargets = [] } = session.isDryRun || hasUrl(fields) ? await dryRunCommand(change, fields, session) : {}
   const state = stateOf(present, FIELDS)
-  // Only an admin gets new entries from the role, and only an admin may write the field.
+  // Only an admin may write `adminTargets`, so it is changed only if the dry run has added a target for an admin.
   const isChosen = adminTargets.some(text => !(state['adminTargets'] as string[] | undefined)?.includes(text))
   const match = parseMatch(key)
   const definition = { ...state, ...isChosen && { adminTargets }, ...match, ...pickFields(fields, FIELDS, DEFAULTS) }
@@ -51,19 +51,19 @@ async function send (change: Change, session: Session): Promise<Outcome> {
 const hasUrl = ({ to, clusters }: Spec): boolean =>
   [to, clusters].flat().some(text => /^(bucket:)?http/.test(`${text}`))
 
-/** @returns which targets the route would have by the choice of an admin */
-async function tryCommand (
+/** Do a dry run of `route add` or `route change`. @returns the targets that are allowed because an admin chose them */
+async function dryRunCommand (
   { key, present }: Change, fields: Spec, session: Session
 ): Promise<{ readonly adminTargets?: string[] }> {
-  const [trial, options] = [{ ...session, isTrial: true }, optionsOf(fields)]
+  const [dryRun, options] = [{ ...session, isDryRun: true }, optionsOf(fields)]
   return present?.row === undefined
-    ? await ask(trial, ROLE, 'route-add', { match: key, ...options })
-    : await ask(trial, ROLE, 'route-change', { route: present.row.name, ...options })
+    ? await ask(dryRun, ROLE, 'route-add', { match: key, ...options })
+    : await ask(dryRun, ROLE, 'route-change', { route: present.row.name, ...options })
 }
 
 const sha256 = (text: string): string => hash('sha256', text, 'hex')
 
-/** As the commands of the role take them. */
+/** Convert the fields of a route into the input of the role's commands. */
 const optionsOf = ({ streaming, spread, directives, ...rest }: Spec): Spec => ({
   ...rest, streaming: streaming === true ? 'on' : 'off', spread: spread === true ? 'on' : 'off',
   directives: (directives as readonly string[]).join(';')

@@ -47,7 +47,7 @@ export const shadowReport = defineCommand({
   }
 })
 
-/** One for each row of the report, from the balancers that answer. */
+/** Fetch one example for each difference of the report, from the balancers that answer. */
 async function examplesOf (
   { name, differences }: ShadowSummary & ShadowReport, context: Context
 ): Promise<readonly ShadowExample[]> {

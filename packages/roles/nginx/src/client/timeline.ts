@@ -2,9 +2,9 @@
 import type { RecordedRequest } from '@hivemind/contracts'
 import type { LogEntry } from './access-log.ts'
 
-/** Servers write a line when its request has ended, and each worker has a buffer of its own. */
+/** How far lines may be out of order. Servers write a line when its request ends, and each worker buffers its lines. */
 const WINDOW_SECONDS = 60
-/** Of the lines that wait for earlier ones. */
+/** Limits the memory for lines that are held back because earlier requests may still follow. */
 const WAITING_BYTES_MAX = 32 * 1_024 * 1_024
 
 interface Second { readonly entries: LogEntry[], bytes: number }
@@ -12,14 +12,14 @@ interface Second { readonly entries: LogEntry[], bytes: number }
 export class TimeSorter {
   readonly #seconds = new Map<number, Second>()
   #bytes = 0
-  /** The earliest second that waits. */
+  /** The earliest second whose requests are held back. */
   #first = Infinity
   /** Requests before this second have been passed on. */
   #passed = -Infinity
 
   /**
-   * @param bytes - the length of its line
-   * @returns the requests whose turn has come; null if this one comes too late to get its turn
+   * @param bytes - the length of the entry's line
+   * @returns the requests that can now be passed on in order; null if requests after this entry were passed on already
    */
   add (entry: LogEntry, bytes: number): readonly RecordedRequest[] | null {
     const number = Math.floor(entry.request.at / 1_000)
@@ -52,7 +52,7 @@ export class TimeSorter {
   }
 }
 
-/** The requests of one second did not all come at its start. */
+/** Spread requests evenly over their second if the log has only whole seconds, so that a replay has no bursts. */
 const spread = (entries: readonly LogEntry[]): readonly RecordedRequest[] =>
   entries
     .map(({ request, isRounded }, at) =>
@@ -66,7 +66,7 @@ export interface Track {
   readonly startMs: number
 }
 
-/** All tracks on top of each other. `at` becomes the milliseconds after the start, at the given speed. */
+/** Merge all tracks by time. In the result, `at` is the milliseconds since the start, at the given speed. */
 export async function * overlay (tracks: readonly Track[], speed: number): AsyncGenerator<RecordedRequest> {
   const sources = tracks.map(track => fromStart(track, speed))
   try {

@@ -15,7 +15,7 @@ const line = (second: number, path: string, rest = ''): string =>
   `192.0.2.1 - - [${timeText(second)}] "GET ${path} HTTP/1.1" 200 5${rest}`
 const own = (route: string, seconds = '0.002'): string => ` "-" "curl" 0a1b ${route} "10.0.0.5:80" ${seconds}`
 
-/** @param size - of the pieces in which it comes */
+/** @param size - of the chunks in which the file is read */
 function filesOf (content: Buffer | string, size = 65_536, headers: readonly string[] = []): RequestFiles {
   const bytes = Buffer.from(content)
   const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
@@ -28,7 +28,7 @@ const listOf = async (requests: AsyncIterable<RecordedRequest>): Promise<readonl
 const timeline = async (requests: AsyncIterable<RecordedRequest>, start = START): Promise<string> =>
   (await listOf(requests)).map(({ at, path }) => `${at - start} ${path}`).join(', ')
 
-t.test('each format gives its request', async t => {
+t.test('a line of each known format is parsed into its request', async t => {
   const rows: ReadonlyArray<readonly [string, object]> = [
     [
       '::1 - ann [05/Jan/2027:09:00:00 +0100] "HEAD /a?b=c HTTP/1.0" 304 -',
@@ -51,7 +51,7 @@ t.test('each format gives its request', async t => {
   for (const [text, request] of rows) t.has(parseEntry(text), { request: { at: START, ...request } }, text)
 })
 
-t.test('a bad line says why', async t => {
+t.test('a line that cannot be parsed is refused with the reason', async t => {
   const rows: ReadonlyArray<readonly [string, RegExp]> = [
     [String.raw`192.0.2.1 - - [${timeText(0)}] "\x16\x03\x01" 400 0`, /no request/],
     [line(0, '/').replace('Jan', 'Jnu'), /expected a time/],

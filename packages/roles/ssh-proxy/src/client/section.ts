@@ -5,7 +5,7 @@
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import {
-  ask, type Change, nameOf, outcomeOf, pickFields, presentOf, type Report, type RoleSection, repeated, type Session,
+  ask, type Change, duplicates, nameOf, outcomeOf, pickFields, presentOf, type Report, type RoleSection, type Session,
   type Spec, shippedRows, sourceTags
 } from '@hivemind/command/configuration'
 import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
@@ -30,12 +30,12 @@ export const section: RoleSection = {
   },
   list: cluster => shippedRows(cluster, USER.name)
     .map(row => presentOf(row, row.name, pickFields(row.definition, FIELDS, DEFAULTS))),
-  clashes: entries => repeated(entries, ({ spec }) => keysOf(spec).map(key => KEY.exec(key)?.[0].trim() ?? key),
+  clashes: entries => duplicates(entries, ({ spec }) => keysOf(spec).map(key => KEY.exec(key)?.[0].trim() ?? key),
     ({ key }) => `keys: the user ${key} has the same key`),
   roleOf: () => ROLE,
   dependsOn: [],
   async perform (changes, session, report) {
-    // Those who give up a key come before those who may get it.
+    // A key may move from one user to another, so removals come first, then changes, and new users last.
     const rank = ({ wanted, present }: Change): number => wanted === undefined ? 0 : present === undefined ? 2 : 1
     for (const batch of batchesOf(changes.toSorted((one, other) => rank(one) - rank(other))))
       if (session.context.io.stop.aborted || !await send(batch, session, report)) return
@@ -52,7 +52,7 @@ function * batchesOf (changes: readonly Change[]): Generator<readonly Change[]> 
   }
 }
 
-/** @returns whether to go on */
+/** Send one batch, and report its outcomes. @returns whether the next batch should be sent */
 async function send (batch: readonly Change[], session: Session, report: Report): Promise<boolean> {
   const users = batch.map(({ key, wanted, present }) =>
     ({ name: key, version: present?.version ?? 0, settings: wanted?.spec ?? null }))
@@ -63,11 +63,11 @@ async function send (batch: readonly Change[], session: Session, report: Report)
     for (const change of batch) {
       const problem = problems.get(change.key)
       if (problem !== undefined) report(change, { error: new HivemindError(errorOf('HIVE_CLI_USAGE', problem)) })
-      else if (isWritten || session.isTrial) report(change, {})
+      else if (isWritten || session.isDryRun) report(change, {})
     }
-    return session.isTrial || refused.length === 0
+    return session.isDryRun || refused.length === 0
   } catch (error) {
     for (const change of batch) report(change, outcomeOf(error))
-    return session.isTrial
+    return session.isDryRun
   }
 }

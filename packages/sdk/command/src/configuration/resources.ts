@@ -8,10 +8,10 @@ import { shippedRoleOf } from '@hivemind/catalogue'
 import { dryRunOf } from '../output/reply.ts'
 import type { Change, Cluster, Outcome, Present, Session, Spec } from './section.ts'
 
-/** Its value is the name of the source that created a resource. */
+/** The tag that names the configuration which created a resource. `apply --prune` removes only its own resources. */
 export const SOURCE_TAG = 'hivemind-source'
 export const APP_TAG = 'hivemind-app'
-/** A role may ask a provider, or test the configuration of a program. */
+/** Generous, because a role may have to call a provider, or test the configuration of a program. */
 const ASK_MS = 60_000
 
 export const sourceTags = ({ source }: Pick<Session, 'source'>): Record<string, string> =>
@@ -30,15 +30,15 @@ export function presentOf (row: Resource, key: string, spec: Spec): Present {
   return { key, spec, version, source, owner, row }
 }
 
-/** What a definition has beside the fields of the file: state, which a change must keep. */
+/** The fields of a resource that a file cannot set. They are the role's state, which a change must keep. */
 export const stateOf = (present: Present | undefined, fields: readonly string[]): Spec =>
   Object.fromEntries(Object.entries(present?.row?.definition ?? {}).filter(([name]) => !fields.includes(name)))
 
-/** Send a request to a role; in a trial, without an effect. */
+/** Send a request to a role, as a dry run if the session is one. */
 export async function ask<Answer> (
-  { client, context, reason, isTrial }: Session, role: string, name: string, input: object
+  { client, context, reason, isDryRun }: Session, role: string, name: string, input: object
 ): Promise<Answer> {
-  const body = { input: input as Spec, reason, ...dryRunOf(isTrial) }
+  const body = { input: input as Spec, reason, ...dryRunOf(isDryRun) }
   const deadlineMs = Math.max(context.globals.timeout, ASK_MS)
   const { item } = await client.call('role-ask', { params: { name: role, ask: name }, body }, { deadlineMs })
   return item.answer as Answer
@@ -53,8 +53,8 @@ interface Written {
 
 /** Create or change a resource. */
 export async function writeResource ({ present }: Change, written: Written, session: Session): Promise<Outcome> {
-  const { client, reason, isTrial } = session
-  const terms = { reason, ...dryRunOf(isTrial) }
+  const { client, reason, isDryRun } = session
+  const terms = { reason, ...dryRunOf(isDryRun) }
   if (present?.row === undefined)
     await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })
   else {
@@ -64,8 +64,8 @@ export async function writeResource ({ present }: Change, written: Written, sess
   return {}
 }
 
-export async function removeResource ({ present }: Change, { client, reason, isTrial }: Session): Promise<Outcome> {
-  if (isTrial || present?.row === undefined) return {}
+export async function removeResource ({ present }: Change, { client, reason, isDryRun }: Session): Promise<Outcome> {
+  if (isDryRun || present?.row === undefined) return {}
   const { id: name, version } = present.row
   await client.call('resource-remove', { params: { name }, query: { version, reason } })
   return {}

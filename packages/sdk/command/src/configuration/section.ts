@@ -9,34 +9,34 @@ import { canonical, HivemindError } from '@hivemind/base'
 import type * as z from 'zod'
 import type { Context } from '../context.ts'
 
-/** The fields of an entry, without defaults. Two that mean the same are equal. */
+/** The fields of an entry without those that have their default, so that equivalent entries are equal. */
 export type Spec = Resource['definition']
 
-/** What was read of a cluster. */
+/** The state of the cluster that a configuration is compared with. */
 export interface Cluster {
   readonly roles: readonly Role[]
   readonly jobs: readonly CronJob[]
   readonly kinds: readonly Kind[]
   readonly nodes: readonly string[]
   readonly secrets: readonly string[]
-  /** By kind. */
+  /** The resources of each kind that a section reads. */
   readonly resources: ReadonlyMap<string, readonly Resource[]>
 }
 
-/** Something that the cluster has. */
+/** An object as the cluster has it now. */
 export interface Present {
   readonly key: string
   readonly spec: Spec
-  /** It differs after each write. */
+  /** Changes with each write, so that `apply` notices when somebody has changed the object since the plan. */
   readonly version: number
-  /** The source that created it. */
+  /** The name of the configuration that created the object, which its file gives as `source`. */
   readonly source?: string | undefined
-  /** The application or resource that it belongs to. No file may change it. */
+  /** The application or resource that the object belongs to. No file may change an object that has an owner. */
   readonly owner?: string | undefined
   readonly row?: Resource | undefined
 }
 
-/** Something that a file wants. */
+/** An object as a file describes it. */
 export interface Entry {
   readonly key: string
   readonly spec: Spec
@@ -49,7 +49,7 @@ export interface Place { readonly file: string, readonly line: number, readonly 
 /** A reason to refuse a file. */
 export interface Remark extends Place { readonly message: string }
 
-/** Without `wanted` it is a removal, and without `present` a creation. */
+/** A difference between file and cluster: a removal if `wanted` is missing, and a creation if `present` is. */
 export interface Change {
   readonly section: Section
   readonly key: string
@@ -64,13 +64,13 @@ export interface Session {
   readonly source: string | undefined
   readonly reason: string
   /** Whether changes are only checked. */
-  readonly isTrial: boolean
+  readonly isDryRun: boolean
 }
 
 export interface Outcome {
   readonly error?: HivemindError
   readonly notes?: readonly string[]
-  /** What the entry comes to, if only the cluster knows its defaults. */
+  /** The entry as the cluster would store it, for sections whose defaults only the cluster knows. */
   readonly spec?: Spec
 }
 export type Report = (change: Change, outcome: Outcome) => void
@@ -78,32 +78,32 @@ export type Report = (change: Change, outcome: Outcome) => void
 type Send = (change: Change, session: Session) => Promise<Outcome>
 
 export interface Section {
-  /** Where the file has it. */
+  /** The keys under which the file has the section, such as `['resources', 'site']`. */
   readonly path: readonly string[]
   readonly noun: string
   /** The kind of the resources that `list` reads. */
   readonly kind?: string
-  /** Whether anybody may know its values, so that none is taken for a password. */
+  /** Set if the section has no confidential values. Otherwise values that look like passwords are hidden. */
   readonly isPublic?: true
   readonly schema: z.ZodType<object>
-  /** The usual spelling of a key. @throws {SyntaxError} */
+  /** Normalise the name of an entry. @throws {SyntaxError} */
   readonly keyOf: (text: string) => string
-  /** @param fields - as `schema` gives them. @throws {SyntaxError} */
+  /** Validate the fields that `schema` has parsed, and drop their defaults. @throws {SyntaxError} */
   readonly specOf: (fields: Spec, key: string) => Spec
   readonly list: (cluster: Cluster) => readonly Present[]
-  /** Fill in what a file may leave to the cluster. */
+  /** Fill in the fields that a file may omit and whose values depend on the cluster. */
   readonly complete?: (entries: readonly Entry[], cluster: Cluster) => readonly Entry[]
-  /** Entries that contradict each other: the cluster checks each one alone. */
+  /** Find entries that contradict each other. A dry run cannot find them, because it sees one entry at a time. */
   readonly clashes?: (entries: readonly Entry[]) => readonly Remark[]
-  /** The role that checks an entry; `ANY_ROLE` for one of a team that is not known yet. */
+  /** The role that must be enabled to check an entry. */
   readonly roleOf?: (spec: Spec, cluster: Cluster) => string | undefined
   /** The settings of that role on which its check depends; by default all. */
   readonly dependsOn?: readonly string[]
-  /** Whether a trial tells something while that role is not enabled. */
-  readonly isTriedWithoutRole?: true
-  /** Check or write. A change that is not reported was not begun. */
+  /** Set if a dry run can find mistakes even before that role is enabled. */
+  readonly checksWithoutRole?: true
+  /** Check or write the changes, and report the outcome of each. A change that is not reported was not begun. */
   readonly perform: (changes: readonly Change[], session: Session, report: Report) => Promise<void>
-  /** Wait until what was written works. @returns why it does not */
+  /** Wait until the written changes have taken effect. @returns the reason if they have not, and otherwise null */
   readonly settle?: (changes: readonly Change[], session: Session) => Promise<string | null>
 }
 
@@ -112,19 +112,22 @@ export interface RoleSection extends Section {
   readonly order: number
 }
 
-/** No role has such a name. */
+/** What `roleOf` returns for a kind that is not defined yet, and that any new role of a team may bring. */
 export const ANY_ROLE = '*'
 
-/** `perform` by one request for each change. A trial goes on after a refusal, so that it finds all. */
-export const oneByOne = (send: Send, atOnce = 1): Section['perform'] =>
+/**
+ * Make a `perform` that sends one request for each change. Writing stops at the first error, while a dry run goes on,
+ * so that the user sees all refusals at once.
+ */
+export const oneByOne = (send: Send, concurrency = 1): Section['perform'] =>
   async (changes, session, report) => {
     const left = changes.values()
     let hasFailed = false
-    await Promise.all(Array.from({ length: atOnce }, async () => {
+    await Promise.all(Array.from({ length: concurrency }, async () => {
       for (const change of left) {
         if (hasFailed || session.context.io.stop.aborted) return
         const outcome = await send(change, session).catch(outcomeOf)
-        hasFailed ||= outcome.error !== undefined && (!session.isTrial || isPassing(outcome.error))
+        hasFailed ||= outcome.error !== undefined && (!session.isDryRun || isTransient(outcome.error))
         report(change, outcome)
       }
     }))
@@ -135,8 +138,8 @@ export function outcomeOf (error: unknown): Outcome {
   throw error
 }
 
-/** Whether an error is about the way to the cluster, and says nothing about an entry. */
-export const isPassing = ({ code, details }: HivemindError): boolean =>
+/** Whether an error means that the cluster is unavailable, rather than that it refuses an entry. */
+export const isTransient = ({ code, details }: HivemindError): boolean =>
   details.retry === 'yes' && code !== 'HIVE_ROLE_ELSEWHERE'
 
 export const isSame = (one: unknown, other: unknown): boolean => canonical(one) === canonical(other)
@@ -148,8 +151,8 @@ export const pickFields = (fields: Spec, names: readonly string[], defaults: Spe
     return value === undefined || (name in defaults && isSame(value, defaults[name])) ? [] : [[name, value]]
   }))
 
-/** Entries that have a value which an earlier one has too. */
-export function repeated (
+/** Report each entry that shares a value with an earlier entry. */
+export function duplicates (
   entries: readonly Entry[], valuesOf: (entry: Entry) => readonly string[], message: (earlier: Entry) => string
 ): readonly Remark[] {
   const first = new Map<string, Entry>()
@@ -168,6 +171,9 @@ export const nameOf = ({ pattern, expected }: { readonly pattern: RegExp, readon
     throw new SyntaxError(`expected as its name ${expected}`)
   }
 
-/** The key `hivemind` is at the top, which Compose forbids: at the start of a line, or first in the file. */
+/**
+ * Whether a text is a configuration rather than a Compose file. Only a configuration has the top-level key `hivemind`,
+ * which stands at the start of a line or first in the file.
+ */
 export const isConfiguration = (text: string): boolean =>
   /^["']?hivemind["']? *:/m.test(text) || /^[\s{]*["']?hivemind["']? *:/.test(text.replace(/^ *#.*/gm, ''))

@@ -24,7 +24,7 @@ function countLines (report: ShadowReport): readonly string[] {
   ].filter(line => line !== false)
 }
 
-/** It ends with the verdict, without a newline. */
+/** The text ends with the verdict, without a newline. */
 export function shadowReportText (report: ShadowReport, style: Style): string {
   const { verdict, reason, differences, noise, times, behind, problems } = report
   // A balancer of 0.1.2 answers without these.

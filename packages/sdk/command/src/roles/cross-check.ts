@@ -8,7 +8,7 @@ import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 
-/** Has one hypervisor pull or receive the image; without `on`, the agent chooses it. @returns what it says of it */
+/** Lets one node pull or receive the image, and returns its answer. Without `on`, the agent chooses the node. */
 export type Receive = (on: string | undefined) => Promise<unknown>
 
 interface Receiver { readonly name: string, readonly isVoter: boolean }
@@ -32,7 +32,10 @@ export async function crossChecked (client: Client, role: string, receive: Recei
   return first === null ? await receive(undefined) : first.answer
 }
 
-/** Voters first. None if there is no choice, or if the node that has the caller's token is a hypervisor itself. */
+/**
+ * The nodes to ask, with the voters first, whose answer needs no confirmation. The list is empty if there is no choice,
+ * or if the caller's own agent holds the role: the caller has trusted that node with its token already.
+ */
 async function findReceivers (client: Client, roleName: string): Promise<readonly Receiver[]> {
   const role = (await client.call('role-list')).items.find(({ name }) => name === roleName)
   const holders = role?.holding.filter(({ reachable }) => reachable) ?? []
@@ -42,6 +45,6 @@ async function findReceivers (client: Client, roleName: string): Promise<readonl
     .sort((one, other) => Number(other.isVoter) - Number(one.isVoter) || one.lot - other.lot)
 }
 
-/** Whether the role has not got the request. */
+/** Whether the request never reached the role, so that it is safe to send it again. */
 export const isElsewhere = (error: unknown): boolean =>
   error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE' && error.details.changed === 'no'

@@ -34,7 +34,7 @@ export async function askRole<Answer> (
   return { kind, item: item.answer as Answer, meta }
 }
 
-/** An order writes a revision and a secret for each of up to 256 services. */
+/** Generous, because one request may write hundreds of entries, as the release of a large application does. */
 const WRITE_DEADLINE_MS = 60_000
 
 export type AskOptions = Pick<RoleRequest, 'reason' | 'dryRun' | 'reads'>
@@ -55,7 +55,7 @@ export interface Warning { readonly object: string, readonly cause: string, read
 
 const WARNINGS_DEADLINE_MS = 3_000
 
-/** None if `placement` is off, does not answer, or is of release 0.1.2: other checks report that. */
+/** @returns no warnings if the role is off, does not answer, or is of release 0.1.2; other checks report that */
 export async function askWarnings (client: Client, role: string): Promise<readonly Warning[]> {
   try {
     const reply = await client.askRole({ role, ask: 'warnings', reads: true, deadlineMs: WARNINGS_DEADLINE_MS })
@@ -66,7 +66,7 @@ export async function askWarnings (client: Client, role: string): Promise<readon
   }
 }
 
-/** Many times what an election and a new holder take. */
+/** Many times as long as the cluster needs to elect a leader and move a role. */
 const RETRY_LIMIT_MS = 60_000
 const RETRY_MS = 300
 
@@ -77,7 +77,9 @@ const isTransient = (error: unknown): boolean => error instanceof HivemindError 
   (error.details.retry !== 'no' || error.details.changed === 'unknown' || hasMoved(error))
 
 /**
- * @param abortHint - what is abortHint when Ctrl-C or the last error ends the command
+ * Repeat a request for as long as its errors are transient, up to a minute.
+ *
+ * @param abortHint - tells the user what state remains if Ctrl-C or the last error ends the command
  * @param request - is told whether an earlier attempt has failed
  */
 export async function withRetries<Result> (

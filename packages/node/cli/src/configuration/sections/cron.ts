@@ -1,6 +1,9 @@
 /**
- * The section `cron`. The log cannot change a job, so one is removed and added again. Nor has a job tags: a resource
- * beside it names its source, and the index at which it was added, so that a later job of that name is not meant.
+ * The section `cron` of a configuration file.
+ *
+ * The log has no entry that changes a job, so a changed job is removed and added again. A job has no tags either, so a
+ * separate resource records which configuration created it. That record has the log index at which the job was added,
+ * so that it does not claim a later job of the same name.
  */
 import type { CronJob } from '@hivemind/api'
 import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
@@ -14,8 +17,8 @@ import * as z from 'zod'
 import { jsonObject, nodesField, requireNodes } from './fields.ts'
 
 const RECORD_KIND = 'hivemind-source'
-/** A trial under its own name would only say that the job exists. */
-const TRIAL_NAME = 'hivemind-trial'
+/** The name for the dry run of a changed job. Under its own name, it would be refused because it exists. */
+const DRY_RUN_NAME = 'hivemind-trial'
 
 const schema = z.strictObject({
   schedule: z.string().min(1).max(128),
@@ -51,8 +54,8 @@ export const cron: Section = {
   },
   roleOf: ({ role }) => role === undefined ? undefined : String(role),
   dependsOn: [],
-  isTriedWithoutRole: true,
-  perform: oneByOne(async (change, session) => await (session.isTrial ? check : write)(change, session))
+  checksWithoutRole: true,
+  perform: oneByOne(async (change, session) => await (session.isDryRun ? check : write)(change, session))
 }
 
 function fieldsOf ({ schedule, zone, task, catchUp, overlaps, jitterMs, paused }: CronJob): Spec {
@@ -63,11 +66,11 @@ function fieldsOf ({ schedule, zone, task, catchUp, overlaps, jitterMs, paused }
   }
 }
 
-async function add (name: string, spec: Spec, { client, reason, isTrial }: Session) {
+async function add (name: string, spec: Spec, { client, reason, isDryRun }: Session) {
   const { schedule, zone, catchUp, overlap, jitterSeconds, nodes, hold, paused: _paused, ...task } = schema.parse(spec)
   const body = {
     name, schedule, zone, catchUp, overlaps: overlap, jitterMs: Math.round(jitterSeconds * 1_000),
-    task: { ...task, members: nodes, holds: hold }, reason, ...dryRunOf(isTrial)
+    task: { ...task, members: nodes, holds: hold }, reason, ...dryRunOf(isDryRun)
   }
   return (await client.call('cron-add', { body })).item
 }
@@ -79,7 +82,7 @@ async function check (change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
   if (wanted === undefined) return {}
   requireNodes(wanted.spec, session.cluster)
-  await add(present === undefined ? key : TRIAL_NAME, wanted.spec, session)
+  await add(present === undefined ? key : DRY_RUN_NAME, wanted.spec, session)
   return { notes: present !== undefined && isReplaced(change) ? ['it is added anew, and loses its history'] : [] }
 }
 

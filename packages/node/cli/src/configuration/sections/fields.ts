@@ -9,7 +9,11 @@ export const jsonObject = z.record(z.string(), z.json())
 export const nodesField = z.array(z.string().min(1).max(128)).max(1_000).default([])
   .transform(names => [...new Set(names)].sort())
 
-/** The cluster answers with names, so an entry with an ID would differ at each apply. @throws {HivemindError} */
+/**
+ * Require that `nodes` has names and no IDs. The cluster reports names, so an ID would be a change at each apply.
+ *
+ * @throws {HivemindError} HIVE_CLI_USAGE
+ */
 export function requireNodes ({ nodes = [] }: Spec, cluster: Cluster): void {
   const unknown = (nodes as readonly string[]).find(name => !cluster.nodes.includes(name))
   if (unknown !== undefined)

@@ -1,4 +1,7 @@
-/** The section `roles`. New settings are rolled out as by `role update`; other nodes need `role enable`. */
+/**
+ * The section `roles` of a configuration file. New code and settings are rolled out node by node, as by `role update`.
+ * A new role, or a change of its nodes or user, is written as by `role enable`.
+ */
 import { dirname, isAbsolute, resolve } from 'node:path'
 import type { Role } from '@hivemind/api'
 import { didYouMean, EXIT, HivemindError, NAMES } from '@hivemind/base'
@@ -38,14 +41,14 @@ export const roles: Section = {
   path: ['roles'], noun: 'role', schema, keyOf: nameOf(NAMES.role),
   specOf (fields, name) {
     const { length } = CODE_FIELDS.filter(field => field in fields)
-    if (length === 1 || (length === 0 && shipped(name) !== undefined)) return trimmed(fields, name)
+    if (length === 1 || (length === 0 && shipped(name) !== undefined)) return normalised(fields, name)
     const names = SHIPPED_ROLES.map(one => one.name)
     const near = length > 0 ? '' : `no shipped role has this name${didYouMean(name, names)}; `
     throw new SyntaxError(`${near}a role of your own needs one of ${CODE_FIELDS.join(', ')}`)
   },
   list: ({ roles }) => roles.map(role => ({ key: role.name, spec: specOf(role), version: role.revision })),
   complete: (entries, cluster) => entries.map(entry => withDirectory(entry, cluster)),
-  // A role enables its companion without settings, unless that is there.
+  // Companions go first: a role would otherwise enable its missing companion, without the settings of the file.
   perform: async (changes, session, report) => {
     const isCompanion = ({ key }: Change): number => Number(SHIPPED_ROLES.some(({ companion }) => companion === key))
     await oneByOne(send)(changes.toSorted((one, other) => isCompanion(other) - isCompanion(one)), session, report)
@@ -53,7 +56,7 @@ export const roles: Section = {
   settle
 }
 
-function trimmed (fields: Spec, name: string): Spec {
+function normalised (fields: Spec, name: string): Spec {
   const properties = isShipped(fields) ? shipped(name)?.settings ?? [] : []
   const settings = withoutDefaults((fields['settings'] ?? {}) as Spec, properties)
   return pickFields({ ...fields, settings }, Object.keys(schema.shape), { nodes: [], selector: '', settings: {} })
@@ -62,8 +65,8 @@ function trimmed (fields: Spec, name: string): Spec {
 function withoutDefaults (settings: Spec, properties: readonly Property[], prefix = ''): Spec {
   return Object.fromEntries(Object.entries(settings).flatMap(([name, given]) => {
     const value = isRow(given) ? withoutDefaults(given, properties, `${prefix}${name}.`) : given
-    const standard = properties.find(one => one.name === prefix + name)?.default
-    const isDefault = standard !== undefined && [given, value].some(one => isSame(one, JSON.parse(standard)))
+    const defaultJson = properties.find(one => one.name === prefix + name)?.default
+    const isDefault = defaultJson !== undefined && [given, value].some(one => isSame(one, JSON.parse(defaultJson)))
     return isDefault ? [] : [[name, value]]
   }))
 }
@@ -73,10 +76,13 @@ function specOf ({ name, source, members, selector, user, config }: Role): Spec 
     ? {}
     : source.type === 'archive' ? { directory: source.packedFrom ?? name } : { [source.type]: source.at }
   const placement = selector === null ? { nodes: members.toSorted() } : { selector }
-  return trimmed({ ...code, ...placement, ...user !== null && { user }, settings: config }, name)
+  return normalised({ ...code, ...placement, ...user !== null && { user }, settings: config }, name)
 }
 
-/** Each checkout has the directory elsewhere, so it only counts when the cluster has no code of the role yet. */
+/**
+ * Resolve the `directory` of a team's role. Its path differs between checkouts, which must not count as a change. So
+ * the file's path is used only if the cluster has no code of the role yet.
+ */
 function withDirectory (entry: Entry, { roles }: Cluster): Entry {
   const { key, spec, place } = entry
   if (!('directory' in spec)) return entry
@@ -89,20 +95,20 @@ const differsIn = (fields: readonly string[], { wanted, present }: Change): bool
   present === undefined || !isSame(pickFields(wanted?.spec ?? {}, fields), pickFields(present.spec, fields))
 
 async function sourceOf (change: Change, spec: Spec, session: Session): Promise<RoleSource> {
-  const { context, client, cluster, isTrial } = session
+  const { context, client, cluster, isDryRun } = session
   const enabled = cluster.roles.find(({ name }) => name === change.key)
   if (enabled !== undefined && !differsIn(CODE_FIELDS, change)) return enabled.source
   const { directory, path = directory, package: at = change.key } = spec
   if (path === undefined) return { type: 'package', at: String(at) }
   const options = { 'in-place': directory === undefined, 'ignore-permissions': false }
-  const source = await distributeSource(context, client, String(path), options, isTrial)
+  const source = await distributeSource(context, client, String(path), options, isDryRun)
   if (directory === undefined || source.type === 'archive') return source
   throw usageError(`directory: ${directory} cannot be packed on this machine`)
 }
 
 async function send (change: Change, session: Session): Promise<Outcome> {
   const { key: name, wanted, present } = change
-  const { client, cluster, reason, isTrial } = session
+  const { client, cluster, reason, isDryRun } = session
   const spec = wanted?.spec ?? {}
   requireNodes(spec, cluster)
   if (cluster.roles.some(one => one.name === name && one.update !== null))
@@ -110,13 +116,13 @@ async function send (change: Change, session: Session): Promise<Outcome> {
   const { nodes: members = [], selector = '', user, settings = {} } = spec as z.input<typeof schema>
   const source = await sourceOf(change, spec, session)
   const body = { source, members, selector, ...user !== undefined && { user }, config: settings ?? {}, reason }
-  if (isTrial) {
-    // Only this tells the settings with their defaults, and those that a role gives itself when it is enabled.
+  if (isDryRun) {
+    // Only a dry run of `role enable` returns the settings with their defaults, and those that the role adds itself.
     const { role } = (await client.call('role-enable', { body: { ...body, dryRun: true } })).item
     const { config = body.config } = role
     if (role.name !== name) throw usageError(`its code is that of the role ${role.name}`)
     requireKnown(body.config, config)
-    return { spec: trimmed({ ...spec, settings: config }, name) }
+    return { spec: normalised({ ...spec, settings: config }, name) }
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)
   if (now?.revision !== present?.version)
@@ -126,7 +132,7 @@ async function send (change: Change, session: Session): Promise<Outcome> {
   return {}
 }
 
-/** A role may ignore a mistyped name. @throws {HivemindError} */
+/** Refuse settings that the role has dropped silently, which are probably mistyped. @throws {HivemindError} */
 function requireKnown (given: Spec, kept: Spec, prefix = 'settings.'): void {
   for (const [name, value] of Object.entries(given)) {
     const inner = kept[name]

@@ -9,17 +9,17 @@ import { isRow } from '@hivemind/command/roles'
 import { jsonObject } from './fields.ts'
 
 export const RESOURCES = 'resources'
-const AT_ONCE = 16
+const CONCURRENCY = 16
 
-/** People and tokens have hashes, and the kinds of shipped roles have state and commands of their own. */
-const OURS = new Set([
+/** Kinds that a file may not write directly: people and tokens have hashes, and shipped roles keep state in theirs. */
+const SHIPPED_KINDS = new Set([
   'person', 'access-token',
   ...SHIPPED_ROLES.flatMap(({ kinds, protects: { reserved, privileged } }) =>
     [...kinds.map(({ name }) => name), ...reserved, ...privileged])
 ])
 
 export const isTeamKind = (kind: string): boolean =>
-  NAMES.word.pattern.test(kind) && !OURS.has(kind) && !kind.startsWith('hivemind-')
+  NAMES.word.pattern.test(kind) && !SHIPPED_KINDS.has(kind) && !kind.startsWith('hivemind-')
 
 export function teamKind (kind: string): Section {
   const known = ({ kinds }: Cluster) => kinds.find(({ name }) => name === kind)
@@ -34,18 +34,18 @@ export function teamKind (kind: string): Section {
       ? ANY_ROLE
       : cluster.roles.find(({ name, source }) => name === known(cluster)?.role && !shippedRoleOf(name, source))?.name,
     perform: async (changes, session, report) => {
-      // A role that was enabled a moment ago may have brought it.
+      // Ask again, because a role that this plan has just enabled may have defined the kind.
       const isDefined = (await session.client.call('kind-list', {})).items.some(({ name }) => name === kind)
       await oneByOne(async change => {
         if (change.wanted === undefined) return await removeResource(change, session)
         if (!isDefined) throw usageError(`the kind ${kind} has no schema; see hivemind kind list`)
         return await writeResource(change, { kind, name: change.key, definition: change.wanted.spec }, session)
-      }, AT_ONCE)(changes, session, report)
+      }, CONCURRENCY)(changes, session, report)
     }
   }
 }
 
-/** As the log fills them in. */
+/** Fill in the defaults of a JSON Schema as the log does, so that an omitted default is no change. */
 function withDefaults (value: Spec[string], { properties, items }: Spec): Spec[string] {
   if (Array.isArray(value)) return isRow(items) ? value.map(one => withDefaults(one, items)) : value
   if (!isRow(value) || !isRow(properties)) return value

@@ -17,7 +17,8 @@ async function isUpgraded (client: Client): Promise<boolean> {
 }
 
 /**
- * Every service runs as under Docker, once the cluster can do that. Until then, what 0.1.2 ignored is left out.
+ * Give every service the field `runtime`, which makes it behave as under Docker. Release 0.1.2 does not know that
+ * field. For such a cluster, the options that 0.1.2 ignored are dropped, and those that it refused are refused.
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
@@ -37,7 +38,7 @@ function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectServ
     `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))
 }
 
-/** Agents of 0.1.2 reject such a token, so it would work only on some nodes. @throws {HivemindError} */
+/** Agents of 0.1.2 reject a token with the permission `deployer`, so it would work only on some nodes. */
 export async function requireScopedTokens (client: Client): Promise<void> {
   if (await isUpgraded(client)) return
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not know the permission deployer', {
@@ -45,7 +46,7 @@ export async function requireScopedTokens (client: Client): Promise<void> {
   }))
 }
 
-/** A node serves 32 streams at a time, also those of other people. */
+/** Half of the 32 streams that a node serves at a time, so that other users can still read logs. */
 const FOLLOWED_PER_NODE_MAX = 16
 
 /** A hypervisor of release 0.1.2 has only the lines of present replicas, and does not select them by time. */
@@ -69,7 +70,7 @@ export async function replicaSources (context: Context, query: Query): Promise<r
 async function * readReplica (context: Context, placed: PlacedReplica, query: Query, signal: AbortSignal): Rows {
   const [{ name: replica, service, on, vm, state }, { since = '', until, tail, follow }] = [placed, query]
   const input = { vm, follow, tail: until === undefined ? tail : undefined }
-  // They are collected, because a node has too few streams to keep one open for each replica during the merge.
+  // The lines are collected first, because a node has too few streams to keep one open for each replica.
   const lines: LogLine[] = []
   let time = ''
   if (follow) yield { caughtUpAt: '' }

@@ -10,7 +10,7 @@ export type Rows = AsyncGenerator<LogLine | CaughtUp, void, void>
 
 export interface Source {
   readonly id: string
-  /** For messages. */
+  /** What an error message calls the source. */
   readonly name: string
   readonly read: (query: Query, signal: AbortSignal) => Rows
 }
@@ -24,7 +24,7 @@ export async function findSources (context: Context, query: Query): Promise<read
     })
   if (places === null) return await replicaSources(context, query)
   const { nodes, selection } = places
-  // Between its runs, a job has nothing else to show.
+  // If no replica exists, as between the runs of a job, show the lines of former replicas.
   const past = former || (!follow && !nodes.some(({ hasReplicas }) => hasReplicas)) ? { former: true } : undefined
   return nodes.filter(({ hasReplicas, reachable }) => hasReplicas || past !== undefined || (follow && reachable))
     .map(({ on, name }) => ({

@@ -11,7 +11,7 @@ const TERMS = 'https://letsencrypt.org/repository/'
 /** No public CA gives certificates for these (RFC 2606, RFC 6762), for an address, or for a single word. */
 const PRIVATE_HOST = /(^|\.)(test|example|invalid|localhost|local|internal|example\.(com|net|org)|\d+)$|^[^.]*$/
 
-/** The words of `hivemind role enable`. */
+/** A role with the arguments of `hivemind role enable`. */
 export interface NeededRole {
   readonly name: string
   readonly members: readonly string[]
@@ -22,7 +22,7 @@ export interface NeededRole {
 type Specs = ReadonlyArray<{ readonly spec: Pick<ServiceDraft, 'routes' | 'ports' | 'pool'> }>
 type Enabled = Pick<Role, 'name' | 'members' | 'selector'>
 
-/** Pure. `certificates` is among them for HTTPS, although the application works without it. */
+/** The roles that the services need and the cluster lacks. Only `certificates`, for HTTPS, is optional. Pure. */
 export function missingRoles (services: Specs, enabled: readonly Enabled[]): readonly NeededRole[] {
   const specs = services.map(({ spec }) => spec)
   const hosts = specs.flatMap(({ routes }) => routes.map(({ host }) => host))
@@ -58,7 +58,12 @@ const FOR_VIRTUAL_MACHINES = ['qemu-kvm', 'qemu-utils', 'genisoimage']
 
 export interface Consent { readonly yes: boolean, readonly 'agree-terms': boolean }
 
-/** @returns ok when all that the application cannot do without are ready @throws {HivemindError} HIVE_CLI_ROLES_OFF */
+/**
+ * Enable the missing roles, if the caller is an admin and agrees.
+ *
+ * @returns ok when these roles are ready
+ * @throws {HivemindError} HIVE_CLI_ROLES_OFF
+ */
 export async function enableRoles (context: Context, services: Specs, consent: Consent): Promise<ExitCode> {
   const missing = await findMissingRoles(context, services)
   if (consent['agree-terms'] && !missingRoles(services, []).some(isForHttps))

@@ -45,9 +45,10 @@ const LOGS = {
 } as const
 
 /**
- * They are not in the log, which viewers read. Without them, the failure still has its reason.
+ * The last output of a replica that has failed. It is fetched from the replica's node, because the replicated log is
+ * open to all viewers and so has no output. If it cannot be read, the result is empty.
  *
- * @param health - set for those of its health check, which release 0.1.2 does not keep
+ * @param health - set for the output of the health check instead, which release 0.1.2 does not keep
  */
 export async function lastLinesOf (context: Context, replica: string, health?: true): Promise<readonly string[]> {
   const lines: string[] = []

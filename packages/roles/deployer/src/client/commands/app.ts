@@ -1,4 +1,7 @@
-/** `hivemind app scale`, `restart`, `rollback`, `promote` and `remove`: each gives an order, and follows it. */
+/**
+ * `hivemind app scale`, `restart`, `rollback`, `promote` and `remove`. Each sends one order to the deployer, and then
+ * waits until the cluster has carried it out.
+ */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import {
@@ -95,16 +98,17 @@ export const appRemove = defineCommand({
 
 const followRemoval: typeof followRollout = async (context, plan, { detach = false, wait = Infinity } = {}) => {
   const { app, version, notes } = plan
-  const left = 'The cluster goes on with it: hivemind app list.'
+  const hint = 'The cluster goes on with it: hivemind app list.'
   for (const beganMs = performance.now(); !detach; await pause(POLL_MS, context.io.stop)) {
-    throwIfInterrupted(context.io.stop, left)
-    const status = await withRetries(context, left, async () => await statusOf(context, app))
-    // One with a lower version was applied since, unless a node answers from an older copy of the log.
+    throwIfInterrupted(context.io.stop, hint)
+    const status = await withRetries(context, hint, async () => await statusOf(context, app))
+    // An application that is not being removed was created again under the same name. But if it has the version just
+    // before the removal, the answer comes from a stale copy of the log.
     if (status === null || (status.state !== 'removing' && status.version !== version - 1)) break
     context.progress.step(`removing ${app}: ${status.replicas.length} replicas are left`)
     if (performance.now() - beganMs > wait)
       throw new HivemindError(
-        errorOf('HIVE_CLI_WAIT_OVER', `${app} is not gone after ${formatDuration(wait)}`, { hint: left })
+        errorOf('HIVE_CLI_WAIT_OVER', `${app} is not gone after ${formatDuration(wait)}`, { hint })
       )
   }
   context.progress.clear()

@@ -62,10 +62,11 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     const code = await enableRoles(context, project.services, options)
     if (code !== EXIT.ok) return code
     const images = await findImages(context, project, options.pull)
-    // Before the builds: a refusal costs no time, and an order that somebody gives meanwhile is not overwritten.
-    const tried = await tryOrder(context, { application: images.application, ...strategy })
+    // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
+    // then cannot overwrite a release that somebody else orders during the builds.
+    const tried = await dryRunOrder(context, { application: images.application, ...strategy })
     throwIfRefused(tried)
-    await images.bring(context, options.builder)
+    await images.provide(context, options.builder)
     const request = { application: images.application, hashes: images.hashes, ...strategy, version: tried.version }
     await confirmLosses(context, request, options.yes)
     const plan = await sendOrder(context, request, options.reason)
@@ -82,7 +83,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
 const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>
   (await import('@hivemind/compose')).formatNotes(notes)
 
-const tryOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
+const dryRunOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
   await withRetries(
     context,
     NOT_ORDERED,
@@ -92,19 +93,19 @@ const tryOrder = async (context: Context, request: ApplyRequest): Promise<Plan> 
 /** On a terminal, ask before an order deletes data. A script gets the warning of the plan. */
 async function confirmLosses (context: Context, request: ApplyRequest, yes: boolean): Promise<void> {
   if (yes || !canAsk(context)) return
-  const { app, losses = [] } = await tryOrder(context, request)
+  const { app, losses = [] } = await dryRunOrder(context, request)
   if (losses.length > 0) await confirm(context, false, app, `delete ${printable(losses.join('; and '))}`)
 }
 
-/** With its `version`, a request that is sent twice takes effect once. */
+/** Order the release. The deployer accepts the request only at its `version`, so a repetition is harmless. */
 async function sendOrder (
   context: Context, request: ApplyRequest & { readonly version: number }, reason: string | undefined
 ): Promise<Plan> {
   const { version, ...wanted } = request
-  const left = `The cluster may have the order: hivemind app history ${request.application.name}.`
-  return await withRetries(context, left, async isRepeated => {
+  const hint = `The cluster may have the order: hivemind app history ${request.application.name}.`
+  return await withRetries(context, hint, async isRepeated => {
     const now = isRepeated ? await askDeployer<Plan>(context, 'app-apply', wanted, { dryRun: true }) : null
-    // Only the answer was lost.
+    // The version has moved on and nothing is left to change, so the first attempt succeeded and its answer was lost.
     if (now !== null && now.version !== version && !now.changed) return { ...now, changed: true }
     return await askDeployer<Plan>(context, 'app-apply', request, { reason })
   })
@@ -152,11 +153,11 @@ async function requestPlan (
   context: Context, project: Project, pull: boolean, strategy: Omit<ApplyRequest, 'application'>
 ): Promise<Plan> {
   const images = await findImages(context, project, pull)
-  const found = await tryOrder(context, { application: images.application, ...strategy })
+  const found = await dryRunOrder(context, { application: images.application, ...strategy })
   return { ...found, notes: [...images.notes, ...found.notes] }
 }
 
-/** On a cluster that has no applications yet. */
+/** The plan for a cluster that has no deployer to ask yet: every service is new. */
 const firstPlan = ({ name, services }: Project): Plan => ({
   app: name,
   version: 0,

@@ -48,7 +48,7 @@ export const pruneOption = {
   kind: 'flag', about: 'For a configuration of the cluster: remove what its source has created and no longer has.'
 } as const
 
-/** Looking into a pipe would take its text from the reader of Compose files. */
+/** Only regular files are examined: reading a pipe would consume the text before the Compose reader gets it. */
 function hasConfiguration (path: string): boolean {
   try {
     return path !== '-' && statSync(path).isFile() && isConfiguration(readText(path))
@@ -83,7 +83,7 @@ export const appCheck = defineCommand({
   options: composeOptions,
   needsNoAgent: true,
   async run ({ options }, context) {
-    // It sends nothing anywhere, so a note is enough.
+    // Files outside the project only get a note, because this command sends them nowhere.
     const project = await readComposeProject(context, { ...options, 'allow-outside': true })
     const { formatNotes } = await import('@hivemind/compose')
     const { name, files, notes, services } = project

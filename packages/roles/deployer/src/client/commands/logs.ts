@@ -76,7 +76,7 @@ const isTransient = (error: unknown): error is HivemindError =>
 const merged = (cursors: readonly Cursor[]): AsyncIterable<LogLine> =>
   mergeByTime(cursors.map(cursor => ({ from: '', lines: cursor.lines() })))
 
-/** A node that does not answer hides no other's lines. */
+/** Print the existing lines. If a node does not answer, the lines of the other nodes are still shown. */
 async function showAll (session: Session): Promise<ExitCode> {
   const { context, context: { output, progress }, query } = session
   const cursors = (await findSources(context, query)).map(source => new Cursor(source, session))
@@ -90,7 +90,7 @@ async function showAll (session: Session): Promise<ExitCode> {
   if (session.signal.aborted) return EXIT.interrupted
   const errors = cursors.flatMap(({ error }) => error ?? [])
   if (isEmpty && errors[0] !== undefined && errors.length === cursors.length) throw errors[0]
-  // At the end, where they do not scroll away.
+  // Errors come after the lines, where they do not scroll away.
   for (const cursor of cursors) cursor.reportError()
   if (output.form === 'json') output.show({ kind: 'ApplicationLog', items, text: () => '' })
   else if (isEmpty) progress.hint(query.former ? '(no such lines)' : '(no lines; --since 7d includes earlier replicas)')
@@ -110,7 +110,7 @@ async function followAll (session: Session, abort: AbortController): Promise<Exi
       cursor.follow(source).catch((error: unknown) => abort.abort(error))
     }
     await pause(POLL_MS, signal)
-    // Lines go on while another node takes over the role.
+    // Keep the known sources while the deployer moves to another node.
     sources = await findSources(context, query).catch((error: unknown) => {
       if (!isTransient(error) || error.details.exit === EXIT.notFound) throw error
       return sources
@@ -139,7 +139,7 @@ class Cursor {
     this.#session = session
   }
 
-  /** Ends where the old lines end, or the stream. */
+  /** Yields lines until the node reports that all existing lines are sent, or until the stream ends. */
   async * lines (): AsyncGenerator<LogLine, void, void> {
     this.#rows ??= this.#read()
     for (let row = await this.#rows.next(); row.done !== true; row = await this.#rows.next()) {
@@ -167,7 +167,10 @@ class Cursor {
     this.#isReported = this.error !== undefined
   }
 
-  /** A node ends a stream that nobody has read for a minute, as under a pager. So progress earns another attempt. */
+  /**
+   * A node closes a stream that nobody has read for a minute, as happens under a pager. So a broken stream is opened
+   * again, provided that it has delivered new lines.
+   */
   async * #read (): Rows {
     const before = this.#time
     try {

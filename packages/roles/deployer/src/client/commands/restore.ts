@@ -20,7 +20,7 @@ import { planText } from '../rollout/result.ts'
 
 const ASK = 'app-restore'
 
-function sentenceOf ({ outcome, reason }: RestoreEnding, { app, restore }: RestorePlan, isCopy: boolean): string {
+function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
   const back = isCopy ? '' : `; to go back: hivemind app restore ${app} --undo`
   return {
@@ -72,17 +72,20 @@ export const appRestore = defineCommand({
     context.progress.clear()
     if (output.form === 'table' && !cancel) output.write(`${restorePlanText(planned, output.style)}\n`)
     if (as === undefined && !cancel) await confirm(context, yes, name, `replace the data of ${name}`)
-    // By its name, since a newer backup may have been recorded while the user was reading.
+    // The order names the backup that was shown, since a newer one may have been recorded while the user was reading.
     const order = { ...request, record: planned.restore.record }
     const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
-    const end = cancel ? ending('cancelled') : detach ? ending('ordered') : await awaitRestore(context, plan, wait)
-    return showEnding(context, plan, end, sentenceOf(end, plan, as !== undefined))
+    const end = cancel ? resultOf('cancelled') : detach ? resultOf('ordered') : await awaitRestore(context, plan, wait)
+    return showResult(context, plan, end, sentenceOf(end, plan, as !== undefined))
   }
 })
 
 const VERIFY_WAIT_MS = 86_400_000
 
-/** If this command is interrupted, the deployer deletes the copy by itself. */
+/**
+ * Restore the newest backup into an isolated copy, which must pass its health checks, and remove the copy. If the
+ * command is interrupted, the deployer removes the copy itself.
+ */
 export async function verifyApplication (context: Context, name: string): Promise<ExitCode> {
   const { output } = context
   const suffix = `-verify-${randomBytes(3).toString('hex')}`
@@ -94,24 +97,24 @@ export async function verifyApplication (context: Context, name: string): Promis
   await withRetries(context, `Remove the copy: hivemind app remove ${as}.`, async () =>
     await askDeployer(context, 'app-remove', { name: as }))
   const verdict = end.outcome === 'restored' ? 'works: a copy has passed its checks' : `has not passed: ${end.reason}`
-  return showEnding(context, plan, end, `the backup of ${name} from ${plan.restore.at} ${verdict}`)
+  return showResult(context, plan, end, `the backup of ${name} from ${plan.restore.at} ${verdict}`)
 }
 
 const POLL_MS = 250
 /** Time for a node that answers from its copy of the log to learn of the order. */
 const ARRIVAL_MS = 10_000
-/** For a service to get its image and to recover its data. */
+/** How long a service may take to get its image and to recover its data. */
 const START_MS = 900_000
 
-interface RestoreEnding {
-  /** `ordered`: nobody has waited for it. `stalled`: it is tried further. `failed`: a service does not work. */
+interface RestoreResult {
+  /** `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work. */
   readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed'
   readonly reason: string
   /** The output of a replica that has failed. */
   readonly lastLines: readonly string[]
 }
 
-const ending = (outcome: RestoreEnding['outcome'], reason = ''): RestoreEnding =>
+const resultOf = (outcome: RestoreResult['outcome'], reason = ''): RestoreResult =>
   ({ outcome, reason, lastLines: [] })
 
 function restorePlanText (plan: RestorePlan, style: Style): string {
@@ -123,7 +126,7 @@ function restorePlanText (plan: RestorePlan, style: Style): string {
   return [planText(plan, style), ...lines.map(printable)].join('\n')
 }
 
-/** What a restore that the cluster knows still waits for; null for nothing. Pure. */
+/** Describe what the restore is still waiting for. @returns null when it is complete */
 function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services, state }: AppStatus): string | null {
   if (restore !== undefined && restore.phase !== 'done') return restoreText(restore)
   const late = services.find(
@@ -134,50 +137,50 @@ function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services
   return isAdmitted && (state === 'settled' || state === 'incomplete') ? null : 'waiting for its services'
 }
 
-async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreEnding> {
-  const left = `The cluster goes on with the restore: hivemind app show ${plan.app}.`
+async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreResult> {
+  const hint = `The cluster goes on with the restore: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
   const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
   const isLate = stallWatch()
   let isAdvised = false
   for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
-    throwIfInterrupted(context.io.stop, left)
-    const status = await withRetries(context, left, async () => await statusOf(context, plan.app))
+    throwIfInterrupted(context.io.stop, hint)
+    const status = await withRetries(context, hint, async () => await statusOf(context, plan.app))
     const nowMs = performance.now()
     if (status?.restore?.id !== plan.restore.id) {
-      if (nowMs - seenMs > ARRIVAL_MS) return ending('cancelled', 'somebody has cancelled it, or ordered another one')
+      if (nowMs - seenMs > ARRIVAL_MS) return resultOf('cancelled', 'somebody has cancelled it, or ordered another one')
       continue
     }
     seenMs = nowMs
     const failed = status.releases.find(({ release, state }) => release === plan.release && state === 'failed')
     if (failed !== undefined)
-      return { ...ending('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
+      return { ...resultOf('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
     const wait = waitingFor(plan, status)
-    if (wait === null) return ending('restored')
-    if (isStalled(status.restore.obstacle, nowMs)) return ending('stalled', wait)
-    if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return ending('failed', wait)
+    if (wait === null) return resultOf('restored')
+    if (isStalled(status.restore.obstacle, nowMs)) return resultOf('stalled', wait)
+    if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return resultOf('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
       context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)
       isAdvised = true
     }
     if (nowMs - beganMs > waitMs) {
       const message = `${plan.app} is not back after ${formatDuration(waitMs)}: ${wait}`
-      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: left }))
+      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint }))
     }
     context.progress.step(printable(wait))
   }
 }
 
-/** @param sentence - for people */
-function showEnding (context: Context, plan: RestorePlan, end: RestoreEnding, sentence: string): ExitCode {
-  const isGood = end.reason === ''
+/** @param sentence - the result as the text output words it */
+function showResult (context: Context, plan: RestorePlan, end: RestoreResult, sentence: string): ExitCode {
+  const isSuccess = end.reason === ''
   context.progress.clear()
   context.output.show({
     kind: 'ApplicationRestore', item: { ...plan, ...end },
     text: style => [
-      `${paint(style, isGood ? 'green' : 'red', sign(style, isGood ? 'done' : 'failed'))} ${printable(sentence)}`,
+      `${paint(style, isSuccess ? 'green' : 'red', sign(style, isSuccess ? 'done' : 'failed'))} ${printable(sentence)}`,
       ...end.lastLines.map(line => `  ${line}`)
     ].join('\n')
   })
-  return isGood ? EXIT.ok : EXIT.failure
+  return isSuccess ? EXIT.ok : EXIT.failure
 }

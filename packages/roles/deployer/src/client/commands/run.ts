@@ -8,7 +8,7 @@ import { DEPLOYER, isOpenRun, type OrderedRun, type RunStatus } from '@hivemind/
 import { askDeployer } from '../cluster/requests.ts'
 
 const POLL_MS = 200
-/** A higher exit code means a signal, whose reason the program cannot tell. */
+/** A higher exit code means that a signal ended the program. Only the record of the run knows the reason. */
 const SIGNALLED = 128
 const NOT_RUN = 'The command has not run.'
 const ATTACH = { name: 'app run', ask: 'attach', reads: false, fields: [], pipe: { input: 'attach-input' } }
@@ -75,7 +75,7 @@ async function lookUp (context: Context, name: string, { service, run }: RunStat
   return runs.find(one => one.run === run)
 }
 
-/** @returns the run when its container is up, or will never be */
+/** Wait until the container of the run is up, or the run has ended without one. */
 async function awaitContainer (context: Context, name: string, ordered: RunStatus): Promise<RunStatus> {
   let status = ordered
   while (isOpenRun(status) && status.guest === undefined) {
@@ -88,8 +88,8 @@ async function awaitContainer (context: Context, name: string, ordered: RunStatu
 }
 
 /**
- * Until its result is recorded, a run blocks its job and counts against a quota, so the next line of a script could be
- * refused. The program has ended in any case, so no error here replaces its exit code.
+ * Wait until the deployer has recorded the result. Until then the run blocks its job and counts against a quota, so the
+ * next line of a script could be refused. Errors are ignored, so that they do not replace the program's exit code.
  */
 async function awaitResult (context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
   for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs;) {

@@ -15,7 +15,7 @@ export type Builder = typeof BUILDERS[number]
 
 export interface BuildJob {
   readonly build: Build
-  /** Its name in the builder's own store. */
+  /** The name of the image in the builder's own store. */
   readonly tag: string
   /** An empty directory. */
   readonly work: string
@@ -57,10 +57,10 @@ export async function buildImage (context: Context, builder: Builder, job: Build
   const { build: { dockerfileText }, tag, work } = job
   if (dockerfileText !== undefined) writeFileSync(join(work, 'Dockerfile'), dockerfileText)
   for (const words of argumentsOf(builder, job)) {
-    const ending = await runShown(context, builder, words)
+    const status = await runShown(context, builder, words)
     throwIfInterrupted(context.io.stop, NOT_ORDERED)
-    if (ending !== 0)
-      throw new HivemindError(errorOf('HIVE_CLI_BUILD', `${builder} ${words[0]} of ${tag} ended with ${ending}`))
+    if (status !== 0)
+      throw new HivemindError(errorOf('HIVE_CLI_BUILD', `${builder} ${words[0]} of ${tag} ended with ${status}`))
   }
   return archiveOf(job)
 }

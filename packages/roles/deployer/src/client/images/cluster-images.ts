@@ -22,7 +22,7 @@ export async function listImages (context: Context): Promise<ReadonlyMap<string,
     .map(({ name, definition }) => [name, String(definition['sha256'])]))
 }
 
-/** A deployer reads no resources, so `placement` tells it those that it may use. */
+/** A token with the permission `deployer` cannot read resources, so `placement` lists the images that it may use. */
 async function listOwnImages (context: Context): Promise<ReadonlyMap<string, string>> {
   const reply = await (await context.client()).askRole({ role: 'placement', ask: 'image-list', reads: true })
   const images = await lastValue(reply, 'placement', context) as ReadonlyArray<NamedImage & { readonly format: string }>
@@ -39,7 +39,7 @@ export const uploadArchive = async (context: Context, app: string, file: string)
 export const uploadLayout = async (context: Context, name: string, directory: string): Promise<NamedImage> =>
   await receive(context, 'image-upload', { content: 'layout' }, { file: directory }, () => name)
 
-/** The two steps of `image import` and `image pull`, with the name chosen between them. */
+/** A hypervisor receives the image and reports its hash. `placement` then records it under the name for that hash. */
 async function receive (
   context: Context, ask: string, input: object, files: OfferedFiles | undefined, nameOf: (sha256: string) => string
 ): Promise<NamedImage> {

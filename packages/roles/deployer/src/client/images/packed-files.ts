@@ -24,14 +24,14 @@ interface Entry {
   readonly mode: number
   /** SHA-256 of a file, or target of a link. */
   readonly content: string
-  /** Of a file on this machine. */
+  /** For a regular file: its path on this machine. */
   readonly from?: string
 }
 
 export interface PackedFiles {
   readonly entries: readonly Entry[]
   readonly sha256: string
-  /** Paths on this machine that are in a folder, and not in the image. */
+  /** Paths below a mounted folder that are not packed: `.git`, files with secrets, and special files. */
   readonly leftOut: readonly string[]
 }
 
@@ -128,7 +128,7 @@ function writeLayer (entries: readonly Entry[], path: string): { readonly sha256
 function blocksOf ({ path, type, mode, content, from }: Entry): readonly Buffer[] {
   const bytes = from === undefined ? Buffer.alloc(0) : readFileSync(from)
   if (from !== undefined && hashOf(bytes) !== content) throw packError(`${from} has changed while it was packed`)
-  // Web servers make an ETag of time and size, so another content needs another time. All are before 2005.
+  // Web servers make an ETag of time and size, so the time is derived from the content. It always lies before 2005.
   const mtime = new Date((Number.parseInt(hashOf(content).slice(0, 7), 16) + 800_000_000) * 1_000)
   const names = { path, ...type === 'SymbolicLink' && { linkpath: content } }
   const header = Buffer.alloc(BLOCK_BYTES)

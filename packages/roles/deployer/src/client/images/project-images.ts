@@ -1,4 +1,7 @@
-/** Gives the services of a project the names of their images: as far as they are known, or after bringing them. */
+/**
+ * Finds the image in the cluster for each service of a project. `plan` uses only the images that are there already, and
+ * `apply` also builds, pulls and uploads the others.
+ */
 import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { HivemindError } from '@hivemind/base'
@@ -22,49 +25,50 @@ const keyOf = (value: object): string => JSON.stringify(value)
 /**
  * The imported image that a reference means, if there is one.
  *
- * @param trusted - a service of the application that needs an admin
+ * @param privileged - a service of the application that needs an admin
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
 function importedOf (
-  reference: string, present: ReadonlyMap<string, string>, trusted: ProjectService | undefined
+  reference: string, present: ReadonlyMap<string, string>, privileged: ProjectService | undefined
 ): NamedImage | undefined {
   const [name = '', digest] = reference.split('@sha256:')
   const sha256 = present.get(name)
   if (sha256 === undefined || (digest ?? sha256) !== sha256) return undefined
-  if (digest !== undefined || trusted === undefined) return { name, sha256 }
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${trusted.name} gets rights on its node, and any ` +
+  if (digest !== undefined || privileged === undefined) return { name, sha256 }
+  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${privileged.name} gets rights on its node, and any ` +
     `operator may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if ` +
     'you trust it'))
 }
 
 export class ProjectImages {
   readonly #project: Project
-  /** By name, of those that were brought or imported. */
+  /** The expected hash of each uploaded, pulled or imported image, by its name. */
   readonly #hashes = new Map<string, string>()
-  /** Names in the cluster, by `keyOf` a build or a pull. */
+  /** The name of the image in the cluster for each build or pull, by its `keyOf`. */
   readonly #names = new Map<string, string>()
-  /** By `keyOf` what a service packs. */
+  /** The files that services mount from the project, by the `keyOf` their paths. */
   readonly #packed = new Map<string, PackedFiles>()
 
   /** @param running - the services of the application whose images stay */
   constructor (project: Project, present: ReadonlyMap<string, string>, running: AppStatus['services']) {
     this.#project = project
     const secretFiles = [...project.files, ...project.privateFiles, join(project.directory, '.env')]
-    // Services share volumes and passwords. So if one has rights on a node, an operator may choose the image of none.
-    const trusted = project.services.find(({ spec }) => needsAdmin(spec))
-    const inUse = new Map(trusted === undefined ? running.map(({ imageSource, image }) => [imageSource, image]) : [])
+    // Services share volumes and passwords. So if one service has rights on its node, no service may get an image
+    // that a mere operator could have chosen.
+    const privileged = project.services.find(({ spec }) => needsAdmin(spec))
+    const inUse = new Map(privileged === undefined ? running.map(({ imageSource, image }) => [imageSource, image]) : [])
     for (const { image, pack } of project.services) {
       if (pack.length > 0 && !this.#packed.has(keyOf(pack)))
         this.#packed.set(keyOf(pack), listFiles(pack, secretFiles))
       if (image.kind === 'build') continue
       const kept = image.always === true ? undefined : inUse.get(image.reference)
-      const imported = importedOf(image.reference, present, trusted)
+      const imported = importedOf(image.reference, present, privileged)
       if (imported !== undefined) this.#names.set(keyOf(image), this.#expect(imported))
       else if (kept !== undefined && present.has(kept)) this.#names.set(keyOf(image), kept)
     }
   }
 
-  /** @returns its name */
+  /** Record the hash that the deployer must find under the name of an image. @returns that name */
   #expect ({ name, sha256 }: NamedImage): string {
     this.#hashes.set(name, sha256)
     return name
@@ -72,7 +76,7 @@ export class ProjectImages {
 
   get hashes (): Record<string, string> { return Object.fromEntries(this.#hashes) }
 
-  /** What is not built or pulled yet has the name `UNKNOWN_IMAGE`. */
+  /** The application as the deployer takes it. An image that is not built or pulled yet is `UNKNOWN_IMAGE`. */
   get application (): CompiledApplication {
     const { name: app, services } = this.#project
     return {
@@ -93,14 +97,14 @@ export class ProjectImages {
   }
 
   /** Build, pull and upload all that the cluster lacks. @param builder - by default the first that is installed */
-  async bring (context: Context, builder: string | undefined): Promise<void> {
+  async provide (context: Context, builder: string | undefined): Promise<void> {
     const { name: app, services, directory } = this.#project
     for (const service of services) {
       if (!this.#names.has(keyOf(service.image)))
-        this.#names.set(keyOf(service.image), await this.#bringImage(context, service, builder))
+        this.#names.set(keyOf(service.image), await this.#provideImage(context, service, builder))
     }
     for (const files of this.#packed.values()) {
-      // Also if the name exists: an operator may have given it to other files.
+      // Upload them even if the name exists, because an operator may have given that name to other files.
       const name = imageNameOf(app, files.sha256)
       context.progress.step('uploading files of the project')
       await inWorkDirectory(directory, async work => {
@@ -110,7 +114,9 @@ export class ProjectImages {
     }
   }
 
-  async #bringImage (context: Context, { name, image }: ProjectService, builder: string | undefined): Promise<string> {
+  async #provideImage (
+    context: Context, { name, image }: ProjectService, builder: string | undefined
+  ): Promise<string> {
     const { progress, io: { env } } = context
     const { name: app, directory } = this.#project
     if (image.kind === 'pull') {

@@ -8,10 +8,10 @@ import { formatDuration, printable } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import type { AppStatus, Plan, ServiceStatus } from '@hivemind/contracts'
 import { lastLinesOf, statusOf } from '../cluster/requests.ts'
-import { type Ending, ending, endingOf, isGood, planText, rolloutText } from './result.ts'
+import { isSuccess, plainResult, planText, type RolloutResult, resultOf, rolloutText } from './result.ts'
 
 /** An answer costs the cluster time for each replica, so a large application is asked about less often. */
-const POLL_MS = { least: 250, aReplica: 15, most: 1_000 } as const
+const POLL_MS = { least: 250, perReplica: 15, most: 1_000 } as const
 /** Time for a node that answers from its copy of the log to learn of a new application. */
 const ARRIVAL_MS = 30_000
 
@@ -30,48 +30,49 @@ export function showPlan ({ output }: Context, plan: Plan): void {
   output.show({ kind: 'ApplicationPlan', item: plan, text: style => planText(plan, style) })
 }
 
-/** Print the plan of an order that the cluster has, and then its rollout. @returns ok only if its release serves */
+/** Print the plan of an accepted order, then the progress and result of its rollout. @returns ok if it succeeded */
 export async function followRollout (context: Context, plan: Plan, options: FollowOptions = {}): Promise<ExitCode> {
   const { output, progress } = context
   const beganMs = performance.now()
   progress.clear()
   if (output.form === 'table') output.write(`${planText(plan, output.style)}\n`)
-  const end = options.detach === true ? ending('ordered') : await awaitEnding(context, plan, options.wait ?? Infinity)
+  const { detach = false, wait = Infinity } = options
+  const end = detach ? plainResult('ordered') : await awaitResult(context, plan, wait)
   const seconds = Math.round((performance.now() - beganMs) / 100) / 10
   const lastLines = await lastLinesOf(context, end.replica)
   const checkLines = await lastLinesOf(context, end.replica, true)
   const rollout = { ...plan, ...end, seconds, lastLines, checkLines }
   progress.clear()
   output.show({ kind: 'Rollout', item: rollout, text: style => rolloutText(rollout, style) })
-  return isGood(end) && (end.outcome !== 'canary' || options.mayBeCanary === true) ? EXIT.ok : EXIT.failure
+  return isSuccess(end) && (end.outcome !== 'canary' || options.mayBeCanary === true) ? EXIT.ok : EXIT.failure
 }
 
-async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promise<Ending> {
-  const left = `The cluster goes on with the rollout: hivemind app show ${plan.app}.`
+async function awaitResult (context: Context, plan: Plan, waitMs: number): Promise<RolloutResult> {
+  const hint = `The cluster goes on with the rollout: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
   const shown = new Map(plan.services.flatMap(({ service, action }) => action === 'keep' ? [] : [[service, '']]))
   for (let isSeen = false, isExplained = false; ;) {
-    const status = await withRetries(context, left, async () => await statusOf(context, plan.app))
+    const status = await withRetries(context, hint, async () => await statusOf(context, plan.app))
     const waitedMs = performance.now() - beganMs
-    if (status === null && (isSeen || waitedMs > ARRIVAL_MS)) return ending('replaced')
+    if (status === null && (isSeen || waitedMs > ARRIVAL_MS)) return plainResult('replaced')
     if (status !== null && status.version >= plan.version) {
       isSeen = true
       showProgress(context, status, shown)
-      const end = endingOf(plan, status)
+      const end = resultOf(plan, status)
       if (end !== null) return end
       if (!isExplained) isExplained = explainFailure(context, plan, status)
     }
     if (waitedMs > waitMs) {
       const message = `release ${plan.release} of ${plan.app} does not serve after ${formatDuration(waitMs)}`
-      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: left }))
+      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint }))
     }
-    const pollMs = Math.min(POLL_MS.most, (status?.replicas.length ?? 0) * POLL_MS.aReplica)
+    const pollMs = Math.min(POLL_MS.most, (status?.replicas.length ?? 0) * POLL_MS.perReplica)
     await pause(Math.max(POLL_MS.least, pollMs), context.io.stop)
-    throwIfInterrupted(context.io.stop, left)
+    throwIfInterrupted(context.io.stop, hint)
   }
 }
 
-/** Going back can take minutes, and the reason should not wait for that. @returns whether the release has failed */
+/** Print why a release has failed at once, since the rollback can take minutes. @returns whether it has failed */
 function explainFailure ({ progress }: Context, { release }: Plan, { releases }: AppStatus): boolean {
   const failed = releases.find(one => one.release === release && one.state === 'failed')
   if (failed !== undefined) progress.print(`  release ${release} has failed: ${printable(failed.reason)}`)

@@ -6,35 +6,35 @@ import { shadowReportText } from '@hivemind/command/health'
 import { type Paint, paint, printable, renderTable, type Style, sign } from '@hivemind/command/output'
 import type { AppStatus, Plan, ReleaseStatus, RouteShadow, ServiceChange, ServiceStatus } from '@hivemind/contracts'
 
-export interface Ending {
+export interface RolloutResult {
   /**
-   * `ordered`: nobody has waited for it. `replaced`: a later order has come first. `shadowed`: it has ended with its
-   * shadow.
+   * `ordered`: the command did not wait. `replaced`: a later order has superseded the release. `shadowed`: the release
+   * ran only as a shadow, and was not rolled out.
    */
   readonly outcome: 'ordered' | 'serving' | 'canary' | 'shadowed' | 'rolled-back' | 'failed' | 'replaced'
   /** The release that serves; 0 for none, or if it is not known. */
   readonly serving: number
   readonly reason: string
-  /** The guest that shows a failure; empty for none. */
+  /** The replica whose output explains a failure; empty for none. */
   readonly replica: string
-  /** Only if it had a shadow: its verdict, and the report of each route. */
+  /** Only for a release that had a shadow: the verdict, and the report of each route. */
   readonly verdict?: ReleaseStatus['verdict']
   readonly shadows?: readonly RouteShadow[]
 }
 
 /** The result of a command that orders a release. */
-export interface Rollout extends Plan, Ending {
+export interface Rollout extends Plan, RolloutResult {
   readonly seconds: number
   readonly lastLines: readonly string[]
   /** What the health check of that replica has printed, if it has failed. */
   readonly checkLines?: readonly string[]
 }
 
-export const ending = (outcome: Ending['outcome'], serving = 0): Ending =>
+export const plainResult = (outcome: RolloutResult['outcome'], serving = 0): RolloutResult =>
   ({ outcome, serving, reason: '', replica: '' })
 
 /** Pure. @returns null while the rollout goes on */
-export function endingOf (plan: Plan, status: AppStatus): Ending | null {
+export function resultOf (plan: Plan, status: AppStatus): RolloutResult | null {
   const end = outcomeOf(plan, status)
   const { verdict = '' } = status.releases.find(one => one.release === plan.release) ?? {}
   if (end === null) return null
@@ -42,7 +42,7 @@ export function endingOf (plan: Plan, status: AppStatus): Ending | null {
   return end.outcome === 'shadowed' ? { ...end, verdict } : end // A later order has followed it.
 }
 
-function outcomeOf ({ release, version, services }: Plan, status: AppStatus): Ending | null {
+function outcomeOf ({ release, version, services }: Plan, status: AppStatus): RolloutResult | null {
   const { state, serving } = status
   if (status.version < version) return null
   const own = status.releases.find(one => one.release === release)
@@ -51,27 +51,28 @@ function outcomeOf ({ release, version, services }: Plan, status: AppStatus): En
     return { outcome: serving === 0 ? 'failed' : 'rolled-back', serving, reason: own.reason, replica: own.replica }
   }
   if (own?.state === 'shadowed') return { outcome: 'shadowed', serving, reason: own.reason, replica: own.replica }
-  // After a failure, and during a shadow, the release before it serves, and can be scaled.
+  // After a failure and during a shadow, the release that serves is not the wanted one, but an order can scale it.
   const isCurrent = status.wanted === release || (serving === release && status.version === version)
-  if (state === 'removing' || !isCurrent) return ending('replaced', serving)
-  if (state === 'canary') return status.services.some(lacksReplicas) ? null : ending('canary', serving)
+  if (state === 'removing' || !isCurrent) return plainResult('replaced', serving)
+  if (state === 'canary') return status.services.some(lacksReplicas) ? null : plainResult('canary', serving)
   const isShrinking = services.some(({ service, action }) => action === 'scale' && hasSurplus(service, status))
   const isSettled = state === 'settled' || (state === 'shadow' && !status.services.some(lacksReplicas))
   if (serving !== release || isShrinking) return null
-  return isSettled ? ending('serving', serving) : state === 'incomplete' ? endingBesideLack(services, status) : null
+  if (isSettled) return plainResult('serving', serving)
+  return state === 'incomplete' ? incompleteResult(services, status) : null
 }
 
-/** The order is done if only services that it has left alone lack replicas, as when their node is off. */
-function endingBesideLack (changes: Plan['services'], { services, serving }: AppStatus): Ending | null {
+/** An order has succeeded if only services that it did not change lack replicas, as when their node is off. */
+function incompleteResult (changes: Plan['services'], { services, serving }: AppStatus): RolloutResult | null {
   const changed = changes.filter(({ action }) => action !== 'keep').map(({ service }) => service)
   const lacking = services.filter(lacksReplicas)
   if (changed.length === 0 || lacking.some(({ service }) => changed.includes(service))) return null
   const reason = lacking.map(({ service, ready, wanted, note }) =>
     `${service} has ${ready} of ${wanted} replicas${note && `: ${note}`}`).join('; ')
-  return { ...ending('serving', serving), reason }
+  return { ...plainResult('serving', serving), reason }
 }
 
-/** One that waits for the promotion has none yet. */
+/** A service that waits for the promotion of a canary is not meant to have new replicas yet. */
 const lacksReplicas = ({ state, ready, wanted }: ServiceStatus): boolean => state !== 'waiting' && ready < wanted
 
 function hasSurplus (name: string, { services, replicas }: AppStatus): boolean {
@@ -79,10 +80,11 @@ function hasSurplus (name: string, { services, replicas }: AppStatus): boolean {
   return running.length > (services.find(({ service }) => service === name)?.wanted ?? 0)
 }
 
-/** A deployer of 0.1.2 answers without these paths. */
-const isSlower = ({ shadows = [] }: Ending): boolean => shadows.some(({ slowerPaths = [] }) => slowerPaths.length > 0)
+/** Whether the shadow was clearly slower for some path. A deployer of 0.1.2 does not report that. */
+const isSlower = ({ shadows = [] }: RolloutResult): boolean =>
+  shadows.some(({ slowerPaths = [] }) => slowerPaths.length > 0)
 
-export const isGood = (end: Ending): boolean => ['ordered', 'serving', 'canary'].includes(end.outcome) ||
+export const isSuccess = (end: RolloutResult): boolean => ['ordered', 'serving', 'canary'].includes(end.outcome) ||
   (end.outcome === 'shadowed' && end.verdict === 'same' && !isSlower(end))
 
 const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
@@ -116,7 +118,7 @@ const quoted = (title: string, lines: readonly string[]): readonly string[] =>
 export function rolloutText (rollout: Rollout, style: Style): string {
   const { app, release, outcome, serving, reason, replica, seconds, changed, verdict } = rollout
   const { lastLines, checkLines = [], shadows = [] } = rollout
-  const sentences: Readonly<Record<Ending['outcome'], string>> = {
+  const sentences: Readonly<Record<RolloutResult['outcome'], string>> = {
     'ordered': `is ordered; follow it with: hivemind app show ${app}`,
     'serving': `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
     'canary': `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
@@ -128,7 +130,9 @@ export function rolloutText (rollout: Rollout, style: Style): string {
     'failed': `has failed: ${reason}`,
     'replaced': `was replaced by a later order: hivemind app history ${app}`
   }
-  const mark = isGood(rollout) ? paint(style, 'green', sign(style, 'done')) : paint(style, 'red', sign(style, 'failed'))
+  const mark = isSuccess(rollout)
+    ? paint(style, 'green', sign(style, 'done'))
+    : paint(style, 'red', sign(style, 'failed'))
   return [
     ...shadows.filter(() => verdict !== 'failed').map(shadow => `${shadowText(shadow, style)}\n`),
     `${mark} release ${release} of ${app} ${printable(sentences[outcome])}`,
