@@ -34,7 +34,7 @@ import type { DataDirectory } from './storage/data-directory.ts'
 import { openStorage, type Storage, writeCommitted } from './storage/startup-recovery.ts'
 import { VERSION } from './version.ts'
 
-/** End of each part of a start, in milliseconds since the process began. */
+/** When each phase of the startup ended, in milliseconds since the process began. */
 interface StartupTimes { readonly loaded: number, readonly opened: number, readonly applied: number }
 
 interface AgentParts {
@@ -94,26 +94,26 @@ export class Agent {
       onInternalError: error => this.stopOnInternalError(error),
       onHandedOver: () => this.#handedOver()
     })
-    const needs = {
+    const context = {
       kernel, runtime: this.#runtime, dataDirectory: directory.path, tickMs: settings.tickMs, log, calls
     }
-    const search = new PeerSearch({ ...needs, directory, net: this.#runtime.net })
-    const reachability = new ReachabilityCheck({ kernel, net: this.#runtime.net })
-    this.#addresses = new AddressMonitor({ ...needs, settings, directory, search, reachability }, addresses)
-    this.#secrets = new SecretService({ ...needs, directory, calls })
+    const search = new PeerSearch({ ...context, directory, net: this.#runtime.net })
+    const reachability = new ReachabilityCheck(kernel, this.#runtime.net)
+    this.#addresses = new AddressMonitor({ ...context, settings, directory, search, reachability }, addresses)
+    this.#secrets = new SecretService(context, directory)
     this.#monitor = new Monitor({
-      ...needs, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
+      ...context, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
       history: () => this.#node, wal, notices: () => switches.notices(kernel.name),
       exposition: async () =>
         await (await import('./status/metrics.ts')).exposition({ node: this.#node, tickMs: settings.tickMs })
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({
-      ...needs, secrets: this.#secrets, broadcasts, problems, storage: { wal, db },
+      ...context, secrets: this.#secrets, broadcasts, problems, storage: { wal, db },
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
-    this.#processes = new ProcessLoader(needs)
-    this.#cron = new CronLoader(needs)
+    this.#processes = new ProcessLoader(context)
+    this.#cron = new CronLoader(context)
     this.#factCollector = new FactCollector({ log, publish: facts => this.#runtime.feed({ type: 'publish', facts }) })
     this.#usage = new NodeUsage(calls, directory.path)
     this.#node = createLocalNode({
@@ -174,7 +174,7 @@ export class Agent {
   async #start (): Promise<void> {
     const { directory, log, storage, node: { started: { kernel, effects } }, startupTimes } = this.#parts
     const node = this.#node
-    await listenWhenPossible(() => this.#addresses.listen(), { directory, log, stop: this.#stopping.signal })
+    await listenWhenPossible(() => this.#addresses.listen(), directory, log, this.#stopping.signal)
     await this.#lite.start(liteSocketOf(directory.path))
     this.#http = await startHttp({ node, directory, log, peers: this.#secrets.peers, audit: this.#secrets.audit })
     await persistMembership(directory, storage.wal, this.#parts.node)
@@ -188,7 +188,7 @@ export class Agent {
     notifySupervisor('READY=1', 'STATUS=running')
   }
 
-  /** A node in quarantine has none of them. */
+  /** Start the services of a working member. A node in quarantine runs none of them. */
   #startServices (): void {
     this.#monitor.start()
     this.#usage.start()
@@ -270,7 +270,10 @@ export class Agent {
     await endProcess(EXIT.failure, !isClosed)
   }
 
-  /** Close all connections of peers and clients. The API listens on a file, and no frozen disk lets it be removed. */
+  /**
+   * Close all connections of peers and clients. A clean stop of the API removes its socket file, which would block on a
+   * frozen disk, so the clients are only cut off then.
+   */
   async #disconnect (): Promise<void> {
     const network = this.#runtime.net.stop()
     const frozen = await isFrozen(this.#parts.directory)
@@ -295,7 +298,7 @@ export class Agent {
     const endAfter = (ms: number): NodeJS.Timeout => setTimeout(() => void endProcess(EXIT.failure, true), ms)
     let deadline = endAfter(SHUTDOWN_MS.endProcesses)
     await this.#disconnect()
-    recordRemoval(effect, { ...this.#parts, secrets: this.#secrets })
+    recordRemoval(effect, this.#parts.directory, this.#parts.log, this.#secrets)
     this.isQuarantined = quarantine === 'now'
     if (rejoin !== undefined) this.rejoins = { peers: rejoin, avoid }
     try {

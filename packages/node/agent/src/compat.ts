@@ -47,10 +47,13 @@ export function withoutNewCommands<Command extends { readonly name: string }> (
 /** Agents of 0.1.1 send no permission with an ask. Their callers who may write are at least operators. */
 export const impliedPermission = (writes: boolean): 'operator' | 'viewer' => writes ? 'operator' : 'viewer'
 
-/** `role-ask` with a reason or as a dry run. Agents of 0.1.1 would ignore both, and write; this name they refuse. */
+/**
+ * The name of the call `role-ask` when it has a reason or is a dry run. Agents of 0.1.1 would ignore both and write,
+ * but they refuse a call whose name they do not know.
+ */
 export const ASK_WITH_TERMS = 'role-ask-with-terms'
 
-/** `role-ask` of a deployer. Agents of 0.1.2 would take it for an operator; this name they refuse. */
+/** The name of `role-ask` for a token with a scope, which agents of 0.1.2 would take for an operator's. */
 export const ASK_WITH_SCOPE = 'role-ask-with-scope'
 
 /** Why the agent of an earlier release refuses a call. */
@@ -59,7 +62,8 @@ export const UNSUPPORTED_CALLS: Readonly<Record<string, string>> = {
 }
 
 /** Logged for a cron job that release 0.1.0 ran on other days. */
-export const CHANGED_DAYS_WARNING = 'a day field begins with "*", so the day of the month and the day of the week must both match; ' +
+export const CHANGED_DAYS_WARNING =
+  'a day field begins with "*", so the day of the month and the day of the week must both match; ' +
   'release 0.1.0 ran the job when either did. See its next runs: hivemind cron show'
 
 /** The cluster is founded by one of the first entries. */
@@ -67,7 +71,11 @@ const FIRST_ENTRIES = [1, 2]
 
 const FOUNDER_ENTRIES_MAX = 1_000
 
-/** Whether a role's write brought the key, in place of a lost one or while the only voter with the first was away. */
+/**
+ * Whether a key of secrets was created for a role's write, which shows its recovery key to nobody. Releases up to 0.1.2
+ * did that without recording it: when the previous key was lost, or when the founder, which alone had the key of
+ * `hivemind init`, was away.
+ */
 export async function wasMadeUnseen ({ index }: SecretKey, history: History): Promise<boolean> {
   const entry = await history.entry(index)
   // Later releases give a reason.

@@ -218,9 +218,9 @@ export const errors = defineErrors({
 
 export const errorOf = errorFactory(errors)
 
-const PASSING = new Set([
+const TRANSIENT = new Set([
   'EDQUOT', 'EIO', 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOSPC', 'EROFS', 'ESTALE', 'ETIMEDOUT', 'EADDRINUSE'
 ])
 
-/** Whether a system error may pass without another configuration: the agent must be started again after it. */
-export const mayPass = (error: unknown): boolean => PASSING.has((error as NodeJS.ErrnoException).code ?? '')
+/** Whether a system error is transient, so that a restart of the agent may help without a change of its settings. */
+export const isTransient = (error: unknown): boolean => TRANSIENT.has((error as NodeJS.ErrnoException).code ?? '')

@@ -1,6 +1,4 @@
-/**
- * The node as the HTTP server sees it: the implementation of `http/local-node.ts`.
- */
+/** Implements `LocalNode` (status/local-node.ts), through which the API uses the parts of a running agent. */
 import { type Epoch, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import { type ControlSnapshot, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
@@ -30,10 +28,10 @@ import { VERSION } from './version.ts'
 const READ_BYTES = 8 * 1024 * 1024
 /** Shortest time between two notifications of changes. */
 const CHANGE_INTERVAL_MS = 100
-/** Host facts are one round trip away, or no replica has them. */
+/** A replica answers with host facts within one round trip. Waiting longer helps only if it has them. */
 const HOST_FACTS_TIMEOUT_MS = 1_000
 
-export interface LocalNodeNeeds {
+export interface LocalNodeParts {
   readonly kernel: Readonly<Kernel>
   readonly runtime: Runtime
   readonly storage: Storage
@@ -53,27 +51,27 @@ export interface LocalNodeNeeds {
   readonly stop: (reason: string) => void
 }
 
-export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
-  const { kernel, runtime, storage: { wal, db } } = needs
+export function createLocalNode (parts: LocalNodeParts): LocalNode {
+  const { kernel, runtime, storage: { wal, db } } = parts
   const startedAt = Date.now()
   const node: LocalNode = {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
     clusterStatus: () => ({ ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase }),
     control: () => runtime.control(),
-    precheck: draft => precheck(runtime.control(), draft), monitor: needs.monitor,
-    roleStatus: name => needs.roles.status(name), roleCleanupProblem: name => needs.roles.cleanupProblem(name),
-    examineRole: role => needs.roles.examine(role), roleCode: needs.roles.code,
-    describeRole: async (...args) => await needs.roles.describe(...args),
-    checkResource: async (resource, isAdmin) => await needs.roles.checkResource(resource, isAdmin),
-    roleReach: async () => await needs.roles.reach(),
-    askVoter: needs.secrets.ask, handOverSecrets: async () => await needs.secrets.handOver(),
-    processOutput: (id, lines) => needs.processes.output(id, lines),
-    nextRuns: async (job, count) => await needs.cron.nextRuns(job, count),
-    broadcasts: needs.roles.broadcasts, agentStatus: () => agentStatus(needs, startedAt, runtime.clock.delayMs),
-    hostFacts: (id, deadlineMs) => hostFacts(needs, id, Math.min(deadlineMs, HOST_FACTS_TIMEOUT_MS)),
+    precheck: draft => precheck(runtime.control(), draft), monitor: parts.monitor,
+    roleStatus: name => parts.roles.status(name), roleCleanupProblem: name => parts.roles.cleanupProblem(name),
+    examineRole: role => parts.roles.examine(role), roleCode: parts.roles.code,
+    describeRole: async (...args) => await parts.roles.describe(...args),
+    checkResource: async (resource, isAdmin) => await parts.roles.checkResource(resource, isAdmin),
+    roleReach: async () => await parts.roles.reach(),
+    askVoter: parts.secrets.ask, handOverSecrets: async () => await parts.secrets.handOver(),
+    processOutput: (id, lines) => parts.processes.output(id, lines),
+    nextRuns: async (job, count) => await parts.cron.nextRuns(job, count),
+    broadcasts: parts.roles.broadcasts, agentStatus: () => agentStatus(parts, startedAt, runtime.clock.delayMs),
+    hostFacts: (id, deadlineMs) => hostFacts(parts, id, Math.min(deadlineMs, HOST_FACTS_TIMEOUT_MS)),
     request: (request, deadlineMs) => runtime.request(request, deadlineMs),
-    readLog: (from, limit, where) => readLog(needs, from, limit, where), firstIndex: () => wal.first(),
-    ...copiesOf(needs),
+    readLog: (from, limit, where) => readLog(parts, from, limit, where), firstIndex: () => wal.first(),
+    ...copiesOf(parts),
     readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
     findEvents: (type, from, limit) => db.eventsByType(type, from, limit), objects: runtime.indexes.objects,
     async waitForApplied (index, deadlineMs) {
@@ -83,18 +81,18 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     },
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
-    stop: reason => needs.stop(reason), askDebug: connectDebug({
-      ...needs,
-      audit: needs.secrets.audit,
+    stop: reason => parts.stop(reason), askDebug: connectDebug({
+      ...parts,
+      audit: parts.secrets.audit,
       createReport: async () =>
-        await (await import('./status/debug-report.ts')).reportOf({ node, tickMs: needs.settings.tickMs })
-    }), usage: needs.usage
+        await (await import('./status/debug-report.ts')).reportOf({ node, tickMs: parts.settings.tickMs })
+    }), usage: parts.usage
   }
   return node
 }
 
-function copiesOf (needs: LocalNodeNeeds): Pick<LocalNode, 'exportState' | 'backup'> {
-  const { runtime, storage: { wal } } = needs
+function copiesOf (parts: LocalNodeParts): Pick<LocalNode, 'exportState' | 'backup'> {
+  const { runtime, storage: { wal } } = parts
   return {
     async exportState (deadlineMs) {
       const state = await durableState(runtime, deadlineMs)
@@ -102,15 +100,15 @@ function copiesOf (needs: LocalNodeNeeds): Pick<LocalNode, 'exportState' | 'back
     },
     async backup (deadlineMs) {
       const { self: id, name } = runtime.view()
-      return createBackup({ wal, state: await durableState(runtime, deadlineMs), from: { id, name }, ...codeOf(needs) })
+      return createBackup({ wal, state: await durableState(runtime, deadlineMs), from: { id, name }, ...codeOf(parts) })
     }
   }
 }
 
-const codeOf = ({ directory }: LocalNodeNeeds): { readonly code: ArchiveStore } =>
+const codeOf = ({ directory }: LocalNodeParts): { readonly code: ArchiveStore } =>
   ({ code: new ArchiveStore(directory.file(CODE_DIRECTORY)) })
 
-async function hostFacts ({ runtime, feed }: LocalNodeNeeds, id: NodeId, waitMs: number): Promise<FactsView | null> {
+async function hostFacts ({ runtime, feed }: LocalNodeParts, id: NodeId, waitMs: number): Promise<FactsView | null> {
   runtime.feed({ type: 'look', member: id }) // Replicas ignore this, because they have all facts.
   const known = factsOf(feed, id)
   if (known !== null || isReplica(feed)) return known
@@ -135,7 +133,7 @@ async function durableState (runtime: Runtime, deadlineMs: number): Promise<Cont
 }
 
 function agentStatus (
-  { kernel, runtime, storage, directory, settings, feed, addresses }: LocalNodeNeeds,
+  { kernel, runtime, storage, directory, settings, feed, addresses }: LocalNodeParts,
   startedAt: number,
   eventLoopDelayMs: number
 ): AgentStatus {
@@ -170,7 +168,7 @@ function agentStatus (
 }
 
 async function readLog (
-  { runtime, storage: { wal } }: LocalNodeNeeds, from: Index, limit: number, where: 'anywhere' | 'disk' = 'anywhere'
+  { runtime, storage: { wal } }: LocalNodeParts, from: Index, limit: number, where: 'anywhere' | 'disk' = 'anywhere'
 ): Promise<readonly LogRow[]> {
   const through = toIndex(Math.min(runtime.appliedIndex.value, from + limit - 1))
   if (from > through) return []

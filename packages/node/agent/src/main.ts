@@ -1,7 +1,7 @@
 /**
  * The agent's process: `main.js run --data-dir DIR [--standby] [--trace FILE]`.
  *
- * Touches the process: arguments, signals, exit code, the last lines on the standard error.
+ * This file handles the arguments, the signals and the exit code. The agent itself is in agent.ts.
  */
 
 import { flushCompileCache } from 'node:module'
@@ -47,7 +47,7 @@ async function main (): Promise<number> {
       agent = await openAgent(directory, options.trace)
       const { ended } = agent
       if (stopSignal === null) await agent.start()
-      else void agent.stop(stopSignal) // It came while the disk was being read.
+      else void agent.stop(stopSignal) // The signal arrived while the storage was being opened.
       const code = await ended
       if (agent.isQuarantined) continue
       if (agent.rejoins === null) // A systemd unit restarts an agent that failed, but not one that was removed.

@@ -9,10 +9,13 @@ import {
   decodeText, HivemindError, LIMITS, NAMES, type NameForm, parseCount, parseDuration, parseHostPort, parseJson,
   parseSize, withPort
 } from '@hivemind/base'
-import { errorOf, mayPass } from './errors.ts'
+import { errorOf, isTransient } from './errors.ts'
 
 export type StartMode = {
-  /** Those of `peers` that an operator named after the start; the agent believes who answers there. */
+  /**
+   * The addresses in `peers` that an operator added with `agent start --peer`. The agent trusts the nodes that answer
+   * there.
+   */
   readonly vouched?: readonly string[]
 } & (
   | { readonly type: 'init', readonly cluster: string, readonly peers?: readonly string[] }
@@ -65,7 +68,7 @@ export function readSettings (directory: string): Settings {
     raw = parseJson(decodeText(readFileSync(path)))
   } catch (cause) {
     const { message } = cause as Error
-    if (mayPass(cause))
+    if (isTransient(cause))
       throw new HivemindError(errorOf('HIVE_AGENT_DISK', `${path} cannot be read: ${message}`), { cause })
     throw settingsError(`${path} is not valid JSON: ${message}`, cause)
   }

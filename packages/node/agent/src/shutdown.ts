@@ -11,13 +11,15 @@ import { writeQuarantine } from './storage/rejoin.ts'
 
 /** Limits of a shutdown, since a disk may hang. */
 export const SHUTDOWN_MS = {
-  /** To close all connections of an agent that must stop; a frozen disk blocks it later, with the others. */
+  /** Time to close all connections of an agent that must stop. With a frozen disk, the longer limit applies. */
   disconnect: 500,
   disconnectFrozen: 3_000,
   /** For a removed agent to stop its processes, and then to close. */
   endProcesses: 7_000,
   close: 1_000,
-  /** One that rejoins goes on afterwards, so it may wait for a slow disk. The roles of one that left clean up. */
+  /**
+   * Time to close for a node that rejoins, which may wait for a slow disk, or that has left, whose roles must clean up.
+   */
   closeFully: 30_000
 } as const
 
@@ -53,14 +55,10 @@ export async function closeStorage (directory: DataDirectory, { wal, db }: Stora
   }
 }
 
-interface RemovalNeeds {
-  readonly directory: DataDirectory
-  readonly log: Logger
-  readonly secrets: Pick<SecretService, 'forgetIfRemoved'>
-}
-
+/** Save and log why the cluster no longer accepts this node, with the marks that its next start needs. */
 export function recordRemoval (
-  { error, laterBoot, rejoin, quarantine }: Effect & { type: 'fence' }, { directory, log, secrets }: RemovalNeeds
+  { error, laterBoot, rejoin, quarantine }: Effect & { type: 'fence' },
+  directory: DataDirectory, log: Logger, secrets: Pick<SecretService, 'forgetIfRemoved'>
 ): void {
   if (laterBoot !== undefined) directory.skipBoots(laterBoot)
   if (quarantine !== undefined) writeQuarantine(directory, error)

@@ -21,7 +21,7 @@ import { notifySupervisor } from '../os/readiness.ts'
 
 const INTERVAL_MS = 3_000
 
-interface AddressMonitorNeeds {
+interface AddressMonitorOptions {
   readonly settings: Settings
   readonly directory: Pick<DataDirectory, 'nextBoot'>
   readonly runtime: {
@@ -36,13 +36,13 @@ interface AddressMonitorNeeds {
 }
 
 export class AddressMonitor {
-  readonly #needs: AddressMonitorNeeds
+  readonly #options: AddressMonitorOptions
   #addresses: NodeAddresses
   #timer: NodeJS.Timeout | undefined
   #failure = ''
 
-  constructor (needs: AddressMonitorNeeds, addresses: NodeAddresses) {
-    this.#needs = needs
+  constructor (options: AddressMonitorOptions, addresses: NodeAddresses) {
+    this.#options = options
     this.#addresses = addresses
   }
 
@@ -50,7 +50,7 @@ export class AddressMonitor {
   get advertise (): readonly string[] { return this.#addresses.advertise }
 
   /** Why other nodes do not reach this one there; undefined if they do, or if that is not known. */
-  get error (): string | undefined { return this.#needs.reachability.error }
+  get error (): string | undefined { return this.#options.reachability.error }
 
   /**
    * Listen for peers. The network may come later than the agent, and with another address than before.
@@ -58,7 +58,7 @@ export class AddressMonitor {
    * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS; nothing listens then
    */
   async listen (): Promise<void> {
-    const { runtime } = this.#needs
+    const { runtime } = this.#options
     await this.#update(runtime.control().members.get(runtime.net.self)?.addresses ?? [])
     await runtime.listen()
   }
@@ -66,8 +66,8 @@ export class AddressMonitor {
   start (): void {
     this.#timer = setInterval(() => {
       if (!this.#isCurrent()) void this.#follow()
-      void this.#needs.search.run()
-      void this.#needs.reachability.run()
+      void this.#options.search.run()
+      void this.#options.reachability.run()
     }, INTERVAL_MS).unref()
   }
 
@@ -80,7 +80,7 @@ export class AddressMonitor {
    * @throws {HivemindError} HIVE_NET_LISTEN; the earlier ones stay in use
    */
   async #update (known: readonly string[]): Promise<void> {
-    const { settings, directory, runtime, log } = this.#needs
+    const { settings, directory, runtime, log } = this.#options
     const before = this.#addresses
     const next = await chooseAddresses(settings, known)
     const isMoved = next.advertise.join() !== before.advertise.join()
@@ -98,14 +98,17 @@ export class AddressMonitor {
       this.#failure = ''
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
-      if (error.message !== this.#failure) this.#needs.log.warn({ code: error.code, hint: error.hint }, error.message)
+      if (error.message !== this.#failure) this.#options.log.warn({ code: error.code, hint: error.hint }, error.message)
       this.#failure = error.message
     }
   }
 
-  /** Whether this machine has all addresses in use. A loopback address may be there for want of a better one. */
+  /**
+   * Whether this machine has all addresses in use. A loopback address that was chosen automatically does not count,
+   * because a better address may have appeared.
+   */
   #isCurrent (): boolean {
-    const { settings: { listen, advertise } } = this.#needs
+    const { settings: { listen, advertise } } = this.#options
     const present = new Set(Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)))
     const isChosen = advertise === null && (listen === null || listen.some(address => isWildcard(hostOf(address))))
     const { listen: bound, advertise: advertised } = this.#addresses
@@ -117,14 +120,8 @@ export class AddressMonitor {
 const hostOf = (address: string): string => splitAddress(address).host
 
 const LISTEN_RETRY_MS = 500
-/** Causes that may pass. EACCES and the like need another configuration. */
-const MAY_PASS = /EADDRINUSE|EADDRNOTAVAIL|ENOTFOUND|EAI_AGAIN|ENETDOWN|ENODEV/
-
-interface ListeningNeeds {
-  readonly directory: Pick<DataDirectory, 'file' | 'writeLastError'>
-  readonly log: Pick<Logger, 'info' | 'warn'>
-  readonly stop: AbortSignal
-}
+/** Errors that may be transient. Others, such as EACCES, need a change of the settings. */
+const TRANSIENT = /EADDRINUSE|EADDRNOTAVAIL|ENOTFOUND|EAI_AGAIN|ENETDOWN|ENODEV/
 
 /**
  * Listen as soon as the addresses can be used.
@@ -132,7 +129,7 @@ interface ListeningNeeds {
  * @throws {HivemindError} HIVE_NET_LISTEN when that needs another configuration, or `stop` is aborted
  */
 export async function listenWhenPossible (
-  listen: () => Promise<void>, { directory, log, stop }: ListeningNeeds
+  listen: () => Promise<void>, directory: DataDirectory, log: Logger, stop: AbortSignal
 ): Promise<void> {
   for (let waitsFor = ''; ;) {
     try {
@@ -142,7 +139,7 @@ export async function listenWhenPossible (
       return log.info('the address can be used now')
     } catch (error) {
       if (stop.aborted) rmSync(directory.file('last-error.json'), { force: true })
-      if (!(error instanceof HivemindError) || !MAY_PASS.test(error.message) || stop.aborted) throw error
+      if (!(error instanceof HivemindError) || !TRANSIENT.test(error.message) || stop.aborted) throw error
       if (error.message !== waitsFor) {
         log.warn({ code: error.code, hint: error.hint }, `${error.message}; the agent waits until it can`)
         directory.writeLastError(error.details)

@@ -14,7 +14,7 @@ import type { Logger } from '../os/logging.ts'
 import { readSettings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 
-interface PeerSearchNeeds {
+interface PeerSearchOptions {
   readonly kernel: Kernel
   readonly net: Pick<Net, 'self' | 'connect' | 'peers'>
   readonly runtime: { readonly feed: (input: Input) => void }
@@ -23,16 +23,16 @@ interface PeerSearchNeeds {
 }
 
 export class PeerSearch {
-  readonly #needs: PeerSearchNeeds
-  /** Who answered at an address. */
+  readonly #options: PeerSearchOptions
+  /** The node that answered at each address. */
   readonly #found = new Map<string, NodeId>()
   #isBusy = false
 
-  constructor (needs: PeerSearchNeeds) { this.#needs = needs }
+  constructor (options: PeerSearchOptions) { this.#options = options }
 
   /** Try all addresses once, unless there is a leader or the last try still runs. */
   async run (): Promise<void> {
-    const { kernel, directory, log } = this.#needs
+    const { kernel, directory, log } = this.#options
     if (isCaughtUp(kernel)) return this.#endVouching()
     if (this.#isBusy || kernel.phase !== 'member' || clusterStatus(kernel).leader !== null) return
     this.#isBusy = true
@@ -48,7 +48,7 @@ export class PeerSearch {
   }
 
   #endVouching (): void {
-    const { directory } = this.#needs
+    const { directory } = this.#options
     try {
       const settings = parseJson(decodeText(readFileSync(join(directory.path, 'agent.json')))) as { start: object }
       if (!('vouched' in settings.start)) return
@@ -60,7 +60,7 @@ export class PeerSearch {
   }
 
   async #try (address: string, isVouched: boolean): Promise<void> {
-    const { net, runtime, log } = this.#needs
+    const { net, runtime, log } = this.#options
     const before = this.#found.get(address)
     const isConnected = net.peers().some(({ id, connected }) => connected && id === before)
     const peer = isConnected ? before : await net.connect(address).catch(() => undefined) // It is tried again.

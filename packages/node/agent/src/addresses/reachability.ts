@@ -15,27 +15,27 @@ import { networkInterfaces } from 'node:os'
 const RETRY_MS = 15_000
 const DEADLINE_MS = 5_000
 
-interface ReachabilityNeeds {
-  readonly kernel: Readonly<Kernel>
-  readonly net: Pick<Net, 'peers' | 'requestJoin'>
-}
-
 export class ReachabilityCheck {
-  readonly #needs: ReachabilityNeeds
+  readonly #kernel: Readonly<Kernel>
+  readonly #net: Net
   #error: string | undefined
   /** The addresses that a peer has reached. */
   #reached = ''
   #nextAt = 0
   #turn = 0
 
-  constructor (needs: ReachabilityNeeds) { this.#needs = needs }
+  constructor (kernel: Readonly<Kernel>, net: Net) {
+    this.#kernel = kernel
+    this.#net = net
+  }
 
   /** Why other nodes do not reach this one; undefined if they do, or if that is not known. */
   get error (): string | undefined { return this.#error }
 
   /** Ask the next peer, if it is time. */
   async run (): Promise<void> {
-    const { kernel, net } = this.#needs
+    const kernel = this.#kernel
+    const net = this.#net
     const addresses = kernel.listen
     if (kernel.phase !== 'member' || this.#reached === addresses.join() || performance.now() < this.#nextAt) return
     const peers = net.peers().filter(({ connected }) => connected)

@@ -10,7 +10,10 @@ const ACTOR_MAX = 256
 /** Longest caller before the name of its node. */
 const WHO_MAX = 128
 
-/** A caller with the node that it came from, which is known for certain. Its name cannot pose as another node. */
+/**
+ * Qualify a caller with the authenticated node that it came from. `@` is escaped, so that the name cannot pose as one
+ * from another node.
+ */
 export const authorAt = (who: string, node: string): string =>
   `${who.replace(/[^\x21-\x7e]|@/g, '_').slice(0, WHO_MAX)}@${node}`
 
@@ -25,7 +28,7 @@ export const actorFor = (author: string | undefined, writer: string): string => 
   ? writer
   : author.replace(/[^\x20-\x7e]/g, '_').slice(0, ACTOR_MAX - VIA.length - writer.length) + VIA + writer
 
-/** As the actor of entries: `account:root`, or `account:1000` for a user ID without a name. */
+/** The account of this process as an actor: `account:root`, or `account:1000` for a user ID without a name. */
 export function accountActor (): string {
   try {
     return `account:${userInfo().username}`

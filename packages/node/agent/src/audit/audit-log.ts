@@ -17,18 +17,21 @@ export interface AuditRecord {
   readonly from: string
   /** The route, the secret, or the role and its ask. */
   readonly object: string
-  /** As the caller gave it. */
+  /** The reason that the caller gave. */
   readonly reason?: string
   /** Why it was refused; absent for what was allowed. */
   readonly code?: string
-  /** Its number in agent.log. */
+  /** The ID of the request, as in agent.log. */
   readonly request?: string
 }
 
 const FILE = 'audit.log'
 const FILES = 4
 const FILE_BYTES_MAX = 16 * 1024 * 1024
-/** Callers cannot fill the disk faster; records beyond are counted. Those without a token have a limit of their own. */
+/**
+ * Limits how fast callers can fill the disk; further records are only counted. Callers without a token have a separate
+ * limit, so that they cannot crowd out the others.
+ */
 const RATE = { perSecond: 50, burst: 1_000 }
 
 /** The actor of a caller without a valid token. */
@@ -108,6 +111,10 @@ const RETRY_MS = 60_000
 /** Lines that wait for a slow syslog; more are lost. */
 const WAITING_BYTES_MAX = 1024 * 1024
 
+/**
+ * Writes lines to the local syslog or journal. Node cannot send datagrams to /dev/log, so `logger` of util-linux does
+ * that, and is ended when it is idle.
+ */
 export class Syslog {
   readonly #log: Pick<Log, 'warn'>
   readonly #socket: string

@@ -15,9 +15,12 @@ import { encodeEnvelope } from '@hivemind/wire'
 export interface RestoredWork {
   /** Roles that may run on the restored node, which is new and has no tags. */
   readonly roles: readonly string[]
-  /** The others: they were enabled for old nodes, by name or by tags. */
+  /** Roles that cannot run there, because they were enabled for old nodes, by name or by tags. */
   readonly rolesWithoutNode: readonly string[]
-  /** Those of them that were enabled only by name, and whether for each of several nodes. */
+  /**
+   * Roles that were enabled for nodes by name. `namesAll` is true if the cluster had several nodes, and the role named
+   * all of them.
+   */
   readonly namingNodes: ReadonlyArray<{ readonly role: string, readonly namesAll: boolean }>
   /** Jobs that are not paused. */
   readonly jobs: readonly string[]

@@ -209,9 +209,14 @@ function readExport (file: string): { readonly chain: string, readonly state: Co
 const wrongFormat = (message: string, cause?: unknown): HivemindError =>
   new HivemindError(errorOf('HIVE_BACKUP_FORMAT', message), { cause })
 
-/** What the root of an ext4 file system has, an agent that waits for a cluster, and a restore that was killed. */
+/**
+ * Files that an empty directory may contain: those of an ext4 root, of an agent in standby, and of a restore that was
+ * killed.
+ */
 const IGNORED = /^(lost\+found|agent\.pid|agent\.log|compile-cache|\.restoring-\d+)$/
-/** One of these shows that it was a data directory, so that its other files are those of a node. */
+/**
+ * Folders that `hivemind agent reset` keeps. They mark a former data directory, in which other files are allowed too.
+ */
 const KEPT: readonly string[] = ['archive', 'roles']
 /** What a restore writes, and what shows that the directory still belongs to a member. */
 const TAKEN: readonly string[] = ['agent.json', 'identity.key', 'member.json', 'wal', 'db', 'secrets.key', 'role-code']

@@ -96,15 +96,19 @@ async function answer (values: AsyncGenerator<unknown, void, void>, stream: Bulk
 
 export interface VoterSearch {
   readonly voters: readonly NodeId[]
-  /** Whom to ask first, in this order. */
+  /** The voters to ask first, in this order. */
   readonly first: ReadonlyArray<NodeId | null>
   /** The error when no voter can be reached. @param cause - why the last one was not; null without voters */
   readonly unreached: (cause: HivemindError | null) => HivemindError
-  /** Codes with which another voter may do better. */
+  /** Error codes after which the next voter is tried. */
   readonly elsewhere?: ReadonlySet<string>
 }
 
-/** @throws {HivemindError} the error of the voter that was asked last */
+/**
+ * Ask one voter after the other, until one is reached.
+ *
+ * @throws {HivemindError} the error of the voter that was asked last
+ */
 export async function askVoters <Answer> (
   { voters, first, unreached, elsewhere }: VoterSearch, ask: (voter: NodeId) => Promise<Answer>
 ): Promise<Answer> {

@@ -1,32 +1,24 @@
 /** Loads the scheduler on the leader when there are cron jobs, and calls it regularly. */
 import { wallMs } from '@hivemind/base'
 import type { CronJob } from '@hivemind/control'
-import type { Kernel } from '@hivemind/kernel'
-import type { Logger } from '../os/logging.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import type { Scheduler } from './scheduler.ts'
-
-export interface CronLoaderNeeds {
-  readonly kernel: Kernel
-  readonly runtime: Pick<Runtime, 'request' | 'onChanged'>
-  readonly log: Pick<Logger, 'warn'>
-}
 
 /** How often the scheduler looks for due jobs. */
 const INTERVAL_MS = 250
 
 export class CronLoader {
-  readonly #needs: CronLoaderNeeds
+  readonly #agent: AgentContext
   #timer: NodeJS.Timeout | null = null
   #unsubscribe: () => void = () => {}
   #scheduler: Scheduler | null = null
   #loading = false
 
-  constructor (needs: CronLoaderNeeds) { this.#needs = needs }
+  constructor (agent: AgentContext) { this.#agent = agent }
 
   /** Run jobs whenever this agent is the leader, from now on. */
   start (): void {
-    this.#unsubscribe = this.#needs.runtime.onChanged(() => this.#updateTimer())
+    this.#unsubscribe = this.#agent.runtime.onChanged(() => this.#updateTimer())
     this.#updateTimer()
   }
 
@@ -39,7 +31,7 @@ export class CronLoader {
 
   /** Keep the timer only while this agent leads and there are jobs. */
   #updateTimer (): void {
-    const { kernel } = this.#needs
+    const { kernel } = this.#agent
     const isNeeded = kernel.leadsFrom > 0 && kernel.control.jobs.size > 0
     if (isNeeded === (this.#timer !== null)) return
     if (this.#timer !== null) clearInterval(this.#timer)
@@ -57,7 +49,7 @@ export class CronLoader {
     const { schedule, zone, paused, tickedAt } = job
     if (paused) return []
     const { parseSchedule, timesBetween } = await import('@hivemind/role/cron')
-    const after = wallMs(Math.max(tickedAt, this.#needs.kernel.now))
+    const after = wallMs(Math.max(tickedAt, this.#agent.kernel.now))
     return timesBetween(parseSchedule(schedule, zone), after, Number.POSITIVE_INFINITY, count)
   }
 
@@ -69,7 +61,7 @@ export class CronLoader {
   async #load (): Promise<void> {
     this.#loading = true
     const { Scheduler } = await import('./scheduler.ts')
-    const { kernel, runtime, log } = this.#needs
+    const { kernel, runtime, log } = this.#agent
     this.#scheduler = new Scheduler({
       jobs: () => kernel.control.jobs, leads: () => kernel.leadsFrom > 0, now: () => kernel.now, log,
       request: async (request, deadlineMs) => await runtime.request(request, deadlineMs)

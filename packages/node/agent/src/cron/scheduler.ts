@@ -7,15 +7,15 @@
  * (kernel/steady-clock.ts). If a clock that was wrong for longer has postponed a job by over an hour, the leader
  * recreates the job, without its history.
  */
-import { randomBytes } from 'node:crypto'
 import { HivemindError, type WallMs } from '@hivemind/base'
-import { type Control, type CronBodies, type CronJob, type Draft, nextCronTick } from '@hivemind/control'
+import { type Control, type CronBodies, type CronJob, nextCronTick } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { hasChangedDays, parseSchedule, type Schedule, timesBetween } from '@hivemind/role/cron'
 import type { Logger } from '../os/logging.ts'
 import { CHANGED_DAYS_WARNING } from '../compat.ts'
+import { draftOf } from '../calls/drafts.ts'
 
-export interface SchedulerNeeds {
+export interface SchedulerOptions {
   readonly jobs: () => Control['jobs']
   readonly leads: () => boolean
   readonly now: () => WallMs
@@ -26,7 +26,7 @@ export interface SchedulerNeeds {
 const PROPOSAL_MS = 10_000
 
 export class Scheduler {
-  readonly #needs: SchedulerNeeds
+  readonly #options: SchedulerOptions
   /** Parsed schedules; null for one that is invalid here. */
   readonly #schedules = new Map<string, Schedule | null>()
   /** The first scheduled time after the last tick of each job, so that most calls only compare numbers. */
@@ -34,10 +34,10 @@ export class Scheduler {
   /** Jobs whose tick was proposed and not answered. */
   readonly #proposing = new Set<string>()
 
-  constructor (needs: SchedulerNeeds) { this.#needs = needs }
+  constructor (options: SchedulerOptions) { this.#options = options }
 
   proposeDue (): void {
-    const { jobs, leads, now } = this.#needs
+    const { jobs, leads, now } = this.#options
     if (!leads()) return
     for (const job of jobs().values()) {
       if (job.paused || this.#proposing.has(job.id)) continue
@@ -68,23 +68,20 @@ export class Scheduler {
     try {
       const parsed = parseSchedule(schedule, zone)
       this.#schedules.set(key, parsed)
-      if (hasChangedDays(schedule)) this.#needs.log.warn({ job: id, schedule }, CHANGED_DAYS_WARNING)
+      if (hasChangedDays(schedule)) this.#options.log.warn({ job: id, schedule }, CHANGED_DAYS_WARNING)
       return parsed
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       this.#schedules.set(key, null)
-      this.#needs.log.warn({ job: id, code: error.code }, error.message)
+      this.#options.log.warn({ job: id, code: error.code }, error.message)
       return null
     }
   }
 
   async #propose (body: CronBodies['cron-ticked']): Promise<void> {
     this.#proposing.add(body.id)
-    const draft: Draft = {
-      type: 'cron-ticked', version: 1, txid: randomBytes(16).toString('hex'), actor: 'leader', cause: '', reason: '',
-      trace: '', session: '', sequence: 0, body
-    }
-    await this.#needs.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
+    const draft = draftOf('cron-ticked', body, { actor: 'leader', reason: '' })
+    await this.#options.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
     this.#proposing.delete(body.id) // The answer does not matter: the next call looks at the applied state.
   }
 }

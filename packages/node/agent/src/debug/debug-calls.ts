@@ -1,5 +1,6 @@
 /**
- * Requests to debug an agent, of its own callers and of other agents. None needs a quorum.
+ * Requests that show or change the debug settings of an agent, or fetch its report. They come from local callers and
+ * from other agents, and need no quorum.
  *
  * Every member may send `debug-show` and `debug-report`, which only read. `debug-set` needs a voter.
  */
@@ -13,7 +14,7 @@ import { authorAt, callerIn } from '../audit/actors.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { DebugSwitches } from './debug-switches.ts'
 
-export interface DebugCallsNeeds {
+export interface DebugCallsOptions {
   readonly kernel: Readonly<Kernel>
   readonly runtime: Pick<Runtime, 'feed'>
   readonly switches: DebugSwitches
@@ -41,14 +42,14 @@ const ANSWER_MAX = 2 * 1024 * 1024
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
-export function connectDebug (needs: DebugCallsNeeds): AskDebug {
-  const { kernel, calls, switches, createReport } = needs
-  switches.onTracing = on => needs.runtime.feed({ type: 'tracing', on })
+export function connectDebug (options: DebugCallsOptions): AskDebug {
+  const { kernel, calls, switches, createReport } = options
+  switches.onTracing = on => options.runtime.feed({ type: 'tracing', on })
   const settings = (): DebugSettings => switches.settings(kernel.name, kernel.mode === 'raft')
   let report: Promise<DebugReport> | null = null // Callers share the one in progress, since it reads megabytes.
   const here: DebugRequests = {
     'debug-show': async () => settings(),
-    'debug-set': async (input, from) => { await change(needs, input, from); return settings() },
+    'debug-set': async (input, from) => { await change(options, input, from); return settings() },
     'debug-report': async () => {
       report ??= createReport().finally(() => { report = null })
       return await report
@@ -62,10 +63,10 @@ export function connectDebug (needs: DebugCallsNeeds): AskDebug {
   }
   return async (to, name, input, deadlineMs) => (to === kernel.self
     ? await here[name](input as never, to)
-    : await askPeer(needs, to, name, input, deadlineMs)) as never
+    : await askPeer(options, to, name, input, deadlineMs)) as never
 }
 
-async function change ({ kernel, switches, audit }: DebugCallsNeeds, input: SetRequest, from: NodeId): Promise<void> {
+async function change ({ kernel, switches, audit }: DebugCallsOptions, input: SetRequest, from: NodeId): Promise<void> {
   const { control, self } = kernel
   const caller = callerIn(authorAt(String(input?.actor), control.members.get(from)?.name ?? from))
   const denied = from === self ? null : checkVoterOnly(control, from, 'change the log level or trace of another node')
@@ -83,7 +84,7 @@ async function change ({ kernel, switches, audit }: DebugCallsNeeds, input: SetR
 }
 
 async function askPeer (
-  { kernel, calls }: DebugCallsNeeds, to: NodeId, name: keyof DebugRequests, input: unknown, deadlineMs: number
+  { kernel, calls }: DebugCallsOptions, to: NodeId, name: keyof DebugRequests, input: unknown, deadlineMs: number
 ): Promise<unknown> {
   const signal = AbortSignal.timeout(deadlineMs)
   const node = kernel.control.members.get(to)?.name ?? to

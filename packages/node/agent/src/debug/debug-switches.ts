@@ -10,14 +10,14 @@ import type { Logger } from '../os/logging.ts'
 import type { NodeProblem } from '../monitoring/finding.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 
-export interface DebugSwitchesNeeds {
+export interface DebugSwitchesOptions {
   readonly log: Pick<Logger, 'level' | 'warn'>
   readonly dataDirectory: string
   /** The file of `agent run --trace`; null without it. */
   readonly tracePath: string | null
 }
 
-/** A change in force. Times are by the wall clock, for people. */
+/** How long a change lasts. The times are by the wall clock, because they are shown to people. */
 interface Period { readonly since: number, readonly until: number | null, readonly timer?: NodeJS.Timeout }
 
 /** Callers do not choose the file, since the agent may run as root. */
@@ -26,7 +26,7 @@ const TRACE_FILE = 'trace.ndjson'
 const FREE_BYTES_MIN = 256 * 1024 * 1024
 
 export class DebugSwitches {
-  readonly #log: DebugSwitchesNeeds['log']
+  readonly #log: DebugSwitchesOptions['log']
   readonly #configured: string
   readonly #path: string
   #level: Period | null = null
@@ -36,7 +36,7 @@ export class DebugSwitches {
   onTracing: (on: boolean) => void = () => {}
 
   /** @throws {HivemindError} HIVE_AGENT_TRACE */
-  constructor ({ log, dataDirectory, tracePath }: DebugSwitchesNeeds) {
+  constructor ({ log, dataDirectory, tracePath }: DebugSwitchesOptions) {
     this.#log = log
     this.#configured = log.level
     this.#path = tracePath ?? join(dataDirectory, TRACE_FILE)
@@ -60,7 +60,7 @@ export class DebugSwitches {
     }
   }
 
-  /** What is switched on, so that nobody forgets it. */
+  /** Report an active trace or a changed log level as a problem, so that nobody forgets to switch it off. */
   notices (node: string): readonly NodeProblem[] {
     const notice = (type: string, period: Period | null | undefined, what: string, undo: string): NodeProblem[] =>
       !period ? [] : [{
@@ -83,7 +83,7 @@ export class DebugSwitches {
     this.#level = level === this.#configured ? null : periodOf(forMs, () => this.#setLevel(this.#configured, 0))
     if (level === this.#log.level) return
     const before = this.#log.level
-    this.#log.level = 'warn' // The line explains the ones that follow or lack, whatever the two levels are.
+    this.#log.level = 'warn' // Log the change at any level, since it explains why lines appear or stop.
     this.#log.warn({ before, now: level }, 'the log level has changed')
     this.#log.level = level
   }

@@ -15,7 +15,7 @@ const INTERVAL_MS = 60_000
 /** A starting agent does more urgent work first, such as joining. */
 const FIRST_MS = 500
 
-export interface FactCollectorNeeds {
+export interface FactCollectorOptions {
   readonly log: Pick<Logger, 'warn'>
   readonly publish: (facts: readonly Publication[]) => void
   /** The system to read; by default this one. */
@@ -24,13 +24,13 @@ export interface FactCollectorNeeds {
 }
 
 export class FactCollector {
-  readonly #needs: FactCollectorNeeds
+  readonly #options: FactCollectorOptions
   #timer: NodeJS.Timeout | null = null
   #stopped = false
   readonly #agent: Fact<'agent'> =
     { version: VERSION, nodeVersion: process.versions.node, startedAt: new Date().toISOString() }
 
-  constructor (needs: FactCollectorNeeds) { this.#needs = needs }
+  constructor (options: FactCollectorOptions) { this.#options = options }
 
   start (): void { this.#scheduleIn(FIRST_MS) }
 
@@ -40,7 +40,7 @@ export class FactCollector {
   }
 
   async #collect (): Promise<void> {
-    const { log, publish, system = systemAt } = this.#needs
+    const { log, publish, system = systemAt } = this.#options
     try {
       const facts = await collectFacts(system(), this.#agent)
       if (!this.#stopped) publish(publicationsOf(facts))
@@ -51,14 +51,16 @@ export class FactCollector {
   }
 
   #scheduleIn (ms: number): void {
-    const { intervalMs = INTERVAL_MS } = this.#needs
+    const { intervalMs = INTERVAL_MS } = this.#options
     this.#timer = setTimeout(() => void this.#collect(), Math.min(ms, intervalMs)).unref()
   }
 }
 
 type Facts = { readonly [Key in FactKey]: Fact<Key> }
 
-/** One after the other, so that reading never takes more than one thread from the writer of the log. */
+/**
+ * The facts are read one after the other, so that reading never takes more than one thread from the writer of the log.
+ */
 export async function collectFacts (system: SystemReader, agent: Fact<'agent'>): Promise<Facts> {
   return {
     host: await hostFact(system),

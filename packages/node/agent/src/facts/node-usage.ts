@@ -48,7 +48,7 @@ export class NodeUsage {
     calls.handle(CALL, async function * (count) { yield latest(Number(count)) })
   }
 
-  /** Samples follow the clock, so that those of all nodes line up. */
+  /** Samples are taken at multiples of ten seconds by the wall clock, so that those of all nodes line up. */
   start (): void {
     const waitMs = SAMPLE_MS * 1.5 - (Date.now() + SAMPLE_MS / 2) % SAMPLE_MS
     this.#timer = setTimeout(async () => {

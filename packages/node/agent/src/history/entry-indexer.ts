@@ -17,7 +17,7 @@ const BUFFERED_ROWS_MAX = 20_000
 /** Time to collect rows for one write. */
 const BATCH_MS = 1_000
 
-export interface IndexerNeeds<Row> {
+export interface IndexerOptions<Row> {
   readonly index: {
     readonly add: (rows: readonly Row[], through: Index) => Promise<void>
     readonly through: () => Index
@@ -28,7 +28,7 @@ export interface IndexerNeeds<Row> {
 }
 
 export class EntryIndexer<Row> {
-  readonly #needs: IndexerNeeds<Row>
+  readonly #options: IndexerOptions<Row>
   /** Index the log through this entry. */
   #target = toIndex(0)
   /** Rows from `#bufferFrom` through `#target`, without a gap. Earlier ones are read from the log. */
@@ -40,7 +40,7 @@ export class EntryIndexer<Row> {
   #timer: NodeJS.Timeout | null = null
   #stopped = false
 
-  constructor (needs: IndexerNeeds<Row>) { this.#needs = needs }
+  constructor (options: IndexerOptions<Row>) { this.#options = options }
 
   /** Index newly applied rows. */
   add (rows: readonly AppliedRow[]): void {
@@ -49,7 +49,7 @@ export class EntryIndexer<Row> {
     const follows = first.entry.index === this.#target + 1
     if (this.#buffer.length > BUFFERED_ROWS_MAX || !follows) this.#clearBuffer(first.entry.index)
     for (const { entry, envelope } of rows)
-      if (envelope !== null) this.#buffer.push(...this.#needs.rowsOf(entry.index, envelope))
+      if (envelope !== null) this.#buffer.push(...this.#options.rowsOf(entry.index, envelope))
     this.#schedule(last.entry.index)
   }
 
@@ -87,14 +87,14 @@ export class EntryIndexer<Row> {
   #startRun (): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
-    this.#running ??= this.#run().catch(this.#needs.onFailure).finally(() => {
+    this.#running ??= this.#run().catch(this.#options.onFailure).finally(() => {
       this.#running = null
       if (this.#hasMore) this.#schedule(this.#target)
     })
   }
 
   async #run (): Promise<void> {
-    const { index, wal } = this.#needs
+    const { index, wal } = this.#options
     const target = this.#target
     this.#hasMore = false // After a failure the next rows start another run.
     for (;;) {
@@ -109,11 +109,11 @@ export class EntryIndexer<Row> {
   async #indexFromBuffer (): Promise<void> {
     const rows = this.#buffer
     this.#clearBuffer(toIndex(this.#target + 1))
-    await this.#needs.index.add(rows, this.#target)
+    await this.#options.index.add(rows, this.#target)
   }
 
   async #indexFromLog (from: Index, through: Index): Promise<void> {
-    const { index, rowsOf, wal } = this.#needs
+    const { index, rowsOf, wal } = this.#options
     const entries = await wal.read(from, through, READ_BYTES)
     const rows = entries.flatMap(entry => {
       const envelope = entry.kind === 'command' ? decodeEnvelope(entry.payload) : null
@@ -124,10 +124,10 @@ export class EntryIndexer<Row> {
 }
 
 export const eventIndexer = (
-  { db, ...needs }: Pick<IndexerNeeds<EventRow>, 'wal' | 'onFailure'> &
+  { db, ...options }: Pick<IndexerOptions<EventRow>, 'wal' | 'onFailure'> &
     { readonly db: Pick<Db, 'indexEvents' | 'indexedThrough'> }
 ): EntryIndexer<EventRow> => new EntryIndexer<EventRow>({
-  ...needs,
+  ...options,
   index: { add: (rows, through) => db.indexEvents(rows, through), through: () => db.indexedThrough() },
   rowsOf (index, envelope) {
     const found = eventIn(envelope)

@@ -19,16 +19,16 @@ export interface HistorySource {
   readonly objects: ObjectEntries
 }
 
-/** Objects that had one name, in all. */
+/** Limits the entries that are read about objects of the same name. */
 const NAMESAKES_MAX = 50
-/** Entries that are read to find one among them. */
+/** How many of an object's latest entries are searched for a particular one. */
 const NEARBY = 8
 
 export interface Named { readonly kind: string, readonly name: string }
 
 export class History {
   readonly node: HistorySource
-  /** The last entry that it tells of. */
+  /** The last entry that this query considers. */
   readonly end: Index
   readonly #entries = new Map<number, Promise<Entry | null>>()
 
@@ -129,7 +129,7 @@ export class History {
   }
 }
 
-/** For the write of a role it has the type and the body of what was written. */
+/** A decoded entry. A `role-wrote` entry is unwrapped, so it has the type and the body of what the role wrote. */
 export type Entry = KnownEnvelope & { readonly index: Index }
 
 /** @returns null for one that has changed nothing, because it is malformed or unknown */
@@ -145,7 +145,7 @@ export const resourceOf = (entry: Entry): string =>
   entry.type === 'process-wanted' ? entry.body.id : ''
 
 /**
- * The log also has writes that lost against another one of the same version.
+ * Drop the writes that lost a version conflict, which the log contains although they changed nothing.
  *
  * @param entries - of one resource, the latest first
  * @param applied - an entry that is known to have won
@@ -159,13 +159,13 @@ export function withoutConflicts (entries: readonly Entry[], applied = 0): reado
 
 export interface Author {
   readonly name: Story['origin']['name']
-  /** Or a program with a token: somebody who answers for it. */
+  /** Whether a person is accountable for the entry. A program with a token counts as one. */
   readonly isPerson: boolean
-  /** As the subject of a sentence. */
+  /** The author as the subject of a sentence. */
   readonly text: string
 }
 
-/** Of `person:ann@b via role:accounts@a` that is ann. */
+/** The first party in an actor. For `person:ann@b via role:ROLE@a`, that is ann. */
 export function authorOf ({ actor }: Pick<Entry, 'actor'>): Author {
   const [first = ''] = actor.split(' via ')
   const [, name = first, node] = /^(.*)@([^@]*)$/.exec(first) ?? []
@@ -178,7 +178,10 @@ export function authorOf ({ actor }: Pick<Entry, 'actor'>): Author {
   return { name, isPerson, text: node === undefined ? own : `${own} on node ${node}` }
 }
 
-/** Whether an entry tells what was seen. Not one whose cause was not found, nor one whose writer is unknown. */
+/**
+ * Whether an entry records an observation, at which a story ends. An entry that names a cause or has no known author
+ * does not.
+ */
 export function isMeasurement ({ type, reason, cause, actor }: Entry): boolean {
   if (type === 'member-failed' || type === 'member-returned') return true
   return cause === '' && authorOf({ actor }).name !== '' && (reason !== '' || type === 'event-appended')

@@ -9,7 +9,7 @@ import { type EntryIndexer, eventIndexer } from './entry-indexer.ts'
 import { ObjectIndex, RemovalNames } from './object-index.ts'
 import { SearchIndex } from './search-index.ts'
 
-export interface LogIndexNeeds {
+export interface LogIndexOptions {
   readonly db: Db
   readonly wal: Wal
   readonly log: Pick<Logger, 'warn'>
@@ -19,15 +19,15 @@ export interface LogIndexNeeds {
 export class LogIndexes {
   readonly search: SearchIndex
   readonly objects: ObjectIndex
-  readonly #needs: LogIndexNeeds
+  readonly #options: LogIndexOptions
   readonly #events: EntryIndexer<EventRow>
   readonly #removals: RemovalNames
   /** The first entry of the log when the search index was last compacted. */
   #first = 1
 
-  constructor (needs: LogIndexNeeds) {
-    const { db, wal, kernel } = needs
-    this.#needs = needs
+  constructor (options: LogIndexOptions) {
+    const { db, wal, kernel } = options
+    this.#options = options
     this.#events = eventIndexer({ wal, db, onFailure: this.#warn })
     this.#removals = new RemovalNames(db, this.#warn)
     this.#removals.reset(kernel.control.resources)
@@ -36,10 +36,10 @@ export class LogIndexes {
   }
 
   readonly #warn = (error: unknown): void =>
-    this.#needs.log.warn({ error: String(error) }, 'an index of the log could not be written')
+    this.#options.log.warn({ error: String(error) }, 'an index of the log could not be written')
 
   add (rows: readonly AppliedRow[]): void {
-    const { db, wal } = this.#needs
+    const { db, wal } = this.#options
     this.#events.add(rows)
     this.objects.add(rows) // While the names of removed resources are still known.
     this.#removals.add(rows)
@@ -48,11 +48,11 @@ export class LogIndexes {
     db.compactSearchIndex(wal.first()).catch(this.#warn)
   }
 
-  /** The state is at an entry whose rows did not come: after the start, or a snapshot. */
+  /** The state has jumped to an entry without `add`, as it does at startup and with a snapshot. */
   skipTo (applied: Index): void {
     this.#events.indexThrough(applied)
     this.objects.indexThrough(applied)
-    this.#removals.reset(this.#needs.kernel.control.resources)
+    this.#removals.reset(this.#options.kernel.control.resources)
   }
 
   async stop (): Promise<void> {

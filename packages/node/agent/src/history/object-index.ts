@@ -26,7 +26,7 @@ const ABOUT_ROLE: ReadonlySet<string> =
 export const nameKey = (name: string): string => `name ${name}`
 
 /** @returns the IDs of what an entry changes, and the key of the name that it gives. Its body may be malformed */
-export function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly string[] {
+function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly string[] {
   if (type === 'event-appended') return []
   const resource = resourceIn(type, body)
   if (resource !== null) return resource.kind === '' ? [resource.id] : [resource.id, nameKey(resource.name)]
@@ -41,7 +41,7 @@ export function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): rea
   return [...texts(request, node['id']), ...texts(node['name']).map(nameKey)]
 }
 
-export interface ObjectIndexNeeds {
+export interface ObjectIndexOptions {
   readonly db: Pick<
     Db,
     'indexObjects' | 'entriesAbout' | 'objectsIndexedThrough' | 'compactObjectIndex' | 'resourceNames'
@@ -54,13 +54,13 @@ export interface ObjectIndexNeeds {
 export type ObjectEntries = Pick<ObjectIndex, 'catchUp' | 'latest' | 'removedAs'>
 
 export class ObjectIndex {
-  readonly #needs: ObjectIndexNeeds
+  readonly #options: ObjectIndexOptions
   readonly #indexer: EntryIndexer<IndexRow>
   #compactions: number
 
-  constructor (needs: ObjectIndexNeeds) {
-    const { db, wal, names, onFailure } = needs
-    this.#needs = needs
+  constructor (options: ObjectIndexOptions) {
+    const { db, wal, names, onFailure } = options
+    this.#options = options
     this.#compactions = Math.floor(wal.first() / COMPACTION_ENTRIES)
     this.#indexer = new EntryIndexer<IndexRow>({
       wal, onFailure,
@@ -78,7 +78,7 @@ export class ObjectIndex {
 
   /** Entries that were refused get no rows, unless they are read from the log later, which does not tell that. */
   add (rows: readonly AppliedRow[]): void {
-    const { db, wal, onFailure } = this.#needs
+    const { db, wal, onFailure } = this.#options
     const isVoid = ({ outcome }: AppliedRow): boolean => outcome.error !== null || outcome.repeats !== null
     this.#indexer.add(rows.some(isVoid) ? rows.map(row => isVoid(row) ? { ...row, envelope: null } : row) : rows)
     const compactions = Math.floor(wal.first() / COMPACTION_ENTRIES)
@@ -92,7 +92,7 @@ export class ObjectIndex {
 
   /** @returns whether the index has reached that entry in time. After an upgrade it has the whole log to read */
   async catchUp (through: Index, waitMs: number): Promise<boolean> {
-    const { db, wal, names } = this.#needs
+    const { db, wal, names } = this.#options
     const timer = new AbortController()
     const done = Promise.all([this.#indexer.settled(), names.save()])
     await Promise.race([done, delay(waitMs, null, { signal: timer.signal })]).finally(() => timer.abort())
@@ -101,19 +101,23 @@ export class ObjectIndex {
 
   /** @returns the entries with a key that the log still has, the latest first */
   async latest (key: string, through: number, limit: number): Promise<readonly Index[]> {
-    const { db, wal } = this.#needs
+    const { db, wal } = this.#options
     return (await db.entriesAbout(key, toIndex(through), limit)).filter(index => index >= wal.first())
   }
 
   /** The kind and name that a resource had at its removal; undefined if this agent has not seen that. */
   async removedAs (id: string): Promise<ResourceName | undefined> {
-    return (await this.#needs.db.resourceNames([id])).get(id)
+    return (await this.#options.db.resourceNames([id])).get(id)
   }
 }
 
 /** Time to collect names for one write. */
 const BATCH_MS = 200
 
+/**
+ * Records the names of removed resources. A removal has only the ID, the state has already lost the resource when the
+ * entry arrives here, and the entry that created it may have been compacted long ago.
+ */
 export class RemovalNames {
   readonly #db: Pick<Db, 'putResourceNames'>
   readonly #onFailure: (error: unknown) => void

@@ -20,7 +20,7 @@ const READ_BYTES = 128 * 1024
 const TEXT_MAX = 256
 const TEXTS_MAX = 16_384
 
-export interface SearchIndexNeeds {
+export interface SearchIndexOptions {
   readonly db: Pick<Db, 'blockSummary' | 'putBlockSummary' | 'resourceNames' | 'putResourceNames'>
   readonly wal: Pick<Wal, 'first' | 'read'>
   readonly control: () => Pick<Control, 'resources'>
@@ -63,14 +63,14 @@ const blockOf = (index: number): number => Math.floor((index - 1) / BLOCK_ENTRIE
 const lastOf = (block: number): number => (block + 1) * BLOCK_ENTRIES
 
 export class SearchIndex {
-  readonly #needs: SearchIndexNeeds
+  readonly #options: SearchIndexOptions
   /** Blocks whose names this process has put into the database. */
   readonly #named = new Set<number>()
 
-  constructor (needs: SearchIndexNeeds) { this.#needs = needs }
+  constructor (options: SearchIndexOptions) { this.#options = options }
 
   async find (search: Search): Promise<Matches> {
-    const { db, wal, namesSaved } = this.#needs
+    const { db, wal, namesSaved } = this.#options
     const found: Array<Matches['found'][number]> = []
     const from = Math.max(search.from, wal.first())
     await namesSaved()
@@ -94,7 +94,7 @@ export class SearchIndex {
 
   /** The entries of a block with the kinds and names of their resources; null when the time was too short for that. */
   async #entriesOf (block: number, { end, isLate }: Search): Promise<readonly Entry[] | null> {
-    const { db, wal, control } = this.#needs
+    const { db, wal, control } = this.#options
     const entries = await this.#read(block, end)
     const ids = [...new Set(entries.flatMap(({ resource }) => resource?.kind === '' ? resource.id : []))]
       .filter(id => !control().resources.has(id))
@@ -118,7 +118,7 @@ export class SearchIndex {
   }
 
   async #read (block: number, end: number): Promise<readonly Entry[]> {
-    const { db, wal } = this.#needs
+    const { db, wal } = this.#options
     const entries: Entry[] = []
     const last = toIndex(Math.min(lastOf(block), end))
     for (let next = Math.max(lastOf(block - 1) + 1, wal.first()); next <= last;) {

@@ -7,7 +7,10 @@ import type { LocalNode } from '../status/local-node.ts'
 import { metaOf, problemSummary, statusOf } from '../status/status.ts'
 
 const DEADLINE_MS = 2_500
-/** Their texts have only numbers and the names of nodes. Of other rules, only the name is told. */
+/**
+ * Health rules whose texts are public, since they contain only numbers and node names. Of other rules, only the name is
+ * shown.
+ */
 const PUBLIC_RULES: ReadonlySet<Reason['rule']> =
   new Set(['fenced', 'joining', 'repairing', 'unreachable', 'few-voters', 'incomplete', 'stale'])
 

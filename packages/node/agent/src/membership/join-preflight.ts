@@ -16,7 +16,7 @@ import { joinFrame } from './token-signature.ts'
 
 const TIMEOUT_MS = 5_000
 
-/** For a program that only sends requests. */
+/** Network handlers that ignore everything, for a program that only sends requests. */
 export const NO_HANDLERS: NetEvents = {
   onFrame () {},
   onOpened () {},

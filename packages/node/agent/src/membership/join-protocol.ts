@@ -10,7 +10,7 @@ import { errorOf } from '../errors.ts'
 import { joinFrame, withoutSecret } from './token-signature.ts'
 
 /** Time limit of a join request, on both sides. */
-export const JOIN_TIMEOUT_MS = 5_000
+const JOIN_TIMEOUT_MS = 5_000
 
 const sharedErrorOf = errorFactory(sharedErrors)
 

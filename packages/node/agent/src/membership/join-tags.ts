@@ -3,18 +3,18 @@
  *
  * A file keeps them until the log has them, since the token is deleted when the node becomes a member.
  */
-import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decodeJoinToken } from '@hivemind/api'
 import type { NodeId, Tags } from '@hivemind/base'
-import type { Control, Draft } from '@hivemind/control'
+import type { Control } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { replaceFileSync } from '@hivemind/system'
 import type { Logger } from '../os/logging.ts'
+import { draftOf } from '../calls/drafts.ts'
 
-export interface JoinTagsNeeds {
+export interface JoinTagsOptions {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string
   readonly control: () => Pick<Control, 'members'>
@@ -33,8 +33,8 @@ const WRITE_MS = 10_000
  *
  * @param signal - aborted when the agent stops; the next start continues
  */
-export async function applyJoinTags (needs: JoinTagsNeeds, signal: AbortSignal): Promise<void> {
-  const { self, dataDirectory, control, log } = needs
+export async function applyJoinTags (options: JoinTagsOptions, signal: AbortSignal): Promise<void> {
+  const { self, dataDirectory, control, log } = options
   const path = join(dataDirectory, FILE)
   const tags = pendingTags(dataDirectory, path)
   for (let writeAt = 0; tags !== null && !signal.aborted; await sleep(POLL_MS, undefined, { signal }).catch(() => {})) {
@@ -42,7 +42,7 @@ export async function applyJoinTags (needs: JoinTagsNeeds, signal: AbortSignal):
     if (member === undefined) continue
     if (Object.entries(tags).every(([key, value]) => member.tags?.[key] === value)) break
     if (performance.now() < writeAt) continue
-    const problem = await writeTags(needs, tags)
+    const problem = await writeTags(options, tags)
     if (problem?.retry === 'no') {
       log.warn({ tags, code: problem.code }, `the tags of the join token cannot be set: ${problem.message}`)
       break
@@ -63,13 +63,10 @@ function pendingTags (dataDirectory: string, path: string): Tags | null {
 }
 
 async function writeTags (
-  { self, request }: JoinTagsNeeds, tags: Tags
+  { self, request }: JoinTagsOptions, tags: Tags
 ): Promise<{ readonly code: string, readonly message: string, readonly retry: 'yes' | 'no' } | null> {
-  const draft: Draft = {
-    type: 'member-tagged', version: 1, txid: randomBytes(16).toString('hex'), actor: `node:${self.name}`, cause: '',
-    reason: 'tags of its join token', trace: '', session: '', sequence: 0,
-    body: { member: self.id, put: tags, drop: [] }
-  }
+  const body = { member: self.id, put: tags, drop: [] }
+  const draft = draftOf('member-tagged', body, { actor: `node:${self.name}`, reason: 'tags of its join token' })
   const answer = await request({ type: 'propose', drafts: [draft] }, WRITE_MS)
   if (answer.type === 'refused') return answer.error
   const [result] = answer.type === 'proposed' ? answer.results : []

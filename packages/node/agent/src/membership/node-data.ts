@@ -11,17 +11,18 @@ type Facts = Pick<FactsView, 'facts'> | null
 const NAMES_SHOWN = 10
 
 /**
- * As `vm/db`, in order: what the log has on a node, and what its roles keep there besides.
+ * The sorted names of a node's data, as `KIND/NAME`: its resources in the log, and the data that its roles report
+ * besides.
  *
- * @param said - the facts of that node
+ * @param published - the facts of that node
  */
-export function dataNames (control: Registry, node: string, said: Facts = null): string[] {
+export function dataNames (control: Registry, node: string, published: Facts = null): string[] {
   const described = [...dataOn(control, node)].map(({ kind, name }) => `${kind}/${name}`)
-  return [...new Set([...described, ...observedData(node, said)])].sort()
+  return [...new Set([...described, ...observedData(node, published)])].sort()
 }
 
-function observedData (node: string, said: Facts): readonly string[] {
-  const own = said === null ? [] : readObservations(said.facts).filter(({ resource }) => resource === node)
+function observedData (node: string, published: Facts): readonly string[] {
+  const own = published === null ? [] : readObservations(published.facts).filter(({ resource }) => resource === node)
   return own.flatMap(({ value }) => {
     const names = (value as { readonly data?: unknown } | null)?.data
     return Array.isArray(names) ? names.filter(name => typeof name === 'string') : []
@@ -29,8 +30,8 @@ function observedData (node: string, said: Facts): readonly string[] {
 }
 
 /** @throws {HivemindError} HIVE_MEMBER_DATA */
-export function expectNoData (control: Registry, { id, name }: Record<'id' | 'name', string>, said?: Facts): void {
-  const names = dataNames(control, id, said)
+export function expectNoData (control: Registry, { id, name }: Record<'id' | 'name', string>, published?: Facts): void {
+  const names = dataNames(control, id, published)
   if (names.length === 0) return
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
   const found = `"${name}" has the data of ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`

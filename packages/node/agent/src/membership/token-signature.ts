@@ -13,11 +13,11 @@ import { encodeJoin } from '@hivemind/wire'
 
 type Request = JoinRequestMessage | PreflightMessage
 
-/** What the log has of a token, from what a node of release 0.1.0 would send: the key, or a hash. */
+/** The value that the log stores for a token: its public key, or a hash for a token of release 0.1.0. */
 export const storedProof = (id: string, proof: string): string =>
   isSignedToken(id) ? Buffer.from(publicKeyOf(Buffer.from(proof, 'hex'))).toString('hex') : proofHash(proof)
 
-/** Everything that a peer could change on the way to the leader. */
+/** The signature covers every field that a peer could change on the way to the leader. */
 function signedBytes ({ type, cluster, claim, voter, replaces, token }: Request, from: NodeId, to: NodeId): Uint8Array {
   const { name, addresses, version } = claim
   const fields = [type, cluster, token?.id, from, to, name, addresses, version, voter, replaces === true]
@@ -37,8 +37,8 @@ export const verifyRequest = (message: Request, from: NodeId, to: NodeId): boole
   verifyWith(Buffer.from(message.token.secretHash, 'hex'), signedBytes(message, from, to), message.token.signature)
 
 /**
- * What the kernel gets of a request: nothing that would let another node join. A node of release 0.1.0 shows its proof,
- * so this one signs in its place.
+ * Remove everything from a request that would let another node join, before the kernel and the log get it. A node of
+ * release 0.1.0 sends its secret, so the receiver signs the request in its place.
  */
 export function withoutSecret (message: JoinMessage, from: NodeId, to: NodeId): JoinMessage {
   if (message.type === 'hello' || message.token === null || message.token.signature !== undefined) return message
@@ -47,7 +47,7 @@ export function withoutSecret (message: JoinMessage, from: NodeId, to: NodeId): 
   return { ...message, token: { id, secretHash: storedProof(id, secretHash) } }
 }
 
-/** A request on its way to any peer. It shows the proof only of a token that has no key. */
+/** Encode a join request. It is signed for each peer, unless its token has no key pair and must be sent as it is. */
 export function joinFrame (message: JoinMessage, self: NodeId): JoinFrame {
   if (message.type === 'hello' || message.token === null || !isSignedToken(message.token.id)) return encodeJoin(message)
   return peer => encodeJoin(signRequest(message, self, peer))

@@ -8,7 +8,7 @@ import type { ClusterProblem } from '@hivemind/role/protocol'
 
 export interface Finding extends Omit<NodeProblem, 'since'> {
   readonly since?: number | undefined
-  /** How long it must last, if not the usual time. */
+  /** How long the finding must last to become a problem; by default `BEGIN_MS`. */
   readonly afterMs?: number
 }
 
@@ -23,7 +23,10 @@ export const RANKS = { critical: 0, warning: 1, info: 2 } as const
 export const byUrgency = (one: NodeProblem, other: NodeProblem): number =>
   RANKS[one.severity] - RANKS[other.severity] || one.since - other.since || (keyOf(one) < keyOf(other) ? -1 : 1)
 
-/** Both are a little below a multiple of the interval of checks, whose timer is not exact. */
+/**
+ * How long a finding must last to begin a problem, and be absent to end it. Both times are a little below a multiple of
+ * the check interval, because timers are not exact.
+ */
 const BEGIN_MS = 9_500
 const END_MS = 14_500
 

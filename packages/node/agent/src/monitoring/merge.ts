@@ -9,7 +9,7 @@ import { type Control, fenceOf } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
 
-/** `node` is null for what follows from the log. */
+/** The problems that one node reports. `node` is null for problems that follow from the log. */
 export interface Report { readonly node: string | null, readonly problems: readonly NodeProblem[] }
 
 const NAMES_MAX = 16
@@ -44,7 +44,9 @@ const isAdminOnly = ({ role, type, object, adminOnly }: NodeProblem): boolean =>
   adminOnly === true || (role === '' && ADMIN_TYPES.has(type)) ||
   SHIPPED_ROLES.some(({ name, monitoring }) => monitoring?.adminOnly && (role === name || object === `role/${name}`))
 
-/** Of equal problems the worst one gives the cause, and its node is named first. */
+/**
+ * Merge equal problems of several nodes into one. The most urgent report gives the cause, and its node is listed first.
+ */
 export function mergeProblems (reports: readonly Report[]): readonly ClusterProblem[] {
   const all = reports.flatMap(({ node, problems }) => problems.map(problem => ({ node, problem })))
   const merged = [...Map.groupBy(all, ({ problem }) => keyOf(problem)).values()].flatMap(equal => {
@@ -68,7 +70,7 @@ const OUTAGES: ReadonlySet<string> = new Set(['unreachable', 'no-holder', 'unser
 
 export const isNode = (object: string): boolean => object.startsWith('node/')
 
-/** What a role says about a node that is down follows from that, unless it is a matter of security. */
+/** A role's problem about a node also depends on that node being up, unless the problem is about security. */
 const dependenciesOf = ({ role, object, dependsOn = [], adminOnly }: ClusterProblem): readonly string[] =>
   role !== '' && isNode(object) && adminOnly !== true ? [object, ...dependsOn] : dependsOn
 

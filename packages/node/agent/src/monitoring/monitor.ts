@@ -11,13 +11,12 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
-import { clusterStatus, degradedReason, isDegraded, type Kernel } from '@hivemind/kernel'
+import { clusterStatus, degradedReason, isDegraded } from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
 import type { Wal } from '@hivemind/wal'
-import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { Logger } from '../os/logging.ts'
-import type { Runtime } from '../runtime/runtime.ts'
-import { draftOf, WRITE_MS } from '../secrets/writes.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
+import { draftOf } from '../calls/drafts.ts'
+import { WRITE_MS } from '../secrets/writes.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
@@ -38,21 +37,16 @@ export interface RoleReporter {
   metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>>
 }
 
-export interface MonitorNeeds {
-  readonly kernel: Kernel
+export interface MonitorOptions extends AgentContext {
   readonly wal: Wal
-  readonly runtime: Pick<Runtime, 'feed' | 'wallClock' | 'request'>
-  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
-  readonly log: Pick<Logger, 'warn'>
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReporter | null
   readonly https: () => HttpsState | null
-  /** What an operator has switched on. It is certain, so it begins and ends without a delay. */
+  /** The debug switches that are on. They cannot flap, so they are not debounced. */
   readonly notices: () => readonly NodeProblem[]
   readonly history: () => HistorySource
   /** The metrics of this node as text, for another node that is scraped in its place. */
   readonly exposition: () => Promise<string>
-  readonly dataDirectory: string
 }
 
 const CHECK_MS = 5_000
@@ -67,12 +61,12 @@ const PROBLEMS_FACT = 'problems'
 const NOTICES: ReadonlySet<string> = new Set(['log-level-changed', 'trace-on'])
 /** Where the HTTPS port listens; absent while it is closed. */
 const HTTPS_FACT = 'https'
-/** Of the text of metrics in one frame, and of problems. */
+/** The size of one frame of an answer: characters of metrics, or a number of problems. */
 const CHUNK = { characters: 64 * 1024, problems: 50 } as const
 
 export class Monitor {
   readonly records: Pick<VoterRecords, keyof VoterRecords>
-  readonly #needs: MonitorNeeds
+  readonly #options: MonitorOptions
   readonly #ofNode = new Debounce()
   readonly #ofCluster = new Debounce(0)
   readonly #dropped: DroppedEntries
@@ -85,26 +79,29 @@ export class Monitor {
   #informedChecks = 0
   #timer: NodeJS.Timeout | null = null
 
-  constructor (needs: MonitorNeeds) {
-    this.#needs = needs
-    this.records = new VoterRecords(needs)
-    this.#dropped = new DroppedEntries(needs)
+  constructor (options: MonitorOptions) {
+    this.#options = options
+    this.records = new VoterRecords(options)
+    this.#dropped = new DroppedEntries(options)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
-    needs.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
-    needs.calls.handle('metrics', async function * () {
-      yield * chunksOf(await needs.exposition(), CHUNK.characters)
+    options.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
+    options.calls.handle('metrics', async function * () {
+      yield * chunksOf(await options.exposition(), CHUNK.characters)
     })
   }
 
   start (): void {
     this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref()
-    const saved = loadProblems(this.#needs.dataDirectory)
+    const saved = loadProblems(this.#options.dataDirectory)
     if (saved !== null) void this.#restore(saved)
   }
 
-  /** The fact is published at once: the first facts of this agent replace all those of the one before. */
+  /**
+   * Publish the problems that the previous agent process saved. This cannot wait for the first check, because the first
+   * facts of a new process replace all earlier ones.
+   */
   async #restore (fact: Uint8Array): Promise<void> {
-    this.#needs.runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
+    this.#options.runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
     this.#published = { ...this.#published, problems: '' }
     this.#own = (await import('./problem-fact.ts')).decodeProblems(fact).filter(({ type }) => !NOTICES.has(type))
     this.#ofNode.restore(this.#own, performance.now() + RESTORED_MS)
@@ -116,18 +113,18 @@ export class Monitor {
   }
 
   /** Whether this node stores the facts of all nodes: voters and learners do. */
-  get knowsAll (): boolean { return isReplica(this.#needs.kernel.feed) }
+  get knowsAll (): boolean { return isReplica(this.#options.kernel.feed) }
 
   /** The problems of the cluster. Never rejects. */
   async problems (deadlineMs = Infinity): Promise<ClusterProblems> {
-    const told = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
-    const problems = told ?? await this.knownProblems()
-    return { problems, complete: this.knowsAll || told !== null }
+    const fromVoter = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
+    const problems = fromVoter ?? await this.knownProblems()
+    return { problems, complete: this.knowsAll || fromVoter !== null }
   }
 
   /** All problems on a voter; on another node its own. */
   async knownProblems (): Promise<readonly ClusterProblem[]> {
-    const { kernel, runtime } = this.#needs
+    const { kernel, runtime } = this.#options
     const reports: Report[] = [
       { node: null, problems: this.#checkCluster() }, { node: kernel.name, problems: this.#withNotices() }
     ]
@@ -144,12 +141,12 @@ export class Monitor {
 
   /** The metrics of the roles that this node holds. */
   async roleMetrics (): Promise<ReadonlyMap<string, RoleMetrics | null>> {
-    return await this.#needs.roleReports()?.metrics() ?? new Map()
+    return await this.#options.roleReports()?.metrics() ?? new Map()
   }
 
   /** The metrics of another node as text. @throws {HivemindError} HIVE_NET_* */
   async expositionOf (id: NodeId, signal: AbortSignal): Promise<string> {
-    return (await collect(this.#needs.calls.call(id, 'metrics', null, signal, true))).join('')
+    return (await collect(this.#options.calls.call(id, 'metrics', null, signal, true))).join('')
   }
 
   /** Where the HTTPS port of a node listens, as `host:port`; null when it is closed or that is unknown. */
@@ -160,18 +157,21 @@ export class Monitor {
 
   /** The facts that this node has on a topic of roles, by the member that published them. */
   topic (name: string): ReadonlyMap<string, StoredContents> {
-    return this.#needs.kernel.topics.get(name)?.stored ?? new Map()
+    return this.#options.kernel.topics.get(name)?.stored ?? new Map()
   }
 
   /** For the facts of hosts and for each topic, a text that changes with the facts that this node stores. */
   factVersions (): ReadonlyMap<string, string> {
-    const { feed, topics } = this.#needs.kernel
+    const { feed, topics } = this.#options.kernel
     return new Map([['hosts', feed] as const, ...topics].map(([name, { sums }]) => [name, sums.join()]))
   }
 
-  /** The leader removes them, so that they cover no later problem. One that is refused is tried at the next check. */
+  /**
+   * The leader removes mutes that have ended, so that they hide no later problem. A refused removal is retried at the
+   * next check.
+   */
   async #removeEndedMutes (): Promise<void> {
-    const { kernel, runtime } = this.#needs
+    const { kernel, runtime } = this.#options
     if (!this.#isInformed || clusterStatus(kernel).leader?.id !== kernel.self) return
     const stored = this.#muteIndex.mutes(kernel.control)
     if (stored.length === 0) return
@@ -183,17 +183,19 @@ export class Monitor {
     if (drafts.length > 0) await runtime.request({ type: 'propose', drafts }, WRITE_MS)
   }
 
-  /** Whether a problem that this node does not know of has ended. */
+  /**
+   * Whether this node has had the facts of all nodes for long enough to conclude that an unlisted problem has ended.
+   */
   get #isInformed (): boolean { return this.#informedChecks * CHECK_MS >= RESTORED_MS }
 
-  #withNotices (): readonly NodeProblem[] { return [...this.#own, ...this.#needs.notices()] }
+  #withNotices (): readonly NodeProblem[] { return [...this.#own, ...this.#options.notices()] }
 
   #fact (id: NodeId, key: string): Uint8Array | undefined {
-    return factsOf(this.#needs.kernel.feed, id)?.facts.get(key)
+    return factsOf(this.#options.kernel.feed, id)?.facts.get(key)
   }
 
   #checkCluster (): readonly NodeProblem[] {
-    const { kernel, runtime } = this.#needs
+    const { kernel, runtime } = this.#options
     const noQuorum: readonly Finding[] = !isDegraded(kernel)
       ? []
       : [
@@ -216,7 +218,7 @@ export class Monitor {
   }
 
   async #check (): Promise<void> {
-    const { kernel, runtime, wal, roleReports, history, https, log } = this.#needs
+    const { kernel, runtime, wal, roleReports, history, https, log } = this.#options
     try {
       this.#checkCluster()
       const diskFull = wal.full()?.message ?? null
@@ -236,7 +238,7 @@ export class Monitor {
   }
 
   async #publish (): Promise<void> {
-    const { kernel, runtime, https, dataDirectory } = this.#needs
+    const { kernel, runtime, https, dataDirectory } = this.#options
     const [own, port] = [this.#withNotices(), https()]
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
     if (now.problems === this.#published.problems && now.https === this.#published.https) return
@@ -256,7 +258,7 @@ export class Monitor {
 
   /** Voters with an open connection come first. @returns null when none answers in time */
   async #askVoters (timeoutMs: number): Promise<readonly ClusterProblem[] | null> {
-    const { kernel, calls } = this.#needs
+    const { kernel, calls } = this.#options
     const voters = kernel.control.voters.filter(id => !isUnreachable(kernel.control, id))
       .sort((one, other) => Number(kernel.open.has(other)) - Number(kernel.open.has(one)))
     const waitMs = clusterStatus(kernel).leader === null ? Math.min(timeoutMs, 2 * HEDGE_MS) : timeoutMs
@@ -284,12 +286,12 @@ function * chunksOf<Whole extends string | readonly unknown[]> (whole: Whole, si
 const fileIn = (dataDirectory: string): string => join(dataDirectory, 'problems')
 
 /** @param fact - null for no problems. @throws when the disk is full */
-export function saveProblems (dataDirectory: string, fact: Uint8Array | null): void {
+function saveProblems (dataDirectory: string, fact: Uint8Array | null): void {
   if (fact === null) rmSync(fileIn(dataDirectory), { force: true })
   else replaceFileSync(fileIn(dataDirectory), fact, { durable: false })
 }
 
-export function loadProblems (dataDirectory: string): Uint8Array | null {
+function loadProblems (dataDirectory: string): Uint8Array | null {
   try {
     return new Uint8Array(readFileSync(fileIn(dataDirectory)))
   } catch { return null }

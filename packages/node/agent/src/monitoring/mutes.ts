@@ -11,7 +11,7 @@ import type { ClusterProblem } from '@hivemind/role/protocol'
 import { isNode, withCauses } from './merge.ts'
 import { byUrgency, keyOf, RANKS } from './finding.ts'
 
-/** The definition of its resource: the problem as it was when somebody muted it. */
+/** The definition of a mute resource: the problem as it was when somebody muted it. */
 export interface Mute
   extends Pick<ClusterProblem, 'role' | 'type' | 'object' | 'severity' | 'nodes' | 'nodeCount' | 'adminOnly'> {
   /** How long it lasts at most, from the last change of the resource. */
@@ -28,7 +28,10 @@ export type Drains = ReadonlyMap<string, number | null>
 
 /** A drained node that stays away for longer has probably not come through its maintenance. */
 const DRAIN_MS = 3_600_000
-/** The voter that listed a problem to a person may have seen it two checks before the leader does. */
+/**
+ * A new mute is kept at least this long, because its author may have seen the problem on another voter two checks
+ * before the leader sees it.
+ */
 const SPREAD_MS = 10_000
 /** The last time that RFC 3339 can write. */
 const TIME_MS_MAX = Date.UTC(9999, 11, 31)
@@ -62,7 +65,7 @@ const isMute = ({ role, type, object, severity, nodes, nodeCount, forMs, reason 
   Array.isArray(nodes) && [role, type, object, severity, reason, ...nodes].every(one => typeof one === 'string') &&
   Object.hasOwn(RANKS, String(severity)) && [nodeCount, forMs].every(Number.isSafeInteger)
 
-/** Only the API drains a node. A pool retires its machines in another way, which mutes nothing. */
+/** Only the API drains a node. A role that removes nodes does so in another way, which mutes nothing. */
 export const drainsIn = (control: Control): Drains => new Map([...control.members.values()]
   .filter(({ id }) => isDraining(control, id))
   .map(({ id, name }) => [`node/${name}`, isUnreachable(control, id) ? control.failures.get(id)?.at ?? null : null]))
@@ -75,14 +78,14 @@ export function withCausesAndMutes (
 ): readonly ClusterProblem[] {
   const ordered = new Map(mutes.filter(one => now < untilOf(one)).map(one => [keyOf(one), one]))
   const linked = withCauses(problems.map(problem =>
-    byOrder(problem, ordered.get(keyOf(problem))) ?? byDrain(problem, drains, now) ?? problem))
+    mutedByUser(problem, ordered.get(keyOf(problem))) ?? mutedByDrain(problem, drains, now) ?? problem))
   const effects = Map.groupBy(linked, ({ causedBy }) => causedBy && keyOf(causedBy))
   const withEffects = (cause: ClusterProblem): readonly ClusterProblem[] =>
-    [cause, ...(effects.get(keyOf(cause)) ?? []).flatMap(effect => withEffects(byCause(effect, cause) ?? effect))]
+    [cause, ...(effects.get(keyOf(cause)) ?? []).flatMap(effect => withEffects(mutedByCause(effect, cause) ?? effect))]
   return (effects.get(undefined) ?? []).flatMap(withEffects).sort(byUrgency)
 }
 
-function byOrder (problem: ClusterProblem, seen: StoredMute | undefined): ClusterProblem | null {
+function mutedByUser (problem: ClusterProblem, seen: StoredMute | undefined): ClusterProblem | null {
   if (seen === undefined || (problem.adminOnly === true && seen.adminOnly !== true)) return null
   if (problem.nodeCount > seen.nodeCount || RANKS[problem.severity] < RANKS[seen.severity]) return null
   return muted(problem, { by: 'order', until: new Date(untilOf(seen)).toISOString(), reason: seen.reason })
@@ -90,8 +93,11 @@ function byOrder (problem: ClusterProblem, seen: StoredMute | undefined): Cluste
 
 const isAbsence = ({ role, type }: ClusterProblem): boolean => role === '' && type === 'unreachable'
 
-/** The effects of an absence may be listed before it and after it, so they do not wait for it to be their cause. */
-function byDrain (problem: ClusterProblem, drains: Drains, now: number): ClusterProblem | null {
+/**
+ * Mute a problem that depends only on drained nodes. This uses `dependsOn` and not `causedBy`, because the problem may
+ * be listed before the node counts as unreachable, and after it is back.
+ */
+function mutedByDrain (problem: ClusterProblem, drains: Drains, now: number): ClusterProblem | null {
   const missed = isAbsence(problem) ? [problem.object] : (problem.dependsOn ?? []).filter(isNode)
   if (problem.adminOnly === true || missed.length === 0 || !missed.every(node => drains.has(node))) return null
   const until = Math.min(...missed.map(node => drains.get(node) ?? problem.since)) + DRAIN_MS
@@ -99,8 +105,11 @@ function byDrain (problem: ClusterProblem, drains: Drains, now: number): Cluster
   return now < until ? muted(problem, { by: 'drain', until: new Date(until).toISOString(), reason }) : null
 }
 
-/** A mute may last for weeks, so it does not cover an outage that its author has not named. */
-function byCause (effect: ClusterProblem, { muted: ofCause }: ClusterProblem): ClusterProblem | null {
+/**
+ * Mute a problem whose cause is muted. A manual mute may last for weeks, so it does not extend to critical problems
+ * that its author has not named.
+ */
+function mutedByCause (effect: ClusterProblem, { muted: ofCause }: ClusterProblem): ClusterProblem | null {
   if (ofCause === undefined || effect.muted !== undefined || effect.adminOnly === true) return null
   if (ofCause.by === 'drain') return muted(effect, ofCause)
   return effect.severity === 'critical' ? null : muted(effect, { ...ofCause, by: 'cause' })
@@ -114,7 +123,7 @@ function muted (problem: ClusterProblem, how: Omit<NonNullable<ClusterProblem['m
 }
 
 /**
- * Those whose time is up, or whose problem is known to have ended.
+ * The mutes whose time is up, or whose problem is known to have ended.
  *
  * @param problems - all that the cluster has
  * @param down - names of the unreachable nodes, whose problems are not listed

@@ -23,7 +23,7 @@ export function nodeFindings (node: string, diskFull: string | null, https: Http
   ]
 }
 
-/** For the log, the API's clients, roles and managed processes. */
+/** File descriptors for the log, the API's clients, roles and managed processes. */
 const OTHER_FILES = 256
 
 /** @param limits - the text of /proc/self/limits of a node that is connected to all members */

@@ -8,10 +8,10 @@ import { byUrgency, type NodeProblem } from './finding.ts'
 
 const FACT_BYTES_MAX = 4 * 1024
 const PROBLEMS_MAX = 200
-/** What a modified node can make a voter unpack. */
+/** Limits the decompressed size, so that a compromised node cannot exhaust the memory of a voter. */
 const TEXT_BYTES_MAX = 256 * 1024
 
-/** Those that do not fit are counted in one more problem. */
+/** Encode the most urgent problems. If some do not fit, one more problem says how many are left out. */
 export function encodeProblems (node: string, problems: readonly NodeProblem[]): Uint8Array {
   const sorted = problems.toSorted(byUrgency)
   for (let count = Math.min(sorted.length, PROBLEMS_MAX - 1); ; count = Math.floor(count * 0.75)) {
@@ -29,7 +29,7 @@ export function encodeProblems (node: string, problems: readonly NodeProblem[]):
 /** Each version of a fact is unpacked once. */
 const decoded = new WeakMap<Uint8Array, readonly NodeProblem[]>()
 
-/** None for a fact that cannot be read: another release may use another form. */
+/** Returns no problems for a fact that cannot be read: another release may use another form. */
 export function decodeProblems (fact: Uint8Array): readonly NodeProblem[] {
   let problems = decoded.get(fact)
   try {

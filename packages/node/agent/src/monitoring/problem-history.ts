@@ -5,10 +5,13 @@
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { keyOf } from './finding.ts'
 
-/** `repeats` is for one problem, so that one that comes and goes all night does not push out the others. */
+/**
+ * `repeats` limits the episodes of a single problem, so that a problem that flaps all night does not push out the
+ * others.
+ */
 export const HISTORY_LIMITS = { problems: 1_000, repeats: 20, ageMs: 30 * 86_400_000 } as const
 
-/** One time that a problem was listed, with the first cause that it had at its worst. */
+/** A period in which a problem was listed. It keeps the first cause that was reported at its highest severity. */
 export interface Episode extends Pick<ClusterProblem, 'role' | 'type' | 'object' | 'cause' | 'since' | 'nodes'> {
   readonly severity: 'critical' | 'warning'
   readonly endedAt?: number
@@ -19,7 +22,11 @@ export type EndedEpisode = Episode & { readonly endedAt: number }
 
 export const hasEnded = (episode: Episode): episode is EndedEpisode => episode.endedAt !== undefined
 
-/** @param mayEnd - false while the list may lack problems, as it does just after a start */
+/**
+ * Update the history with the problems that are listed now.
+ *
+ * @param mayEnd - false while the list may lack problems, as it does just after a start
+ */
 export function recorded (
   history: readonly Episode[], listed: readonly ClusterProblem[], now: number, mayEnd: boolean
 ): readonly Episode[] {
@@ -74,7 +81,7 @@ function joined (one: Episode, other: Episode): Episode {
   return { ...endOf(one) > endOf(other) ? one : other, severity, cause, nodes, since: Math.min(one.since, other.since) }
 }
 
-/** The episodes among what a file or another node has. */
+/** Keep the valid episodes among values from a file or from another node. */
 export const episodesIn = (values: readonly unknown[]): readonly Episode[] => values.filter(isEpisode)
 
 function isEpisode (value: unknown): value is Episode {

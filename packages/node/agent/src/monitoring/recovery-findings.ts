@@ -1,4 +1,4 @@
-/** What a recovery leaves to do: nodes that still have the old log, and entries that a node gave up. */
+/** Findings after a recovery from a lost quorum: nodes that still have the old log, and entries that a node gave up. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@hivemind/base'
@@ -47,7 +47,10 @@ function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name
   }]
 }
 
-/** Voters that a recovery gave up run beside the recovered cluster: this node is one of them, or they greet it. */
+/**
+ * Detect a split brain, in which voters that a recovery removed still run beside the recovered cluster. This node may
+ * be one of them, or may get connections from them.
+ */
 export function splitFindings (kernel: Kernel): readonly Finding[] {
   const { name, control } = kernel
   const about = { role: '', type: 'split-cluster', object: `node/${name}`, severity: 'critical' } as const
@@ -69,7 +72,7 @@ export function splitFindings (kernel: Kernel): readonly Finding[] {
   }]
 }
 
-interface ArchiveNeeds {
+interface DroppedEntriesOptions {
   readonly kernel: Kernel
   readonly wal: Wal
   readonly dataDirectory: string
@@ -78,13 +81,13 @@ interface ArchiveNeeds {
 
 /** The archives of this node that have entries which the cluster's log lacks. They change only between two starts. */
 export class DroppedEntries {
-  readonly #needs: ArchiveNeeds
+  readonly #options: DroppedEntriesOptions
   #archives: Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> | null = null
 
-  constructor (needs: ArchiveNeeds) { this.#needs = needs }
+  constructor (options: DroppedEntriesOptions) { this.#options = options }
 
   async findings (): Promise<readonly Finding[]> {
-    const { kernel } = this.#needs
+    const { kernel } = this.#options
     if (kernel.phase !== 'member' || (this.#archives === null && isDegraded(kernel))) return []
     this.#archives ??= this.#compare()
     const found = (await this.#archives).filter(({ file }) => existsSync(file))
@@ -97,7 +100,7 @@ export class DroppedEntries {
   }
 
   async #compare (): Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> {
-    const { kernel, wal, dataDirectory, log } = this.#needs
+    const { kernel, wal, dataDirectory, log } = this.#options
     const root = join(dataDirectory, 'archive')
     const found = []
     for (const archive of existsSync(root) ? readdirSync(root).map(name => join(root, name)) : []) {

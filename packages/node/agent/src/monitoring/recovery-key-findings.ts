@@ -1,6 +1,7 @@
 /**
- * Whether the secrets have a key that the admin may not have. A voter that makes such a key records that with a claim.
- * Releases up to 0.1.2 recorded nothing, so for their keys the log must tell.
+ * Warns if the secrets are encrypted with a key whose recovery key the admin may never have seen. A voter that creates
+ * such a key records that by claiming a unique key in the log. Releases up to 0.1.2 recorded nothing, so for their keys
+ * the answer is derived from the entries around the change.
  */
 import { type Control, presentSecretKey, unseenKeyClaim } from '@hivemind/control'
 import type { HistorySource } from '../history/history.ts'

@@ -54,7 +54,10 @@ export const serviceTargets = (
   }))
 })
 
-/** Without the instances of guests: the log tells where those are, while a dead node keeps the facts of former ones. */
+/**
+ * The nodes that have registered each service. Named instances are left out: the log tells where those are now, while
+ * the facts of a dead node still list instances that have moved.
+ */
 export const registrationsIn = ({ control, topics }: Pick<Kernel, 'control' | 'topics'>): readonly Registration[] =>
   [...control.members.values()].flatMap(({ id, name: node }) =>
     publishedServices({ facts: parseFacts(topics.get(SERVICES)?.stored.get(id)?.contents.facts ?? []) }).services

@@ -2,57 +2,48 @@
  * What only voters know, and `why` needs on every node: the history of problems, which each voter keeps in a file, and
  * the nodes that have registered each service.
  *
- * Every member may send both calls: they only read.
+ * The calls between agents in this file only read, so every member may send them.
  */
 import { join } from 'node:path'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { isReplica } from '@hivemind/feed'
-import { isDegraded, type Kernel } from '@hivemind/kernel'
+import { isDegraded } from '@hivemind/kernel'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { readIfAny, replaceFile } from '@hivemind/system'
-import type { CallHandler, PeerCalls } from '../calls/peer-calls.ts'
-import type { Logger } from '../os/logging.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import type { CallHandler } from '../calls/peer-calls.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import { type EndedEpisode, type Episode, episodesIn, hasEnded, mergeHistories, recorded } from './problem-history.ts'
 import type { Registration } from './targets.ts'
-
-interface Needs {
-  readonly kernel: Kernel
-  readonly runtime: Pick<Runtime, 'wallClock'>
-  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
-  readonly log: Pick<Logger, 'warn'>
-  readonly dataDirectory: string
-}
 
 const ANSWER_MS = 3_000
 /** Items in one frame, and in the whole answer of a voter. */
 const ITEMS_MAX = { frame: 50, answer: 50_000 } as const
 
 export class VoterRecords {
-  readonly #needs: Needs
+  readonly #agent: AgentContext
   readonly #file: string
   #history: readonly Episode[]
   #saved = '[]'
   #isSaving = false
 
-  constructor (needs: Needs) {
-    this.#needs = needs
-    this.#file = join(needs.dataDirectory, 'problem-history.json')
+  constructor (agent: AgentContext) {
+    this.#agent = agent
+    this.#file = join(agent.dataDirectory, 'problem-history.json')
     this.#history = this.#load()
-    needs.calls.handle('problem-history', since => framesOf(this.#since(Number(since))))
-    needs.calls.handle('registrations', () => framesOf(this.#storedRegistrations()))
+    agent.calls.handle('problem-history', since => framesOf(this.#since(Number(since))))
+    agent.calls.handle('registrations', () => framesOf(this.#storedRegistrations()))
   }
 
   /** Never rejects. @param mayEnd - false while the list may lack problems */
   async record (listed: readonly ClusterProblem[], mayEnd: boolean): Promise<void> {
-    this.#history = recorded(this.#history, listed, this.#needs.runtime.wallClock.now(), mayEnd)
+    this.#history = recorded(this.#history, listed, this.#agent.runtime.wallClock.now(), mayEnd)
     await this.#save()
   }
 
   /** The problems that have ended since a time, the latest first. It is `complete` if a voter has told them. */
   async ended (since: number, deadlineMs: number): Promise<{ ended: readonly EndedEpisode[], complete: boolean }> {
-    const { kernel, runtime } = this.#needs
+    const { kernel, runtime } = this.#agent
     const answers = await this.#askVoters('problem-history', since, deadlineMs)
     const own = isReplica(kernel.feed) ? [this.#since(since)] : []
     const ended = mergeHistories([...own, ...answers.map(episodesIn)].flat(), runtime.wallClock.now())
@@ -61,13 +52,13 @@ export class VoterRecords {
 
   /** @returns null if no voter answers */
   async registrations (deadlineMs: number): Promise<readonly Registration[] | null> {
-    if (isReplica(this.#needs.kernel.feed)) return await this.#storedRegistrations()
+    if (isReplica(this.#agent.kernel.feed)) return await this.#storedRegistrations()
     const [answer] = await this.#askVoters('registrations', null, deadlineMs)
     return answer?.map(one => ({ service: String(Object(one).service), node: String(Object(one).node) })) ?? null
   }
 
   async #storedRegistrations (): Promise<readonly Registration[]> {
-    return (await import('./targets.ts')).registrationsIn(this.#needs.kernel)
+    return (await import('./targets.ts')).registrationsIn(this.#agent.kernel)
   }
 
   #since (since: number): readonly Episode[] {
@@ -79,7 +70,7 @@ export class VoterRecords {
       return episodesIn(JSON.parse(readIfAny(this.#file) ?? '[]') as unknown[])
         .map(one => hasEnded(one) ? one : { ...one, isUnseen: true })
     } catch (error) {
-      this.#needs.log.warn({ error: String(error) }, 'cannot read the history of problems; beginning a new one')
+      this.#agent.log.warn({ error: String(error) }, 'cannot read the history of problems; beginning a new one')
       return []
     }
   }
@@ -95,7 +86,7 @@ export class VoterRecords {
 
   /** @returns the answers of the other voters that come in time */
   async #askVoters (name: string, input: unknown, deadlineMs: number): Promise<ReadonlyArray<readonly unknown[]>> {
-    const { kernel, calls } = this.#needs
+    const { kernel, calls } = this.#agent
     const signal = AbortSignal.timeout(Math.ceil(Math.min(ANSWER_MS, deadlineMs / 4)))
     // Without a quorum, the log does not tell which voters are down.
     const mayAnswer = (id: NodeId): boolean =>

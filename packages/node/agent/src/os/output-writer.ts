@@ -1,5 +1,5 @@
 /**
- * Writes the log to the standard output, and last words to the standard error, without ever waiting for them.
+ * Writes the log to the standard output, and fatal errors to the standard error, without ever blocking.
  *
  * A full or stuck disk, or a pipe that nobody reads, must neither delay nor end the agent: it loses lines and counts
  * them. `agent.log` is rotated at a size limit, and any file is opened again on request, after logrotate renamed it.
@@ -37,7 +37,7 @@ export class OutputWriter {
     const found = fstatSync(fd)
     this.#path = found.isFile() ? pathOf(fd) : null
     this.#size = found.size
-    // Its first use makes a pipe or socket non-blocking, so that no thread waits for the reader.
+    // The first use of `process.stdout` makes a pipe or socket non-blocking, so that no thread waits for the reader.
     if (found.isFIFO() || found.isSocket()) void (fd === 1 ? process.stdout : process.stderr)
   }
 
@@ -113,8 +113,8 @@ export class OutputWriter {
   }
 
   /**
-   * The file is copied and emptied, not renamed: the last words of a process that crashes go to the same open file. On
-   * a disk that is too full for the copy the lines are lost.
+   * The file is copied and emptied, not renamed: the last output of a process that crashes goes to the same open file.
+   * On a disk that is too full for the copy the lines are lost.
    */
   async #rotateFile ({ files }: Rotation): Promise<void> {
     const path = this.#path ?? ''

@@ -6,6 +6,7 @@ import type { WallMs } from '@hivemind/base'
 import { type ClockStep, readClock, startClock } from '@hivemind/kernel'
 import type { Logger } from './logging.ts'
 
+/** The wall clock as the kernel sees it (kernel/steady-clock.ts). Steps of the system clock are logged. */
 export class WallClock {
   readonly #log: Pick<Logger, 'warn'>
   readonly #clock = startClock(Date.now(), performance.now())
@@ -28,6 +29,10 @@ export class WallClock {
   }
 }
 
+/**
+ * A monotonic time for the timeouts of child processes. It leaves out pauses of this process (SIGSTOP, a suspended
+ * host, a stalled event loop), because a child whose answer could not be read must not count as silent.
+ */
 export class RunningTime {
   readonly #gapMsMax: number
   #readAt = performance.now()

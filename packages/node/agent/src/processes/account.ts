@@ -100,7 +100,7 @@ function chownDirectory ({ what, directory }: Places, { user, uid, gid }: Accoun
   chownTree(directory, uid, gid)
 }
 
-/** Not with the option `recursive`, with which Node follows links to directories. */
+/** This avoids the option `recursive`, with which Node follows links to directories. */
 function chownTree (directory: string, uid: number, gid: number): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     if (entry.isDirectory()) chownTree(join(directory, entry.name), uid, gid)

@@ -1,33 +1,24 @@
 /** Loads the process supervisor with the first process of this node, so that other nodes do not spend memory on it. */
 import { HivemindError } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
-import type { Kernel } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
-import type { Logger } from '../os/logging.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import type { Processes } from './processes.ts'
-
-export interface ProcessLoaderNeeds {
-  readonly kernel: Kernel
-  readonly runtime: Pick<Runtime, 'feed' | 'request' | 'appliedIndex'>
-  readonly dataDirectory: string
-  readonly log: Pick<Logger, 'info' | 'warn'>
-}
 
 const CATCH_UP_MS = 5_000
 
 export class ProcessLoader {
-  readonly #needs: ProcessLoaderNeeds
+  readonly #agent: AgentContext
   #loading: Promise<void> | null = null
   #processes: Processes | null = null
   #isStopped = false
   readonly #stopped = Promise.withResolvers<void>()
 
-  constructor (needs: ProcessLoaderNeeds) { this.#needs = needs }
+  constructor (agent: AgentContext) { this.#agent = agent }
 
   /** Run processes as the log requires, from now on. */
   start (): void {
-    this.#needs.runtime.appliedIndex.onStateChanged(() => this.#reconcile())
+    this.#agent.runtime.appliedIndex.onStateChanged(() => this.#reconcile())
     this.#reconcile()
   }
 
@@ -49,7 +40,7 @@ export class ProcessLoader {
   async endAll (): Promise<void> {
     await this.stop()
     const { leftoverHomes, stopLeftovers } = await import('./saved-state.ts')
-    const { dataDirectory, log } = this.#needs
+    const { dataDirectory, log } = this.#agent
     if (leftoverHomes(dataDirectory).length > 0) await stopLeftovers(dataDirectory, log)
   }
 
@@ -63,18 +54,18 @@ export class ProcessLoader {
    * since. Without a quorum the known state must do.
    */
   async #catchUp (): Promise<void> {
-    const { runtime } = this.#needs
+    const { runtime } = this.#agent
     const answer = await runtime.request({ type: 'read-index' }, CATCH_UP_MS)
     if (answer.type === 'read-index') await runtime.appliedIndex.waitFor(answer.index, CATCH_UP_MS)
   }
 
   #isNeeded (): boolean {
-    const { control, self } = this.#needs.kernel
+    const { control, self } = this.#agent.kernel
     return childrenOf(control, self).some(({ kind }) => kind === PROCESS)
   }
 
   async #load (): Promise<void> {
-    const { kernel, runtime, dataDirectory, log } = this.#needs
+    const { kernel, runtime, dataDirectory, log } = this.#agent
     const [{ Processes }] = await Promise.all([
       import('./processes.ts'), Promise.race([this.#catchUp(), this.#stopped.promise])
     ])

@@ -25,12 +25,12 @@ import {
 } from './state-machine.ts'
 import { open } from 'node:fs/promises'
 
-export interface ProcessSupervisorNeeds {
+export interface ProcessSupervisorOptions {
   /** Name of this node. */
   readonly node: string
   /** Directory of the process. */
   readonly home: string
-  /** Where it works; by default in a directory of its own below `home`. */
+  /** The working directory; by default in a directory of its own below `home`. */
   readonly workingDirectory?: string
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** Find an account and prepare the node for it. @throws when it cannot run the program in the directory */
@@ -54,7 +54,7 @@ const desiredStateOf = (
 ): DesiredState => ({ wanted, version, restarted, restarts, stop, checks: check.type !== 'none' })
 
 export class ProcessSupervisor {
-  readonly #needs: ProcessSupervisorNeeds
+  readonly #options: ProcessSupervisorOptions
   readonly #time: RunningTime
   readonly #lifecycle: Lifecycle
   /** When the process started and when its state began by the wall clock: for people, and for the next agent. */
@@ -63,17 +63,17 @@ export class ProcessSupervisor {
   #process: SupervisedProcess
   #identity: ProcessIdentity | null = null
   #child: ChildProcess | null = null
-  /** The present lookup of the account to start it with; null for none. */
+  /** Identifies the account lookup in progress, so that the result of an outdated one is ignored. */
   #accountLookup: symbol | null = null
   #isChecking = false
   #lastStatus = ''
   #lastSaved = ''
   #detached = false
 
-  constructor (needs: ProcessSupervisorNeeds, process: SupervisedProcess) {
-    this.#needs = needs
+  constructor (options: ProcessSupervisorOptions, process: SupervisedProcess) {
+    this.#options = options
     this.#process = process
-    this.#time = new RunningTime(needs.ticksEveryMs)
+    this.#time = new RunningTime(options.ticksEveryMs)
     this.#lifecycle = initialLifecycle(desiredStateOf(process), this.#time.ms)
     if (process.definition.managed) this.#resume()
     this.#input({ type: 'tick' })
@@ -93,13 +93,13 @@ export class ProcessSupervisor {
       this.#input({ type: 'desired', desired: { ...desired, wanted: 'offline', version: desired.version + 1 } })
     if (!isDone) return false
     this.#detached = true
-    if (desired.wanted !== 'watched') removeHome(this.#needs.home)
+    if (desired.wanted !== 'watched') removeHome(this.#options.home)
     return true
   }
 
   tick (): void {
     if (this.#identity !== null && this.#child === null && !isAlive(this.#identity)) this.#handleExit('it exited')
-    if (isRunning(this.#lifecycle)) rotateOutputLog(this.#needs.home)
+    if (isRunning(this.#lifecycle)) rotateOutputLog(this.#options.home)
     this.#input({ type: 'tick' })
   }
 
@@ -127,7 +127,7 @@ export class ProcessSupervisor {
 
   /** Continue from the saved state of the last agent: adopt the process if it still runs, or handle its exit. */
   #resume (): void {
-    const saved = loadState(this.#needs.home)
+    const saved = loadState(this.#options.home)
     if (saved === null) return
     const { version, phase, ends, problem, startedVersion, born } = saved
     const lifecycle = this.#lifecycle
@@ -135,7 +135,7 @@ export class ProcessSupervisor {
     Object.assign(lifecycle, { ends, startedVersion, startedMs })
     this.#startedAt = saved.startedMs
     this.#since = saved.sinceMs
-    const running = born === null ? findByHome(this.#needs.home) : isAlive(born) ? born : null
+    const running = born === null ? findByHome(this.#options.home) : isAlive(born) ? born : null
     if (running !== null) {
       this.#identity = running
       this.#log('adopted, it has been running since before the agent started')
@@ -174,7 +174,7 @@ export class ProcessSupervisor {
     if (text === this.#lastSaved) return
     this.#lastSaved = text
     try {
-      saveState(this.#needs.home, state)
+      saveState(this.#options.home, state)
     } catch (error) { this.#log(`cannot save the state of the process: ${String(error)}`, 'warn') }
   }
 
@@ -192,7 +192,7 @@ export class ProcessSupervisor {
     if (user === undefined) return this.#spawn(null)
     const lookup = Symbol(user)
     this.#accountLookup = lookup
-    this.#needs.account(user, this.#workingDirectory, program).then(account => {
+    this.#options.account(user, this.#workingDirectory, program).then(account => {
       if (this.#accountLookup !== lookup || this.#detached) return
       this.#accountLookup = null
       this.#spawn(account)
@@ -202,10 +202,10 @@ export class ProcessSupervisor {
   }
 
   /** The agent's own files about the process are one level up, where its account cannot write. */
-  get #workingDirectory (): string { return this.#needs.workingDirectory ?? join(this.#needs.home, 'work') }
+  get #workingDirectory (): string { return this.#options.workingDirectory ?? join(this.#options.home, 'work') }
 
   #spawn (account: Account | null): void {
-    const { home, node } = this.#needs
+    const { home, node } = this.#options
     const { definition: { command: [program = '', ...args] } } = this.#process
     const cwd = this.#workingDirectory
     const [user, ids] = account === null ? [{}, {}] : [{ USER: account.user }, { uid: account.uid, gid: account.gid }]
@@ -267,11 +267,11 @@ export class ProcessSupervisor {
     const text = JSON.stringify(this.status())
     if (text === this.#lastStatus) return
     this.#lastStatus = text
-    this.#needs.changed()
+    this.#options.changed()
   }
 
   #log (message: string, level: 'info' | 'warn' = 'info'): void {
-    this.#needs.log[level]({ process: this.#process.resource.name }, message)
+    this.#options.log[level]({ process: this.#process.resource.name }, message)
   }
 }
 
@@ -282,6 +282,7 @@ const CONNECT_MS = 1_000
 /** A pid file holds one number; a longer file is something else. */
 const PID_BYTES_MAX = 64
 
+/** Check whether the port of a process accepts a connection, or its pid file names a running process. */
 export async function checkHealth (check: ProcessDefinition['check']): Promise<CheckResult> {
   switch (check.type) {
     case 'none': return UP
@@ -310,7 +311,7 @@ async function checkPidFile (path: string): Promise<CheckResult> {
   return { verdict: 'dead', problem: `${path} names process ${pid}, which does not run` }
 }
 
-/** Without blocking: nobody may write to a named pipe, and reading it would never end. */
+/** Read the start of a file without blocking, because the path may be a named pipe that has no writer. */
 async function readStart (path: string): Promise<string> {
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
   try {

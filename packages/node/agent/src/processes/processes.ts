@@ -11,7 +11,7 @@ import { readOutputLog } from './output-log.ts'
 import { statusKey } from './process-status.ts'
 import { ProcessSupervisor } from './process-supervisor.ts'
 
-export interface ProcessesNeeds {
+export interface ProcessesOptions {
   readonly self: NodeId
   readonly dataDirectory: string
   readonly control: () => Readonly<Pick<Control, 'resources' | 'children' | 'members' | 'cluster'>>
@@ -23,23 +23,23 @@ export interface ProcessesNeeds {
 const TICK_MS = 250
 
 export class Processes {
-  readonly #needs: ProcessesNeeds
+  readonly #options: ProcessesOptions
   readonly #supervisors = new Map<string, ProcessSupervisor>()
   readonly #published = new Map<string, string>()
   readonly #home: string
   readonly #timer: NodeJS.Timeout
   #stopped = false
 
-  constructor (needs: ProcessesNeeds) {
-    this.#needs = needs
-    this.#home = homeOf(needs.dataDirectory)
+  constructor (options: ProcessesOptions) {
+    this.#options = options
+    this.#home = homeOf(options.dataDirectory)
     this.#timer = setInterval(() => this.#tick(), TICK_MS).unref()
     this.reconcile()
   }
 
   /** Start, update and release supervisors as the applied state requires. */
   reconcile (): void {
-    const { self, control } = this.#needs
+    const { self, control } = this.#options
     // Without the state of its cluster, a node does not know which processes it should run.
     if (this.#stopped || !control().members.has(self)) return
     const wanted = new Map(processesOf(control(), self).map(process => [process.resource.id, process]))
@@ -68,7 +68,7 @@ export class Processes {
   }
 
   #supervisor (id: string, process: Process): ProcessSupervisor {
-    const { self, control, log, dataDirectory } = this.#needs
+    const { self, control, log, dataDirectory } = this.#options
     const node = control().members.get(self)?.name ?? ''
     return new ProcessSupervisor({
       node, home: join(this.#home, id), log, changed: () => this.#publish(), ticksEveryMs: TICK_MS,
@@ -98,6 +98,6 @@ export class Processes {
       this.#published.delete(id)
       publications.push({ key: statusKey(id), value: null })
     }
-    if (publications.length > 0) this.#needs.publish(publications)
+    if (publications.length > 0) this.#options.publish(publications)
   }
 }

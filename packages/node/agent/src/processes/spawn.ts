@@ -28,8 +28,11 @@ export function spawnChild (program: string, args: readonly string[], options: C
 const CLOSE_ON_EXEC = 0o2_000_000
 const FILES = '/proc/self/fdinfo'
 
-/** Their file descriptors, without the standard input, output and error. */
-export function inheritedFiles (): readonly number[] {
+/**
+ * The file descriptors that a child would inherit, besides its standard streams. Node opens its own files with
+ * O_CLOEXEC, but LevelDB (util/env_posix.cc) does not, and neither need the agent's parent. Only Linux lists them.
+ */
+function inheritedFiles (): readonly number[] {
   let open: readonly string[]
   try {
     open = readdirSync(FILES)

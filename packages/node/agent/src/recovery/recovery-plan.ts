@@ -22,7 +22,7 @@ export interface NamedPlan {
   readonly directories: Readonly<Record<string, string>>
 }
 
-/** What the operator reads. The hash does not cover these parts, since running nodes change. */
+/** A plan as it is shown to the operator. The hash does not cover these parts, since running nodes change. */
 export interface ShownPlan extends NamedPlan {
   /** Null when all sources are reports: without a data directory there is no identity to ask with. */
   readonly survey: Survey | null

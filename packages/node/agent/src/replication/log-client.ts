@@ -27,7 +27,7 @@ import type { LogLane } from '../storage/log-lane.ts'
 import type { SnapshotStore } from '../storage/snapshot-store.ts'
 import { FrameVerifier } from './signed-frames.ts'
 
-export interface LogClientNeeds {
+export interface LogClientOptions {
   readonly net: Net
   readonly wal: Wal
   readonly snapshots: SnapshotStore
@@ -50,7 +50,7 @@ const UNWRITTEN_BYTES_MAX = 1024 * 1024
 
 export class LogClient {
   readonly id: number
-  readonly #needs: LogClientNeeds
+  readonly #options: LogClientOptions
   readonly #abort = new AbortController()
   #position: Index
   #chain: Uint8Array = new Uint8Array(0)
@@ -65,8 +65,10 @@ export class LogClient {
   readonly ended: Promise<void>
 
   /** @param before - end of the previous transfer, which may still write to the log */
-  constructor (needs: LogClientNeeds, effect: Effect & { type: 'pull' }, before: Promise<void> = Promise.resolve()) {
-    this.#needs = needs
+  constructor (
+    options: LogClientOptions, effect: Effect & { type: 'pull' }, before: Promise<void> = Promise.resolve()
+  ) {
+    this.#options = options
     this.id = effect.pull
     this.#position = effect.after
     this.ended = before.then(() => this.#run(effect))
@@ -80,11 +82,11 @@ export class LogClient {
     try {
       await this.#findPosition(after)
       const request = {
-        stamp: this.#needs.stamp(), after: this.#position, chain: this.#chain, wantState, through,
+        stamp: this.#options.stamp(), after: this.#position, chain: this.#chain, wantState, through,
         ...signers !== null && { relayed: { nonce: randomBytes(BOUNDS.nonceBytes), signers, hops: 0 } }
       }
       const verifier = signers === null ? null : new FrameVerifier(request)
-      for await (const bytes of this.#needs.net.pull(from, encodePull(request), this.#abort.signal, little)) {
+      for await (const bytes of this.#options.net.pull(from, encodePull(request), this.#abort.signal, little)) {
         const frame = decodePullFrame(bytes)
         await this.#receive(verifier === null ? frame : verifier.open(frame), from)
       }
@@ -95,7 +97,7 @@ export class LogClient {
           : errorOf('HIVE_PULL_ORDER', `the log transfer from ${from} failed: ${String(error)}`)
     }
     await this.#historyWrite
-    if (!this.#abort.signal.aborted) this.#needs.feed({ type: 'pull-ended', pull: this.id, error: problem })
+    if (!this.#abort.signal.aborted) this.#options.feed({ type: 'pull-ended', pull: this.id, error: problem })
   }
 
   /**
@@ -111,7 +113,7 @@ export class LogClient {
 
   /** Hash chain of the stored log through an index; null when the log does not have that entry. */
   async #chainAt (index: Index): Promise<Uint8Array | null> {
-    const { wal } = this.#needs
+    const { wal } = this.#options
     const last = wal.last()
     if (index === last.index) return last.chain
     if (index > last.index) return null
@@ -140,7 +142,7 @@ export class LogClient {
       case 'signed':
         throw this.#protocolError('a signed frame that was not asked for')
       case 'beat':
-        return this.#needs.feed({
+        return this.#options.feed({
           type: 'upstream-status',
           pull: this.id,
           commit: frame.commit,
@@ -164,10 +166,10 @@ export class LogClient {
     // The peer no longer has the next entries, so the log restarts at its base, and the snapshot covers the gap.
     if (state === null) throw this.#protocolError(`a log that starts after ${baseIndex}, without a snapshot`)
     const ownChain = await this.#chainAt(baseIndex)
-    await this.#needs.lane.flushed()
+    await this.#options.lane.flushed()
     if (this.#abort.signal.aborted) return
     if (ownChain === null || !sameChain(ownChain, baseChain))
-      await this.#needs.wal.startAt({ index: baseIndex, term: baseTerm, chain: baseChain })
+      await this.#options.wal.startAt({ index: baseIndex, term: baseTerm, chain: baseChain })
     this.#position = baseIndex
     this.#chain = baseChain
   }
@@ -200,7 +202,7 @@ export class LogClient {
     if (state !== null && this.#position >= state.index) await this.#installSnapshot()
     const remaining = entries.slice(below)
     if (remaining.length === 0) return
-    this.#needs.feed({ type: 'pulled', pull: this.id, entries: remaining })
+    this.#options.feed({ type: 'pulled', pull: this.id, entries: remaining })
     await this.#limitUnwritten(remaining)
   }
 
@@ -208,7 +210,7 @@ export class LogClient {
   async #limitUnwritten (entries: readonly Entry[]): Promise<void> {
     const bytes = entries.reduce((sum, { payload }) => sum + payload.length, 0)
     this.#unwrittenBytes += bytes
-    const written = this.#needs.lane.flushed().then(() => { this.#unwrittenBytes -= bytes })
+    const written = this.#options.lane.flushed().then(() => { this.#unwrittenBytes -= bytes })
     if (this.#unwrittenBytes > UNWRITTEN_BYTES_MAX) await written
   }
 
@@ -229,7 +231,7 @@ export class LogClient {
 
   /** Tell the kernel that the peer is alive, although there is nothing to apply yet. */
   #reportProgress (): void {
-    if (!this.#abort.signal.aborted) this.#needs.feed({ type: 'pull-heard', pull: this.id })
+    if (!this.#abort.signal.aborted) this.#options.feed({ type: 'pull-heard', pull: this.id })
   }
 
   /**
@@ -237,7 +239,7 @@ export class LogClient {
    * One frame is written while the next one arrives.
    */
   async #writeHistory (history: ChainedEntries): Promise<void> {
-    const { wal, lane } = this.#needs
+    const { wal, lane } = this.#options
     const { entries } = history
     const last = wal.last().index
     const first = entries[0]?.index ?? toIndex(0)
@@ -262,7 +264,7 @@ export class LogClient {
     const snapshot = this.#snapshot
     await this.#historyWrite
     if (state === null || snapshot === null || this.#abort.signal.aborted) return
-    await this.#needs.snapshots.install({
+    await this.#options.snapshots.install({
       index: state.index,
       term: state.term,
       bytes: state.chunks[0] ?? new Uint8Array(0)
@@ -270,7 +272,7 @@ export class LogClient {
     this.#incoming = null
     this.#snapshot = null
     this.#hasGap = false
-    this.#needs.feed({ type: 'state-installed', pull: this.id, snapshot, index: state.index, term: state.term })
+    this.#options.feed({ type: 'state-installed', pull: this.id, snapshot, index: state.index, term: state.term })
   }
 
   #protocolError (found: string): HivemindError {

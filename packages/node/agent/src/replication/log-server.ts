@@ -27,70 +27,73 @@ export function untilHeartbeatMs (nowMs: number): number {
   return left < HEARTBEAT_MS / 10 ? left + HEARTBEAT_MS : left
 }
 
-export interface LogServerNeeds {
+export interface LogServerOptions {
   readonly wal: Wal
   readonly frames: EntryFrames
   readonly db: Db
   readonly clusterStatus: () => ClusterStatus
   readonly applied: () => Index
   readonly history: () => Pick<Control, 'lineage' | 'epochs'>
-  /** @returns what to call when the snapshot is sent; null if the peer is receiving too many */
+  /** @returns the function to call when the snapshot is sent; null if the peer is receiving too many */
   readonly reserveSnapshot: () => (() => void) | null
   /** Resolves when an entry after `after` is applied, when the signal aborts, or after `ms`. */
   readonly waitForEntries: (after: Index, ms: number, signal: AbortSignal) => Promise<void>
 }
 
 /** Serve one transfer until the peer closes it or has all entries that it asked for. */
-export async function serveLog (needs: LogServerNeeds, message: PullMessage, stream: BulkWriter): Promise<void> {
+export async function serveLog (options: LogServerOptions, message: PullMessage, stream: BulkWriter): Promise<void> {
   const send = (frame: PullFrame): Promise<void> => stream.write(encodePullFrame(frame))
-  const refused = await validateRequest(needs, message)
+  const refused = await validateRequest(options, message)
   if (refused !== null) return send(refused)
-  const release = isSnapshotDue(needs, message) ? needs.reserveSnapshot() : undefined
+  const release = isSnapshotDue(options, message) ? options.reserveSnapshot() : undefined
   if (release === null)
     return send({
       type: 'refused',
       code: 'HIVE_PULL_ORDER',
       message: 'too many snapshots are on their way to this peer'
     })
-  let at = await sendStart(needs, message, release !== undefined, send).finally(release)
+  let at = await sendStart(options, message, release !== undefined, send).finally(release)
   const through = message.through === 0 ? toIndex(Number.MAX_SAFE_INTEGER) : message.through
   while (!stream.signal.aborted) {
-    at = await sendEntries(needs, at, through, stream)
-    const { leader, ageTicks, epoch, degraded } = needs.clusterStatus()
-    await send({ type: 'beat', commit: needs.applied(), leader: leader?.id ?? null, ageTicks, epoch, degraded })
+    at = await sendEntries(options, at, through, stream)
+    const { leader, ageTicks, epoch, degraded } = options.clusterStatus()
+    await send({ type: 'beat', commit: options.applied(), leader: leader?.id ?? null, ageTicks, epoch, degraded })
     if (at >= through) return
-    await needs.waitForEntries(at, untilHeartbeatMs(performance.now()), stream.signal)
+    await options.waitForEntries(at, untilHeartbeatMs(performance.now()), stream.signal)
   }
 }
 
-/** The answer of a relay that knows no way to a voter. If the histories differ it says so, as one member of two. */
-export async function refuseRelay (needs: LogServerNeeds, message: PullMessage, stream: BulkWriter): Promise<void> {
-  const own = await validateRequest(needs, message)
+/**
+ * The answer of a relay that knows no way to a voter. If the two logs have diverged it says so, which the follower
+ * believes only when a second member agrees.
+ */
+export async function refuseRelay (options: LogServerOptions, message: PullMessage, stream: BulkWriter): Promise<void> {
+  const own = await validateRequest(options, message)
   await stream.write(encodePullFrame(own?.type === 'refused' && own.code === 'HIVE_PULL_DIVERGED'
     ? own
     : { type: 'refused', code: 'HIVE_PULL_NO_VOTER', message: 'it reaches none of the voters that were asked for' }))
 }
 
 async function validateRequest (
-  needs: LogServerNeeds, { stamp, after, chain }: PullMessage
+  options: LogServerOptions, { stamp, after, chain }: PullMessage
 ): Promise<PullFrame | null> {
-  const { cluster } = needs.clusterStatus()
+  const { cluster } = options.clusterStatus()
   if (stamp.cluster !== cluster?.id)
     return {
       type: 'refused',
       code: 'HIVE_JOIN_WRONG_CLUSTER',
       message: `this is cluster ${cluster?.id}, not ${stamp.cluster}`
     }
-  const fork = forkError(needs.history(), stamp, after)
+  const fork = forkError(options.history(), stamp, after)
   if (fork !== null) return fork
-  if (after > needs.applied())
+  if (after > options.applied())
     return {
       type: 'refused',
       code: 'HIVE_PULL_ORDER',
-      message: `entry ${after} is not applied on this node yet; the last applied entry is ${needs.applied()}`
+      message: `entry ${after} is not applied on this node yet; the last applied entry is ${options.applied()}`
     }
-  if (after < needs.wal.first()) return null
-  const [entry] = await needs.wal.read(after, after, ENTRIES_BYTES)
+  if (after < options.wal.first()) return null
+  const [entry] = await options.wal.read(after, after, ENTRIES_BYTES)
   if (entry === undefined || sameChain(entry.chain, chain)) return null
   const [yours, ours] = [chain, entry.chain].map(bytes => Buffer.from(bytes).toString('hex'))
   return {
@@ -105,7 +108,7 @@ async function validateRequest (
  * is longer, or ends before the first entry here: a snapshot would replace its entries without a trace.
  */
 function forkError (
-  { lineage, epochs }: ReturnType<LogServerNeeds['history']>, stamp: PullMessage['stamp'], after: Index
+  { lineage, epochs }: ReturnType<LogServerOptions['history']>, stamp: PullMessage['stamp'], after: Index
 ): PullFrame | null {
   if (stamp.lineage === lineage) return null
   if (stamp.lineage > lineage)
@@ -116,22 +119,22 @@ function forkError (
   return { type: 'refused', code: 'HIVE_PULL_DIVERGED', message }
 }
 
-const isSnapshotDue = ({ wal, applied }: LogServerNeeds, { after, wantState }: PullMessage): boolean =>
+const isSnapshotDue = ({ wal, applied }: LogServerOptions, { after, wantState }: PullMessage): boolean =>
   after + 1 < wal.first() || (wantState && applied() - after >= SNAPSHOT_MIN_ENTRIES)
 
 /** Send the start frame, and a snapshot when it helps. @returns index after which entries follow */
 async function sendStart (
-  needs: LogServerNeeds,
+  options: LogServerOptions,
   { after, chain }: PullMessage,
   withSnapshot: boolean,
   send: (frame: PullFrame) => Promise<void>
 ): Promise<Index> {
-  const { wal } = needs
+  const { wal } = options
   const gap = after + 1 < wal.first()
-  const state = withSnapshot ? await needs.db.loadSnapshot() : null
+  const state = withSnapshot ? await options.db.loadSnapshot() : null
   const isUseful =
     state !== null &&
-    state.index <= needs.applied() &&
+    state.index <= options.applied() &&
     state.index >= wal.first() &&
     (gap || state.index - after >= SNAPSHOT_MIN_ENTRIES)
   const base = gap ? await firstLogEntry(wal) : { index: after, term: toTerm(0), chain }
@@ -164,12 +167,14 @@ async function firstLogEntry (
   return { index: entry?.index ?? toIndex(0), term: entry?.term ?? toTerm(0), chain: entry?.chain ?? NO_CHAIN }
 }
 
-async function sendEntries (needs: LogServerNeeds, after: Index, through: Index, stream: BulkWriter): Promise<Index> {
+async function sendEntries (
+  options: LogServerOptions, after: Index, through: Index, stream: BulkWriter
+): Promise<Index> {
   let at = after
   for (;;) {
-    const end = toIndex(Math.min(needs.applied(), through, at + LIMITS.appendEntriesMax))
+    const end = toIndex(Math.min(options.applied(), through, at + LIMITS.appendEntriesMax))
     if (at >= end) return at
-    const frame = await needs.frames.after(at, end)
+    const frame = await options.frames.after(at, end)
     if (frame === null) return at
     await stream.write(frame.bytes)
     at = frame.last
@@ -182,6 +187,7 @@ const CACHED_BYTES_MAX = 64 * 1024
 
 export interface EntryFrame { readonly bytes: Uint8Array, readonly last: Index }
 
+/** Encodes entries as frames. It caches the last few, because followers ask for the same entries at the same time. */
 export class EntryFrames {
   readonly #wal: Pick<Wal, 'read'>
   readonly #cache = new Map<string, Promise<EntryFrame | null>>()

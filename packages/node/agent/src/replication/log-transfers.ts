@@ -7,8 +7,8 @@ import type { BulkWriter, Identity, Net } from '@hivemind/net'
 import { decodePull, decodePullFrame, encodePull } from '@hivemind/wire'
 import type { Logger } from '../os/logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
-import { EntryFrames, type LogServerNeeds, refuseRelay, serveLog } from './log-server.ts'
-import { LogClient, type LogClientNeeds } from './log-client.ts'
+import { EntryFrames, type LogServerOptions, refuseRelay, serveLog } from './log-server.ts'
+import { LogClient, type LogClientOptions } from './log-client.ts'
 import { signingWriter } from './signed-frames.ts'
 
 /** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */
@@ -17,20 +17,20 @@ const SIGNED_PAUSE_MS = 100
 /** Snapshots on their way to one peer. Each is in memory until the peer has read it. */
 const SNAPSHOTS_PER_PEER_MAX = 4
 
-export interface LogTransfersNeeds extends Omit<LogClientNeeds, 'net'> {
+export interface LogTransfersOptions extends Omit<LogClientOptions, 'net'> {
   readonly net: () => Net
   readonly db: Db
   readonly log: Logger
   readonly appliedIndex: AppliedIndex
   readonly clusterStatus: () => ClusterStatus
-  readonly history: LogServerNeeds['history']
+  readonly history: LogServerOptions['history']
   readonly identity: Identity
   /** Who gets a relayed request next; null if there is no way. */
   readonly nextHop: (asker: NodeId, relayed: RelayedPull) => NodeId | null
 }
 
 export class LogTransfers {
-  readonly #needs: LogTransfersNeeds
+  readonly #options: LogTransfersOptions
   #client: LogClient | null = null
   /** Id of the last transfer that was cancelled. */
   #cancelled = 0
@@ -39,9 +39,9 @@ export class LogTransfers {
   /** The receiver of each snapshot that is being sent. */
   readonly #snapshotReceivers: NodeId[] = []
 
-  constructor (needs: LogTransfersNeeds) {
-    this.#needs = needs
-    this.#frames = new EntryFrames(needs.wal)
+  constructor (options: LogTransfersOptions) {
+    this.#options = options
+    this.#frames = new EntryFrames(options.wal)
   }
 
   /** Start to receive, unless the transfer was cancelled. The previous one ends first, so that only one writes. */
@@ -49,7 +49,7 @@ export class LogTransfers {
     if (effect.pull <= this.#cancelled) return
     const before = this.#client
     before?.stop()
-    this.#client = new LogClient({ ...this.#needs, net: this.#needs.net() }, effect, before?.ended)
+    this.#client = new LogClient({ ...this.#options, net: this.#options.net() }, effect, before?.ended)
   }
 
   /** Cancel a transfer that runs, or whose start effect still waits in the log lane. */
@@ -70,7 +70,7 @@ export class LogTransfers {
   async serve (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void> {
     const message = decodePull(frame)
     const { after, through, relayed } = message
-    const { log, identity, nextHop } = this.#needs
+    const { log, identity, nextHop } = this.#options
     log.debug({ from, after, through }, 'a peer follows the log through this node')
     this.#streams.add(stream)
     try {
@@ -80,8 +80,9 @@ export class LogTransfers {
       if (next === identity.id)
         return await serveLog(this.#server(from, SIGNED_PAUSE_MS), message, signingWriter(identity, message, stream))
       const request = encodePull({ ...message, relayed: { ...relayed, hops: relayed.hops + 1 } })
-      for await (const answer of this.#needs.net().pull(next, request, stream.signal)) {
-        // A refusal without a signature counts as this node's own word, so it passes on none.
+      for await (const answer of this.#options.net().pull(next, request, stream.signal)) {
+        // The follower would attribute an unsigned refusal to this relay, so the refusals of other nodes are not
+        // forwarded.
         if (decodePullFrame(answer).type === 'refused') return await refuseRelay(this.#server(from), message, stream)
         await stream.write(answer)
       }
@@ -90,7 +91,7 @@ export class LogTransfers {
     }
   }
 
-  #reserveSnapshot (peer: NodeId): ReturnType<LogServerNeeds['reserveSnapshot']> {
+  #reserveSnapshot (peer: NodeId): ReturnType<LogServerOptions['reserveSnapshot']> {
     const receivers = this.#snapshotReceivers
     if (receivers.filter(id => id === peer).length >= SNAPSHOTS_PER_PEER_MAX) return null
     receivers.push(peer)
@@ -98,8 +99,8 @@ export class LogTransfers {
   }
 
   /** @param pauseMs - before it looks for new entries */
-  #server (peer: NodeId, pauseMs = 0): LogServerNeeds {
-    const { wal, db, clusterStatus, history, appliedIndex } = this.#needs
+  #server (peer: NodeId, pauseMs = 0): LogServerOptions {
+    const { wal, db, clusterStatus, history, appliedIndex } = this.#options
     return {
       wal, db, clusterStatus, history, frames: this.#frames, applied: () => appliedIndex.value,
       reserveSnapshot: () => this.#reserveSnapshot(peer),

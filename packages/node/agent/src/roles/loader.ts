@@ -4,26 +4,24 @@
  */
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
-import type { RoleSecretsNeeds } from './requests/role-secrets.ts'
 import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
 import { type Answer, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { Logger } from '../os/logging.ts'
 import { applyJoinTags } from '../membership/join-tags.ts'
 import type { RoleReports } from './role-reports.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import { hasRecords } from './footprint/cleanup-records.ts'
 import type { CodeUsage, RoleCode } from './code/role-code.ts'
-import type { EventHistoryNeeds } from './requests/role-requests.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import { explainErrors } from './code/manifest-changes.ts'
 import { hasPrograms } from './footprint/program-file.ts'
-import type { HandlerNeeds } from './reach/handlers.ts'
+import type { HandlerOptions } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
-import type { Roles, RolesNeeds } from './roles.ts'
+import type { Roles, RolesOptions } from './roles.ts'
+import type { NodeServices } from './process/node-services.ts'
 
 /** The calls between agents about roles. reach/handlers.ts answers them, and is loaded with the first one. */
 const ROLE_CALLS: readonly string[] =
@@ -31,11 +29,6 @@ const ROLE_CALLS: readonly string[] =
 
 /** The longest time that a role waits for a secret. */
 const SECRET_MS = 10_000
-
-export const secretCalls = (ask: AskVoter): Pick<RoleSecretsNeeds, 'readSecret' | 'writeSecret'> => ({
-  readSecret: async request => await ask('read', request, SECRET_MS),
-  writeSecret: async request => await ask('write', request, SECRET_MS)
-})
 
 const NO_CONTENTS: ReadonlyMap<string, StoredContents> = new Map()
 
@@ -45,15 +38,9 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
 
-export interface RoleLoaderNeeds extends EventHistoryNeeds, Pick<RolesNeeds, 'problems' | 'backup'> {
-  readonly kernel: Kernel
-  readonly runtime: Pick<Runtime, 'feed' | 'onChanged' | 'request' | 'appliedIndex' | 'wallClock'>
-  readonly dataDirectory: string
-  readonly secrets: { readonly ask: AskVoter, readonly audit: RolesNeeds['audit'] }
-  readonly tickMs: number
-  readonly log: Pick<Logger, 'info' | 'warn'>
+export interface RoleLoaderOptions extends AgentContext, Pick<NodeServices, 'storage' | 'problems' | 'backup'> {
+  readonly secrets: { readonly ask: AskVoter, readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
-  readonly calls: PeerCalls
 }
 
 /** The stored code of roles. `usage` is null when this node has not looked yet. */
@@ -73,27 +60,30 @@ function onTopics (kernel: Kernel, listener: () => void): () => void {
 
 export class RoleLoader {
   readonly broadcasts: Broadcasts
-  readonly #needs: RolesNeeds
+  readonly #node: RolesOptions
   readonly #calls: PeerCalls
   #reach: Promise<RoleReach> | null = null
   #loading: Promise<Roles> | null = null
   #loaded: Roles | null = null
-  /** Whether roles have left something here that an earlier agent ran. */
+  /** Whether roles of an earlier agent process have left programs here, or must still clean up. */
   readonly #hasFootprint: boolean
   readonly #stopping = new AbortController()
-  readonly #ownFacts: HandlerNeeds['ownFacts']
+  readonly #ownFacts: HandlerOptions['ownFacts']
   readonly #subscribe: (listener: () => void) => void
 
-  constructor ({ kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, ...rest }: RoleLoaderNeeds) {
+  constructor (
+    { kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, ...rest }: RoleLoaderOptions
+  ) {
     this.broadcasts = broadcasts
     this.#calls = calls
     this.#answerCalls()
-    this.#needs = {
+    this.#node = {
       calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log, broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel),
-      ...secretCalls(secrets.ask),
+      readSecret: async request => await secrets.ask('read', request, SECRET_MS),
+      writeSecret: async request => await secrets.ask('write', request, SECRET_MS),
       isBlocked: role => isRoleBlocked(kernel, role),
       request: async (request, deadlineMs) => await this.#request(runtime, request, deadlineMs),
       topics: topic => kernel.topics.get(topic)?.stored ?? NO_CONTENTS,
@@ -127,8 +117,8 @@ export class RoleLoader {
 
   /** Run roles as the log requires, as soon as this node has the tags of its join token. */
   start (): void {
-    const { log } = this.#needs
-    void applyJoinTags(this.#needs, this.#stopping.signal).catch((error: unknown) => {
+    const { log } = this.#node
+    void applyJoinTags(this.#node, this.#stopping.signal).catch((error: unknown) => {
       log.warn({ error: String(error) }, 'the tags of the join token cannot be read')
     }).then(() => {
       this.#subscribe(() => this.#reconcile())
@@ -136,12 +126,15 @@ export class RoleLoader {
     })
   }
 
-  /** Events do not wake roles. So a role that waits for a read index, which may be that of an event, is told here. */
-  async #request (runtime: RoleLoaderNeeds['runtime'], request: Request, deadlineMs: number): Promise<Answer> {
+  /**
+   * Send a role's request to the kernel. Applied events do not trigger `reconcile`, but a read index may point at an
+   * event. So this reconciles when that index is applied, or the role would wait in vain.
+   */
+  async #request (runtime: RoleLoaderOptions['runtime'], request: Request, deadlineMs: number): Promise<Answer> {
     const answer = await runtime.request(request, deadlineMs)
     if (answer.type === 'read-index')
       void runtime.appliedIndex.waitFor(answer.index, deadlineMs).then(() => this.#reconcile())
-    return explainErrors(this.#needs.control(), request, answer)
+    return explainErrors(this.#node.control(), request, answer)
   }
 
   #reconcile (): void {
@@ -151,7 +144,7 @@ export class RoleLoader {
 
   /** Tasks that started before their role was disabled must still be reported, and such roles must clean up. */
   #isNeeded (): boolean {
-    const { roles, pending } = this.#needs.control()
+    const { roles, pending } = this.#node.control()
     return roles.size > 0 || pending.size > 0 || this.#hasFootprint
   }
 
@@ -161,7 +154,7 @@ export class RoleLoader {
   /** Null while this node has no roles. */
   get reports (): RoleReports | null { return this.#loaded?.reports ?? null }
 
-  /** Why a role that this node lost could not clean up; empty for no reason. */
+  /** Why a role that this node lost could not clean up; empty if nothing has failed. */
   cleanupProblem (name: string): string { return this.#loaded?.cleanupProblem(name) ?? '' }
 
   #answerCalls (): void {
@@ -175,7 +168,7 @@ export class RoleLoader {
 
   /** Reaches roles here and on other nodes. */
   reach (): Promise<RoleReach> {
-    const { self: { id: self }, control, audit } = this.#needs
+    const { self: { id: self }, control, audit } = this.#node
     this.#reach ??= import('./reach/role-reach.ts').then(({ RoleReach }) =>
       new RoleReach({
         self, control, audit, calls: this.#calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts
@@ -185,7 +178,7 @@ export class RoleLoader {
 
   /** Ask the roles that watch its kind about a resource. @throws {HivemindError} as `Roles.checkResource` */
   async checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']> {
-    const watching = [...this.#needs.control().roles.values()]
+    const watching = [...this.#node.control().roles.values()]
       .some(({ watches }) => watches.resources.includes(resource.kind))
     return watching ? await (await this.#load()).checkResource(resource, isAdmin) : resource.definition
   }
@@ -211,7 +204,7 @@ export class RoleLoader {
 
   #load (): Promise<Roles> {
     this.#loading ??= import('./roles.ts').then(({ Roles }) => {
-      this.#loaded = new Roles(this.#needs)
+      this.#loaded = new Roles(this.#node)
       return this.#loaded
     })
     return this.#loading

@@ -27,7 +27,10 @@ export class RoleReports {
   readonly #node: string
   readonly #roles: ReadonlyMap<string, ReportingRole>
   readonly #control: () => Pick<Control, 'roles' | 'members'>
-  /** What each role reported last. It stays while the role does not answer: unknown is not repaired. */
+  /**
+   * What each role reported last. The problems stay listed while the role does not answer, because silence does not
+   * mean that they are solved.
+   */
   readonly #reported = new WeakMap<ReportingRole, readonly Finding[]>()
 
   /** @param roles - those that this node holds, by name */
@@ -73,6 +76,7 @@ export class RoleReports {
 /** Some roles start programs or fetch files before they are ready. */
 const NOT_READY_MS = 120_000
 
+/** The faults that the agent sees in a role: it cannot start, keeps exiting, fails, or does not become ready. */
 export function roleFindings (role: string, node: string, status: LocalRoleStatus): readonly Finding[] {
   const { state, problem, crashes, lastEnd, report, missingPackages = [] } = status
   const install = missingPackages.length === 0 ? '' : `Install ${missingPackages.join(' ')} on ${node}. `

@@ -6,26 +6,15 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Control, fenceOf, type Role, roleAt, runsOn } from '@hivemind/control'
-import type { Publication } from '@hivemind/feed'
-import type { Answer, Request } from '@hivemind/kernel'
-import {
-  bootMs, CHECK_REQUEST, type ClusterProblems, type ReleaseReason, type ResourceRow, roleErrorOf
-} from '@hivemind/role/protocol'
-import {
-  backupRequests, type BackupRequestsNeeds, type EventHistoryNeeds, eventRequests, nodeRequests, resourceRequests,
-  RoleRequests, silenceRequests
-} from './requests/role-requests.ts'
-import type { Broadcasts } from '../calls/broadcasts.ts'
-import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { Logger } from '../os/logging.ts'
+import { bootMs, CHECK_REQUEST, type ReleaseReason, type ResourceRow, roleErrorOf } from '@hivemind/role/protocol'
+import { backupRequests, readRequests, RoleRequests, silenceRequests } from './requests/role-requests.ts'
 import { RoleReports } from './role-reports.ts'
-import { type AdmissionNeeds, RollingUpdate } from './rolling-update.ts'
+import { RollingUpdate } from './rolling-update.ts'
 import { originOfTask, TaskRunner } from './task-runner.ts'
 import { broadcastRequests } from './requests/broadcast-delivery.ts'
-import { type MembershipNeeds, membershipRequests, needsRequests } from './requests/membership.ts'
+import { membershipRequests, needsRequests } from './requests/membership.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
-import type { RoleSupervisorNeeds } from './supervision/role-messages.ts'
 import { HeldRoles, releasedFence } from './supervision/held-roles.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { ProgramOutput } from './footprint/programs.ts'
@@ -33,44 +22,23 @@ import { checkWrites } from './requests/proposals.ts'
 import { ResourceChecks, StandbyProcesses } from './inspection/standby-process.ts'
 import { RoleFootprint } from './footprint/role-footprint.ts'
 import { RoleInspection } from './inspection/role-inspection.ts'
-import { needsLease, RoleLeases, type RoleLeasesNeeds } from './supervision/role-leases.ts'
-import { RoleSecrets, type RoleSecretsNeeds } from './requests/role-secrets.ts'
+import { needsLease, RoleLeases } from './supervision/role-leases.ts'
+import { RoleSecrets } from './requests/role-secrets.ts'
 import { RoleSupervisor } from './supervision/role-supervisor.ts'
-import type { Topics } from './process/state-updates.ts'
+import type { NodeServices } from './process/node-services.ts'
+import type { RoleReach } from './reach/role-reach.ts'
 
-export interface RolesNeeds
-  extends Pick<RoleSecretsNeeds, 'readSecret' | 'writeSecret'>,
-    Pick<RoleLeasesNeeds, 'endedGrants' | 'catchUp' | 'silentMs'>,
-    Pick<MembershipNeeds, 'now'>,
-    Pick<AdmissionNeeds, 'reach'>,
-    Pick<BackupRequestsNeeds, 'backup'>,
-    Pick<RoleSupervisorNeeds, 'quietMs'>,
-    EventHistoryNeeds {
-  readonly self: { readonly id: NodeId, readonly name: string }
-  readonly dataDirectory: string
-  readonly control: () => Readonly<Control>
-  readonly degraded: () => boolean
-  /** Whether a role cannot start here yet, since a capability in its `bootstrapRequires` is missing. */
-  readonly isBlocked: (role: string) => boolean
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
-  readonly topics: Topics
-  readonly audit: RoleSupervisorNeeds['audit']
-  readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
-  /** Publish facts of this node. */
-  readonly publishFacts: (facts: readonly Publication[]) => void
-  /** The latest known facts of a member; null for none. */
-  readonly hostFacts: (member: NodeId) => ReadonlyMap<string, Uint8Array> | null
-  readonly problems: () => Promise<ClusterProblems>
-  readonly broadcasts: Pick<Broadcasts, 'send' | 'listen'>
-  readonly calls: Pick<PeerCalls, 'call'>
-  readonly log: Pick<Logger, 'info' | 'warn'>
+export interface RolesOptions extends NodeServices {
+  readonly reach: () => Promise<Pick<RoleReach, 'askNode'>>
+  /** How long nothing must disturb a role before it may sleep; by default a minute. */
+  readonly quietMs?: number | undefined
 }
 
-/** A lost quorum changes no entry, so it is looked for at this interval. */
+/** The loss of the quorum writes no entry that would trigger `reconcile`, so it also runs at this interval. */
 const RECONCILE_MS = 250
 
 export class Roles {
-  readonly #needs: RolesNeeds
+  readonly #node: RolesOptions
   readonly #supervisors = new Map<string, RoleSupervisor>()
   readonly #main = fileURLToPath(import.meta.resolve('@hivemind/role/bundled'))
   readonly #timer: NodeJS.Timeout
@@ -91,43 +59,43 @@ export class Roles {
   readonly #stopping = new Set<string>()
   #stopped = false
 
-  constructor (needs: RolesNeeds) {
-    this.#needs = needs
-    const { self, control, degraded, request, log, dataDirectory } = needs
-    this.code = new RoleCode({ self: self.id, control, calls: needs.calls, dataDirectory, log })
-    this.#sources = new RoleSources({ dataDirectory, main: this.#main, code: this.code })
+  constructor (node: RolesOptions) {
+    this.#node = node
+    const { self, control, degraded, request, log, dataDirectory } = node
+    this.code = new RoleCode({ self: self.id, control, calls: node.calls, dataDirectory, log })
+    this.#sources = new RoleSources(dataDirectory, this.#main, this.code)
     this.inspection = new RoleInspection({
-      ...needs, main: this.#main, sources: this.#sources, presentSettings: () => this.#presentSettings()
+      ...node, main: this.#main, sources: this.#sources, presentSettings: () => this.#presentSettings()
     })
     this.#tasks = new TaskRunner({
       self, control, degraded, request, log, directory: join(dataDirectory, 'roles', '.outcomes'),
-      actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(needs, control(), task)
+      actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(node, control(), task)
     })
-    this.#secrets = new RoleSecrets(needs)
+    this.#secrets = new RoleSecrets(node)
     this.reports = new RoleReports(self.name, this.#supervisors, control)
-    this.#rollingUpdate = new RollingUpdate({ ...needs, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
-    this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) needs.publishFacts(facts) })
+    this.#rollingUpdate = new RollingUpdate({ ...node, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
+    this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) node.publishFacts(facts) })
     this.#leases = new RoleLeases({
-      self: self.id, control, endedGrants: needs.endedGrants, catchUp: needs.catchUp, silentMs: needs.silentMs,
+      self: self.id, control, endedGrants: node.endedGrants, catchUp: node.catchUp, silentMs: node.silentMs,
       now: bootMs, startedMs: bootMs() - process.uptime() * 1_000, lastFence: role => this.#held.fenceOf(role),
-      releasedFence: (member, role) => releasedFence(needs.hostFacts(member), role),
+      releasedFence: (member, role) => releasedFence(node.hostFacts(member), role),
       isAsleep: role => this.#supervisors.get(role)?.isAsleep === true, changed: () => this.reconcile()
     })
-    const reads = { resource: resourceRequests(needs), ...eventRequests(needs), ...nodeRequests(needs) }
+    const reads = readRequests(node)
     this.#standby = new StandbyProcesses({
-      control, topics: needs.topics, requests: new RoleRequests(reads),
+      control, topics: node.topics, requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
     })
     this.#checks = new ResourceChecks({ control, present: role => this.#supervisors.get(role), standby: this.#standby })
     this.#footprint = new RoleFootprint({
-      ...needs, node: self.name, directoryOf: role => this.#directory(role),
-      supervisorNeeds: role => this.#supervisorNeeds(role)
+      ...node, node: self.name, directoryOf: role => this.#directory(role),
+      supervisorOptions: role => this.#supervisorOptions(role)
     })
     this.#requests = new RoleRequests({
-      ...reads, ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts), ...this.#footprint.handlers,
-      ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...silenceRequests(needs),
-      ...backupRequests(needs),
-      ...needsRequests(control, async role => await this.inspection.needsOf(role)), [CHECK_REQUEST]: checkWrites(needs)
+      ...reads, ...this.#secrets.handlers, ...broadcastRequests(node.broadcasts), ...this.#footprint.handlers,
+      ...membershipRequests({ ...node, localStatus: role => this.localStatus(role) }), ...silenceRequests(node),
+      ...backupRequests(node),
+      ...needsRequests(control, async role => await this.inspection.needsOf(role)), [CHECK_REQUEST]: checkWrites(node)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()
@@ -136,13 +104,13 @@ export class Roles {
   /** Start, update and stop supervisors as the applied state requires. */
   reconcile (): void {
     if (this.#stopped) return
-    const { self } = this.#needs
-    const [control, degraded] = [this.#needs.control(), this.#needs.degraded()]
+    const { self } = this.#node
+    const [control, degraded] = [this.#node.control(), this.#node.degraded()]
     this.#leases.update()
     this.code.reconcile()
     for (const enabled of control.roles.values()) {
-      const role = roleAt(enabled, this.#needs.self.id)
-      const fence = fenceOf(control, role.id, this.#needs.self.id)
+      const role = roleAt(enabled, this.#node.self.id)
+      const fence = fenceOf(control, role.id, this.#node.self.id)
       if (fence === null) continue
       const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control }
       const supervisor = this.#supervisors.get(role.id)
@@ -152,14 +120,14 @@ export class Roles {
       if (supervisor !== undefined) {
         supervisor.update(desired)
         this.#footprint.update(desired, supervisor)
-      } else if (!this.#stopping.has(role.id) && !this.#needs.isBlocked(role.id))
-        this.#supervisors.set(role.id, new RoleSupervisor(this.#supervisorNeeds(role.id), desired))
+      } else if (!this.#stopping.has(role.id) && !this.#node.isBlocked(role.id))
+        this.#supervisors.set(role.id, new RoleSupervisor(this.#supervisorOptions(role.id), desired))
     }
     for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.roles])) {
       if (fenceOf(control, name, self.id) === null && !this.#stopping.has(name)) void this.#remove(name, control)
     }
     this.#held.publishEnded((role, fence) => this.#supervisors.has(role) || this.#stopping.has(role) ||
-      fenceOf(control, role, this.#needs.self.id) === fence)
+      fenceOf(control, role, this.#node.self.id) === fence)
     this.#tasks.reconcile()
     this.#rollingUpdate.reconcile(control.roles.values(), role => this.#supervisors.get(role))
   }
@@ -167,7 +135,7 @@ export class Roles {
   /** The node does not hold a role any more. */
   async #remove (name: string, control: Readonly<Control>): Promise<void> {
     const supervisor = this.#supervisors.get(name)
-    const reason = lossReason(control, name, this.#needs.self.id)
+    const reason = lossReason(control, name, this.#node.self.id)
     if (!control.roles.has(name)) supervisor?.forget()
     this.#secrets.forget(name)
     this.#supervisors.delete(name)
@@ -191,20 +159,20 @@ export class Roles {
   async ask (name: string, ...given: Parameters<RoleSupervisor['ask']>): Promise<unknown> {
     const supervisor = this.#supervisors.get(name)
     if (supervisor !== undefined) return await supervisor.ask(...given)
-    const { self } = this.#needs
+    const { self } = this.#node
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} does not work on ${self.name}`))
   }
 
   /** Send a query to a role's code on this node, which need not hold it. @throws {HivemindError} as `ask` */
   async askStandby (name: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
-    const role = this.#needs.control().roles.get(name)
+    const role = this.#node.control().roles.get(name)
     if (role === undefined) throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `no role "${name}" is enabled`))
     return await this.#standby.of(role, true).ask(ask, input, true, deadlineMs)
   }
 
   /** Ask the roles that watch its kind whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED */
   async checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']> {
-    this.reconcile() // They get what was written before.
+    this.reconcile() // Send earlier writes to the roles first.
     const verdict = await this.#checks.check(resource, isAdmin)
     if (typeof verdict !== 'string') return verdict
     const message = `cannot write ${resource.kind}/${resource.name}: ${verdict}`
@@ -221,7 +189,10 @@ export class Roles {
     await this.#footprint.stop()
   }
 
-  /** By role. Programs outlive a role's process, and use its last good settings until it is ready again. */
+  /**
+   * The settings in use, by role. Programs outlive a role's process, and use its last good settings until it is ready
+   * again.
+   */
   #presentSettings (): Record<string, Record<string, unknown>> {
     return Object.fromEntries([...this.#supervisors].flatMap(([name, { presentSettings, settings }]) => {
       const present = presentSettings ?? settings.good
@@ -229,10 +200,10 @@ export class Roles {
     }))
   }
 
-  #directory (role: string): string { return join(this.#needs.dataDirectory, 'roles', role) }
+  #directory (role: string): string { return join(this.#node.dataDirectory, 'roles', role) }
 
-  #supervisorNeeds (role: string) {
-    const { self, log, audit, request, topics, broadcasts, quietMs } = this.#needs
+  #supervisorOptions (role: string) {
+    const { self, log, audit, request, topics, broadcasts, quietMs } = this.#node
     return {
       self, log, audit, request, topics, broadcasts, quietMs, answer: this.#requests.answer,
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),

@@ -7,17 +7,17 @@
  * connections counts as still starting, and gets requests meanwhile if it has kept its address. An instance that a
  * balancer ejected during its restart delays the update by up to 35 seconds.
  */
-import { randomBytes } from 'node:crypto'
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
-import { type Control, type Draft, type EntryBodies, holdersOf, type Role } from '@hivemind/control'
+import { type Control, type EntryBodies, holdersOf, type Role } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { RunningTime } from '../os/time.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import { ADMISSION, type Admission, type AdmissionInput, oneLine } from '@hivemind/role/protocol'
 import type { AnswerPart, RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
+import { draftOf } from '../calls/drafts.ts'
 
-export interface RollingUpdateNeeds extends AdmissionNeeds {
+export interface RollingUpdateOptions extends AdmissionOptions {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
 }
@@ -29,7 +29,7 @@ interface Turn {
   readonly role: string
   readonly revision: number
   readonly beganMs: number
-  /** It begins when the new version is ready. */
+  /** The admission check, which begins when the new version is ready. */
   trial?: AdmissionTrial
 }
 
@@ -40,15 +40,15 @@ const CRASHES_MAX = 3
 const REPORT_MS = 10_000
 
 export class RollingUpdate {
-  readonly #needs: RollingUpdateNeeds
+  readonly #options: RollingUpdateOptions
   readonly #time: RunningTime
   /** The turns of this node, by role and revision. */
   readonly #turns = new Map<string, Turn>()
   readonly #reporting = new Set<string>()
 
   /** @param reconcilesEveryMs - how often `reconcile` is called at least */
-  constructor (needs: RollingUpdateNeeds, reconcilesEveryMs: number) {
-    this.#needs = needs
+  constructor (options: RollingUpdateOptions, reconcilesEveryMs: number) {
+    this.#options = options
     this.#time = new RunningTime(reconcilesEveryMs)
   }
 
@@ -57,7 +57,7 @@ export class RollingUpdate {
     const turns = new Set<string>()
     const now = this.#time.ms
     for (const { id, update } of roles) {
-      if (update?.turn !== this.#needs.self.id) continue
+      if (update?.turn !== this.#options.self.id) continue
       const key = `${id}@${update.revision}`
       const turn = this.#turns.get(key) ?? { role: id, revision: update.revision, beganMs: now }
       turns.add(key)
@@ -73,10 +73,11 @@ export class RollingUpdate {
     const now = this.#time.ms
     const status = role?.revision === turn.revision ? role.localStatus() : null
     if (status?.state === 'ready' && status.problem === '') {
-      turn.trial ??= new AdmissionTrial(async waitedMs => await askAdmission(this.#needs, turn.role, waitedMs), now)
+      turn.trial ??= new AdmissionTrial(async waitedMs => await askAdmission(this.#options, turn.role, waitedMs), now)
       return turn.trial.problem(now)
     }
-    if (status?.state === 'ready') return status.problem // It has one when it cannot use the new settings.
+    // A ready role has a problem if it cannot use the new settings.
+    if (status?.state === 'ready') return status.problem
     if (status?.state === 'refused') return status.problem
     const reason = status === null ? 'it did not start' : status.problem || status.lastEnd || `it is ${status.state}`
     if (status !== null && status.crashes >= CRASHES_MAX)
@@ -86,12 +87,9 @@ export class RollingUpdate {
 
   async #report (key: string, { role, revision }: Turn, problem: string): Promise<void> {
     this.#reporting.add(key)
-    const { self, request } = this.#needs
+    const { self, request } = this.#options
     const body: EntryBodies['role-update-reported'] = { role, member: self.id, revision, problem: truncate(problem) }
-    const draft: Draft = {
-      type: 'role-update-reported', version: 1, txid: randomBytes(16).toString('hex'), actor: `node:${self.name}`,
-      cause: '', reason: '', trace: '', session: '', sequence: 0, body
-    }
+    const draft = draftOf('role-update-reported', body, { actor: `node:${self.name}`, reason: '' })
     await request({ type: 'propose', drafts: [draft] }, REPORT_MS)
     this.#reporting.delete(key) // The answer does not matter: the applied state shows whether the report arrived.
   }
@@ -101,7 +99,7 @@ export class RollingUpdate {
 const truncate = (text: string): string =>
   text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(LIMITS.taskProblemBytesMax)).read).toWellFormed()
 
-export interface AdmissionNeeds {
+export interface AdmissionOptions {
   readonly self: { readonly name: string }
   readonly control: () => Readonly<Control>
   readonly reach: () => Promise<Pick<RoleReach, 'askNode'>>
@@ -109,20 +107,20 @@ export interface AdmissionNeeds {
   readonly offered: (role: string) => ReadonlyArray<Pick<AdmissionInput, 'service' | 'port'>>
 }
 
-/** What one node of a balancer says. */
+/** The answer of one node of a balancer; `silent` if it gave none. */
 export type Reply = Admission | { readonly state: 'silent', readonly reason: string }
 
 /** Longer than a test may take. */
 const ANSWER_MS = 15_000
 
 /** Ask each balancer once about each instance. Never rejects. @returns the worst answer */
-export async function askAdmission (needs: AdmissionNeeds, role: string, waitedMs: number): Promise<Admission> {
-  const control = needs.control()
+export async function askAdmission (options: AdmissionOptions, role: string, waitedMs: number): Promise<Admission> {
+  const control = options.control()
   const balancers = [...control.roles.values()].filter(({ performs }) => performs.includes(ADMISSION.capability))
-  return worstOf(await Promise.all(needs.offered(role).flatMap(instance => balancers.map(async balancer => {
-    const input = { ...instance, node: needs.self.name, waitedMs }
+  return worstOf(await Promise.all(options.offered(role).flatMap(instance => balancers.map(async balancer => {
+    const input = { ...instance, node: options.self.name, waitedMs }
     const replies = await Promise.all(holdersOf(control, balancer).map(async node => {
-      const { state, reason } = await askNode(needs, balancer.id, node, input)
+      const { state, reason } = await askNode(options, balancer.id, node, input)
       const who = `${balancer.id} on ${control.members.get(node)?.name ?? node}`
       return { state, reason: oneLine(`service ${instance.service}: ${reason} (${who})`) }
     }))
@@ -130,7 +128,9 @@ export async function askAdmission (needs: AdmissionNeeds, role: string, waitedM
   }))))
 }
 
-async function askNode ({ reach }: AdmissionNeeds, role: string, node: NodeId, input: AdmissionInput): Promise<Reply> {
+async function askNode (
+  { reach }: AdmissionOptions, role: string, node: NodeId, input: AdmissionInput
+): Promise<Reply> {
   const request: RoleAsk = { role, ask: ADMISSION.ask, input, readsOnly: true, deadlineMs: ANSWER_MS }
   try {
     const parts = (await reach()).askNode<AnswerPart>(
@@ -153,7 +153,10 @@ const worstOf = (answers: readonly Admission[]): Admission =>
   answers.find(({ state }) => state === 'failed') ?? answers.find(({ state }) => state === 'waiting') ??
     { state: 'admitted', reason: '' }
 
-/** What the nodes of one balancer say together. Pure. */
+/**
+ * Combine the answers of a balancer's nodes. A silent node makes the update wait, unless another node says that the
+ * service has no test.
+ */
 export function verdictOf (replies: readonly Reply[]): Admission {
   const isUntested = replies.some(({ state }) => state === 'untested')
   return worstOf(replies.map(({ state, reason }) =>
@@ -162,11 +165,13 @@ export function verdictOf (replies: readonly Reply[]): Admission {
 
 /** An instance that gets no traffic by then has failed. */
 const ADMITTED_MS_MAX = 60_000
-/** So has one that answers wrongly this often in a row. */
+/** An instance also fails after this many failed tests in a row. */
 const FAILURES_MAX = 3
 const PAUSE_MS = 1_000
 
-/** Repeats the question during one turn, until the answer is certain. */
+/**
+ * Polls the balancers during this node's turn of an update, until they admit the instances or the update has failed.
+ */
 export class AdmissionTrial {
   readonly #ask: (waitedMs: number) => Promise<Admission>
   readonly #beganMs: number

@@ -6,20 +6,19 @@
  * an earlier process of this agent started counts as interrupted, unless its result is on disk. If the holder that was
  * chosen for a task with `--any` does not start it within two seconds, another holder does.
  */
-import { randomBytes } from 'node:crypto'
-import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
+import type { ErrorDetails, Index } from '@hivemind/base'
 import {
-  type Control, type Draft, fenceOf, type LedgerRow, rowKey, type RunnableTask, type Target, type Task, taskAssignments,
-  type TaskBodies, type TaskTables
+  type Control, type EntryBodies, fenceOf, type LedgerRow, rowKey, type RunnableTask, type Target, type Task,
+  taskAssignments, type TaskTables
 } from '@hivemind/control'
-import type { Answer, Request } from '@hivemind/kernel'
 import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
 import type { Logger } from '../os/logging.ts'
 import { decodeEnvelope } from '@hivemind/wire'
-import type { EventHistoryNeeds } from './requests/role-requests.ts'
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync } from '@hivemind/system'
+import type { NodeServices } from './process/node-services.ts'
+import { draftOf } from '../calls/drafts.ts'
 
 /** The part of a role supervisor that runs actions. */
 export interface ActionRunner {
@@ -29,16 +28,13 @@ export interface ActionRunner {
   act (action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
 }
 
-export interface TaskRunnerNeeds {
-  readonly self: { readonly id: NodeId, readonly name: string }
+export interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 'request'> {
   /** Directory of saved results. */
   readonly directory: string
   readonly control: () => TaskTables
-  readonly degraded: () => boolean
   readonly actionRunner: (role: string) => ActionRunner | undefined
   /** Who ordered a task, and why. Never rejects. */
   readonly originOf: (task: Task) => Promise<Origin>
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
   readonly log: Pick<Logger, 'warn'>
 }
 
@@ -63,7 +59,7 @@ interface Attempt {
 const keyOf = (task: string, attempt: number): string => `${task}#${attempt}`
 
 export class TaskRunner {
-  readonly #needs: TaskRunnerNeeds
+  readonly #options: TaskRunnerOptions
   readonly #outcomes: Outcomes
   readonly #attempts = new Map<string, Attempt>()
   /** Entries that started the attempts of this process. An attempt that another entry started is not run. */
@@ -72,20 +68,20 @@ export class TaskRunner {
   readonly #waitingSince = new Map<string, number>()
   #stopped = false
 
-  constructor (needs: TaskRunnerNeeds) {
-    this.#needs = needs
-    this.#outcomes = new Outcomes(needs.directory)
+  constructor (options: TaskRunnerOptions) {
+    this.#options = options
+    this.#outcomes = new Outcomes(options.directory)
   }
 
   /** Start, cancel and report attempts as the applied state requires. */
   reconcile (): void {
-    const control = this.#needs.control()
+    const control = this.#options.control()
     if (this.#stopped || (control.pending.size === 0 && this.#attempts.size === 0)) return
     this.#dropObsolete(control)
     this.#keepAwake(control)
-    const { next, running: begun } = taskAssignments(control, this.#needs.self.id)
+    const { next, running: begun } = taskAssignments(control, this.#options.self.id)
     for (const row of begun) this.#continue(control, row)
-    if (this.#needs.degraded()) return
+    if (this.#options.degraded()) return
     const runnable = new Set(next.map(({ task, attempt }) => keyOf(task.id, attempt)))
     for (const key of this.#waitingSince.keys()) if (!runnable.has(key)) this.#waitingSince.delete(key)
     for (const task of next) if (this.#mayStart(task)) void this.#start(control, task)
@@ -96,7 +92,7 @@ export class TaskRunner {
 
   /** Cancel attempts that the applied state does not list any more, and forget those whose report is applied. */
   #dropObsolete ({ ledger, tasks }: TaskTables): void {
-    const { id: self } = this.#needs.self
+    const { id: self } = this.#options.self
     for (const [key, { task, phase, attempt, target, cancel }] of this.#attempts) {
       const row = ledger.get(rowKey(task, target))
       const granted = this.#granted.get(key)
@@ -117,14 +113,14 @@ export class TaskRunner {
   #keepAwake ({ tasks }: TaskTables): void {
     for (const { task, phase } of this.#attempts.values()) {
       const role = tasks.get(task)?.role
-      if (phase === 'requested' && role !== undefined) this.#needs.actionRunner(role)?.wake()
+      if (phase === 'requested' && role !== undefined) this.#options.actionRunner(role)?.wake()
     }
   }
 
   #mayStart ({ task, attempt, turn }: RunnableTask): boolean {
     const key = keyOf(task.id, attempt)
     if (this.#attempts.has(key) || this.#attempts.size >= CONCURRENT_MAX) return false
-    const runner = this.#needs.actionRunner(task.role)
+    const runner = this.#options.actionRunner(task.role)
     runner?.wake()
     if (runner?.canAct !== true) return false
     if (turn) return true
@@ -135,11 +131,11 @@ export class TaskRunner {
 
   /** Write the start to the log. The action runs when the entry is applied here. */
   async #start (control: TaskTables, { task, target, attempt }: RunnableTask): Promise<void> {
-    const fence = fenceOf(control, task.role, this.#needs.self.id)
+    const fence = fenceOf(control, task.role, this.#options.self.id)
     if (fence === null) return
     const key = keyOf(task.id, attempt)
     this.#attempts.set(key, { task: task.id, target, attempt, phase: 'requested', cancel: new AbortController() })
-    const body = { task: task.id, target, attempt, member: this.#needs.self.id, fence }
+    const body = { task: task.id, target, attempt, member: this.#options.self.id, fence }
     const written = await this.#write('task-begun', body)
     if (typeof written === 'number') this.#granted.set(key, written)
     else this.#attempts.delete(key)
@@ -164,9 +160,9 @@ export class TaskRunner {
   }
 
   async #run (row: LedgerRow, current: Attempt, task: Task): Promise<void> {
-    const origin = await this.#needs.originOf(task)
+    const origin = await this.#options.originOf(task)
     const action = { task: task.id, attempt: row.attempt, action: task.action, input: task.input, ...origin }
-    const runner = this.#needs.actionRunner(task.role)
+    const runner = this.#options.actionRunner(task.role)
     const { signal } = current.cancel
     const result = signal.aborted
       ? CANCELLED
@@ -183,14 +179,14 @@ export class TaskRunner {
     try {
       this.#outcomes.write(task, attempt, result)
     } catch (error) {
-      this.#needs.log.warn({ task, attempt, error: String(error) }, 'cannot save the result of a task')
+      this.#options.log.warn({ task, attempt, error: String(error) }, 'cannot save the result of a task')
     }
   }
 
   /** Retry until the log has the result, or refuses it for good. */
   async #report ({ task, target, attempt }: LedgerRow, current: Attempt, actionResult: ActionResult): Promise<void> {
     const { outcome, result, problem } = actionResult
-    const body = { task, target, attempt, member: this.#needs.self.id, outcome, result, problem }
+    const body = { task, target, attempt, member: this.#options.self.id, outcome, result, problem }
     for (;;) {
       const written = await this.#write('task-reported', body)
       if (typeof written === 'number' || written?.changed === 'no' && written.retry === 'no') break
@@ -205,13 +201,10 @@ export class TaskRunner {
   /** @returns the index where it was applied, or the error; null when there was no answer */
   async #write<Type extends 'task-begun' | 'task-reported'> (
     type: Type,
-    body: TaskBodies[Type]
+    body: EntryBodies[Type]
   ): Promise<Index | ErrorDetails | null> {
-    const { self, request } = this.#needs
-    const draft: Draft = {
-      type, version: 1, txid: randomBytes(16).toString('hex'), actor: `node:${self.name}`, cause: '', reason: '',
-      trace: '', session: '', sequence: 0, body
-    }
+    const { self, request } = this.#options
+    const draft = draftOf(type, body, { actor: `node:${self.name}`, reason: '' })
     const answer = await request({ type: 'propose', drafts: [draft] }, WRITE_MS)
     const [result] = answer.type === 'proposed' ? answer.results : []
     if (result?.type === 'applied') return result.index
@@ -225,7 +218,7 @@ const ROLE_STOPPED: ActionResult = { outcome: 'interrupted', result: null, probl
 
 /** Who ordered a task, and why: for a tick, who added its cron job. The reason is unknown once the log is cut. */
 export async function originOfTask (
-  { storage: { wal } }: EventHistoryNeeds, { jobs }: Pick<Control, 'jobs'>, task: Task
+  { storage: { wal } }: NodeServices, { jobs }: Pick<Control, 'jobs'>, task: Task
 ): Promise<Origin> {
   const isTick = /^leader(@|$)/.test(task.actor) && task.cause.startsWith('cron ')
   const { actor: author, addedIndex } = (isTick ? jobs.get(task.cause.slice('cron '.length)) : undefined) ?? task
@@ -236,6 +229,10 @@ export async function originOfTask (
   return { author: author || undefined, reason: await reasonAt(addedIndex).catch(() => undefined) }
 }
 
+/**
+ * Keeps the result of each attempt in a file until the log has it, so that an agent that is killed in between can still
+ * report it. An unreadable file counts as missing.
+ */
 export class Outcomes {
   readonly #directory: string
 

@@ -75,7 +75,7 @@ export function bootstrap (
 }
 
 /** How the node joins: as its settings say, or again as a known member. Null when it does not have to join. */
-export function joinPlan (
+function joinPlan (
   directory: DataDirectory, { start, name }: Pick<Settings, 'start' | 'name'>, listen: readonly string[]
 ): JoinPlan | null {
   const rejoin = readRejoin(directory)
@@ -120,6 +120,7 @@ export async function persistMembership (
   if (members.has(kernel.self) && cluster !== null) directory.becomeMember(cluster.id, kernel.self)
 }
 
+/** Encoding and signatures for the kernel, which is pure and imports neither `wire` nor `net`. */
 export const kernelTools = (identity: Identity): Tools => ({
   encodeEnvelope,
   decodeEnvelope,

@@ -30,6 +30,29 @@ import type { Wal } from '@hivemind/wal'
 import type { Logger } from '../os/logging.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import type { TraceFile } from './trace-file.ts'
+import type { PeerCalls } from '../calls/peer-calls.ts'
+
+export interface RuntimeOptions {
+  readonly kernel: Kernel
+  readonly identity: Identity
+  readonly wal: Wal
+  readonly db: Db
+  readonly log: Logger
+  readonly tickMs: number
+  readonly retainEntries: number
+  readonly makeNet: (events: Omit<NetEvents, 'onCall'>) => Net
+  readonly directory: DataDirectory
+  /** The cluster does not accept this node any more. */
+  readonly onFenced: (effect: Effect & { type: 'fence' }) => void
+  /** The disk failed; the process must stop at once. */
+  readonly onDiskFailure: (error: unknown) => void
+  /** The kernel threw an error, so its state cannot be trusted; the process must stop at once. */
+  readonly onInternalError: (error: unknown) => void
+  /** Leadership is transferred, or there was none. */
+  readonly onHandedOver: () => void
+  /** Takes the Raft trace, while the kernel traces. */
+  readonly trace: Pick<TraceFile, 'write'>
+}
 
 /** A stopping node waits this long for writes in progress, then disconnects: the disk may hang. */
 const FLUSH_MS = 500
@@ -40,7 +63,7 @@ export class Runtime {
   readonly clock: Clock
   readonly wallClock: WallClock
   readonly transfers: LogTransfers
-  readonly #needs: RuntimeNeeds
+  readonly #options: RuntimeOptions
   readonly #lane: LogLane
   readonly #inputs: Input[] = []
   readonly #answers = new Map<number, (answer: Answer) => void>()
@@ -59,34 +82,34 @@ export class Runtime {
   #snapshotWrite: Promise<void> = Promise.resolve()
   #phase: NodeView['phase']
 
-  constructor (needs: RuntimeNeeds) {
-    this.#needs = needs
-    this.#phase = needs.kernel.phase
+  constructor (options: RuntimeOptions) {
+    this.#options = options
+    this.#phase = options.kernel.phase
     this.#frameCache = new FrameCache(this.#hashAt)
-    this.#pauseDetector = new PauseDetector(needs.tickMs)
-    this.wallClock = new WallClock(needs.log)
-    this.clock = new Clock(needs.tickMs, (idle, missed) => {
+    this.#pauseDetector = new PauseDetector(options.tickMs)
+    this.wallClock = new WallClock(options.log)
+    this.clock = new Clock(options.tickMs, (idle, missed) => {
       this.#passIdleTicks(idle)
       this.feed({ type: 'tick', now: this.wallClock.now(), missed })
     })
-    this.#failureAges = new FailureAgeFile(needs.directory.path, () => failureAges(needs.kernel))
-    this.appliedIndex = new AppliedIndex(needs.kernel.control.appliedIndex)
+    this.#failureAges = new FailureAgeFile(options.directory.path, () => failureAges(options.kernel))
+    this.appliedIndex = new AppliedIndex(options.kernel.control.appliedIndex)
     this.#lane = new LogLane({
-      wal: needs.wal,
+      wal: options.wal,
       perform: effect => this.#perform(effect),
       onPersisted: (index, term) => this.feed({ type: 'persisted', index, term }),
-      onFailure: error => needs.onDiskFailure(error)
+      onFailure: error => options.onDiskFailure(error)
     })
-    const { wal, db, log } = needs
+    const { wal, db, log } = options
     this.#snapshots = new SnapshotStore(db, full => log.warn({ code: full.code }, full.message))
-    this.indexes = new LogIndexes(needs)
+    this.indexes = new LogIndexes(options)
     this.transfers = new LogTransfers({
       wal, db, log, snapshots: this.#snapshots, lane: this.#lane,
-      appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(needs.kernel),
-      stamp: () => stamp(needs.kernel), feed: input => this.feed(input), history: () => needs.kernel.control,
-      identity: needs.identity, nextHop: (asker, relayed) => nextHop(needs.kernel, asker, relayed)
+      appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(options.kernel),
+      stamp: () => stamp(options.kernel), feed: input => this.feed(input), history: () => options.kernel.control,
+      identity: options.identity, nextHop: (asker, relayed) => nextHop(options.kernel, asker, relayed)
     })
-    this.net = needs.makeNet(this.#netEvents())
+    this.net = options.makeNet(this.#netEvents())
   }
 
   /**
@@ -112,7 +135,7 @@ export class Runtime {
     await this.#failureAges.stop()
     this.#snapshots.stop()
     await this.transfers.stop()
-    if (this.#needs.wal.full() === null) await Promise.race([this.#lane.flushed(), delay(FLUSH_MS)])
+    if (this.#options.wal.full() === null) await Promise.race([this.#lane.flushed(), delay(FLUSH_MS)])
     this.#lane.stop()
     this.#joinProtocol.stop()
     await this.net.stop()
@@ -131,21 +154,21 @@ export class Runtime {
     const idle = this.#stepping ? 0 : this.clock.takeIdleTicks()
     this.#passIdleTicks(idle)
     if (idle > 0) this.#drain()
-    return view(this.#needs.kernel)
+    return view(this.#options.kernel)
   }
 
   /** A copy of the applied state. */
-  copyState (): ControlSnapshot { return exportState(this.#needs.kernel.control) }
+  copyState (): ControlSnapshot { return exportState(this.#options.kernel.control) }
 
   /** The applied state itself, which callers must not modify. */
-  control (): Readonly<Control> { return this.#needs.kernel.control }
+  control (): Readonly<Control> { return this.#options.kernel.control }
 
   /** Give the kernel an input. Inputs that arise while it runs are queued. */
   feed (input: Input): void {
     if (this.#isHalted) return
     if (input.type !== 'tick' && !this.#stepping) this.#passIdleTicks(this.clock.takeIdleTicks())
     // The kernel must know of a pause before it handles the next input: a leader lease may have expired.
-    if (this.#needs.kernel.leaseReads && this.#pauseDetector.checkPause()) this.#inputs.push({ type: 'clock-jumped' })
+    if (this.#options.kernel.leaseReads && this.#pauseDetector.checkPause()) this.#inputs.push({ type: 'clock-jumped' })
     if (input.type === 'tick') this.#pauseDetector.countTicks()
     this.#inputs.push(input)
     if (!this.#stepping) this.#drain()
@@ -161,27 +184,27 @@ export class Runtime {
     this.#stepping = true
     try {
       for (let next = this.#inputs.shift(); next !== undefined && !this.#isHalted; next = this.#inputs.shift()) {
-        const { control } = this.#needs.kernel
+        const { control } = this.#options.kernel
         const input = withOwnHash(next, this.#hashAt)
-        for (const effect of step(this.#needs.kernel, input)) this.#dispatch(effect)
-        if (this.#needs.kernel.control !== control) this.#appliedSnapshot(this.#needs.kernel.control.appliedIndex)
+        for (const effect of step(this.#options.kernel, input)) this.#dispatch(effect)
+        if (this.#options.kernel.control !== control) this.#appliedSnapshot(this.#options.kernel.control.appliedIndex)
       }
     } catch (error) {
-      return this.#needs.onInternalError(error) // The caller could treat it as its own failure and continue.
+      return this.#options.onInternalError(error) // The caller could treat it as its own failure and continue.
     }
     this.#stepping = false
-    this.clock.setIdleTicks(idleTicks(this.#needs.kernel))
+    this.clock.setIdleTicks(idleTicks(this.#options.kernel))
     this.#notifyChange()
   }
 
-  readonly #hashAt = (index: Index): number => this.#needs.wal.hashAt(index)
+  readonly #hashAt = (index: Index): number => this.#options.wal.hashAt(index)
 
   /** Handle the request of a local client. Never rejects. */
   request (request: Request, deadlineMs: number): Promise<Answer> {
-    const full = diskFullError(request, this.#needs.wal, () => this.view())
+    const full = diskFullError(request, this.#options.wal, () => this.view())
     if (full !== null) return Promise.resolve({ type: 'refused', error: full })
     const id = this.#nextId++
-    const deadlineTicks = Math.max(1, Math.ceil(deadlineMs / this.#needs.tickMs))
+    const deadlineTicks = Math.max(1, Math.ceil(deadlineMs / this.#options.tickMs))
     return new Promise(resolve => {
       this.#answers.set(id, resolve)
       this.feed({ type: 'request', id, deadlineTicks, request })
@@ -194,10 +217,10 @@ export class Runtime {
   }
 
   #notifyChange (): void {
-    const { self, phase, control: { cluster } } = this.#needs.kernel
+    const { self, phase, control: { cluster } } = this.#options.kernel
     // Only when the log is durable: after a power failure, a member without a log would count as one that lost it.
     if (phase === 'member' && this.#phase !== 'member' && cluster !== null)
-      this.#lane.afterWrites(() => this.#needs.directory.becomeMember(cluster.id, self))
+      this.#lane.afterWrites(() => this.#options.directory.becomeMember(cluster.id, self))
     this.#phase = phase
     for (const listener of this.#changeListeners) listener()
   }
@@ -220,21 +243,21 @@ export class Runtime {
       case 'pull': return this.transfers.start(effect)
       case 'stop-pull': return this.transfers.cancel(effect.pull)
       case 'repaired': return void this.#repaired()
-      case 'fence': return this.#needs.onFenced(effect)
-      case 'handed-over': return this.#needs.onHandedOver()
-      case 'trace': return this.#needs.trace.write(effect.rows)
-      case 'note': return this.#needs.log[effect.level](effect.fields, effect.message)
+      case 'fence': return this.#options.onFenced(effect)
+      case 'handed-over': return this.#options.onHandedOver()
+      case 'trace': return this.#options.trace.write(effect.rows)
+      case 'note': return this.#options.log[effect.level](effect.fields, effect.message)
     }
   }
 
   #send ({ to, framed }: Effect & { type: 'send' }): void {
     try {
-      this.net.send(to, framed.protocol, this.#frameCache.encode(stamp(this.#needs.kernel), framed))
+      this.net.send(to, framed.protocol, this.#frameCache.encode(stamp(this.#options.kernel), framed))
     } catch (error) {
       // The frame exceeds a limit of the receivers. Its request fails at its deadline.
       if (!(error instanceof HivemindError)) throw error
       const { code, message: reason } = error
-      this.#needs.log.warn({ to, protocol: framed.protocol, code, reason }, 'a frame could not be sent')
+      this.#options.log.warn({ to, protocol: framed.protocol, code, reason }, 'a frame could not be sent')
     }
   }
 
@@ -254,7 +277,7 @@ export class Runtime {
   }
 
   async #takeSnapshot ({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {
-    const { wal, log, retainEntries } = this.#needs
+    const { wal, log, retainEntries } = this.#options
     try {
       const bytes = await encodeSnapshot(snapshot)
       const saved = await this.#snapshots.save({ index, term, bytes })
@@ -263,24 +286,24 @@ export class Runtime {
       const first = await wal.dropBefore(firstEntryToKeep(index, wal.last().index, retainEntries))
       log.info({ index, bytes: bytes.length, first }, 'snapshot taken')
     } catch (error) {
-      this.#needs.onDiskFailure(error)
+      this.#options.onDiskFailure(error)
     }
   }
 
   #peers ({ peers }: Effect & { type: 'peers' }): void {
     this.net.setPeers(peers.map(({ id, addresses, keep, kept = true, watched = true }) =>
       ({ id, addresses, keepConnected: keep, peerKeepsConnected: kept, watched, admitted: true })))
-    const { control: { cluster }, raft: { repair } } = this.#needs.kernel
-    if (cluster !== null && repair === null) this.#needs.directory.savePeers(cluster.id, peers)
+    const { control: { cluster }, raft: { repair } } = this.#options.kernel
+    if (cluster !== null && repair === null) this.#options.directory.savePeers(cluster.id, peers)
   }
 
   async #repaired (): Promise<void> {
-    const { wal, directory, onDiskFailure } = this.#needs
+    const { wal, directory, onDiskFailure } = this.#options
     await wal.setRepaired().then(() => directory.writeRepair(null)).catch(onDiskFailure)
   }
 
-  #netEvents (): Parameters<RuntimeNeeds['makeNet']>[0] {
-    const { log } = this.#needs
+  #netEvents (): Parameters<RuntimeOptions['makeNet']>[0] {
+    const { log } = this.#options
     return {
       onFrame: (from, protocol, frame) => this.#frame(from, protocol, frame),
       onOpened: peer => this.feed({ type: 'opened', peer }),
@@ -297,29 +320,18 @@ export class Runtime {
       this.feed({ type: 'frame', from, ...decodeFrame(protocol, frame) })
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
-      this.#needs.log.warn({ from, protocol, code: error.code, reason: error.message }, 'an invalid frame was ignored')
+      const { code, message: reason } = error
+      this.#options.log.warn({ from, protocol, code, reason }, 'an invalid frame was ignored')
     }
   }
 }
 
-export interface RuntimeNeeds {
+/** What the agent gives each service that runs on top of the runtime, such as cron, secrets and roles. */
+export interface AgentContext {
   readonly kernel: Kernel
-  readonly identity: Identity
-  readonly wal: Wal
-  readonly db: Db
-  readonly log: Logger
+  readonly runtime: Pick<Runtime, 'feed' | 'request' | 'onChanged' | 'appliedIndex' | 'wallClock'>
+  readonly calls: PeerCalls
+  readonly dataDirectory: string
   readonly tickMs: number
-  readonly retainEntries: number
-  readonly makeNet: (events: Omit<NetEvents, 'onCall'>) => Net
-  readonly directory: DataDirectory
-  /** The cluster does not accept this node any more. */
-  readonly onFenced: (effect: Effect & { type: 'fence' }) => void
-  /** The disk failed; the process must stop at once. */
-  readonly onDiskFailure: (error: unknown) => void
-  /** The kernel threw an error, so its state cannot be trusted; the process must stop at once. */
-  readonly onInternalError: (error: unknown) => void
-  /** Leadership is transferred, or there was none. */
-  readonly onHandedOver: () => void
-  /** Takes the Raft trace, while the kernel traces. */
-  readonly trace: Pick<TraceFile, 'write'>
+  readonly log: Pick<Logger, 'info' | 'warn'>
 }

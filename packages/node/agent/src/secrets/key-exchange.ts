@@ -17,7 +17,7 @@ import { createKey, keyId } from './cipher.ts'
 import { type Keyring, keysFrom } from './keyring.ts'
 import { supportsSecrets } from '../compat.ts'
 
-export interface KeyExchangeNeeds {
+export interface KeyExchangeOptions {
   readonly self: NodeId
   readonly control: () => Readonly<Control>
   readonly calls: Pick<PeerCalls, 'handle' | 'ask'>
@@ -36,16 +36,16 @@ const isTrusted = ({ voters, outgoing, members }: Control, id: NodeId): boolean 
   voters.includes(id) || outgoing.includes(id) || members.get(id)?.wanted === 'voter'
 
 export class KeyExchange {
-  readonly #needs: KeyExchangeNeeds
+  readonly #options: KeyExchangeOptions
   /** Voters that this one has given the first key, or that had none to give. */
   readonly #compared = new Set<NodeId>()
   #syncing = false
   #timer: NodeJS.Timeout | null = null
   #stopped = false
 
-  constructor (needs: KeyExchangeNeeds) {
-    this.#needs = needs
-    const { calls } = needs
+  constructor (options: KeyExchangeOptions) {
+    this.#options = options
+    const { calls } = options
     const exchange = this
     calls.handle('secret-keys', async function * (input, from) { yield exchange.#give(input, from) })
     calls.handle('secret-keys-take', async function * (input, from) { yield exchange.#take(input, from) })
@@ -53,13 +53,13 @@ export class KeyExchange {
 
   /** Compare the keys with the state, after each change of it. */
   reconcile (): void {
-    const state = this.#needs.control()
+    const state = this.#options.control()
     for (const id of this.#compared) // A node deletes its keys when it stops voting.
-      if (!isTrusted(state, id) || !isTrusted(state, this.#needs.self)) this.#compared.delete(id)
+      if (!isTrusted(state, id) || !isTrusted(state, this.#options.self)) this.#compared.delete(id)
     if (this.#stopped || this.#syncing || this.#timer !== null || this.#isSettled()) return
     this.#syncing = true
     void this.#sync().catch((error: unknown) => {
-      this.#needs.log.warn({ reason: String((error as Error).message) }, 'the keys of secrets were not exchanged')
+      this.#options.log.warn({ reason: String((error as Error).message) }, 'the keys of secrets were not exchanged')
       return RETRY_MS
     }).then(pauseMs => {
       this.#syncing = false
@@ -73,12 +73,12 @@ export class KeyExchange {
   }
 
   #missing (): readonly string[] {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     return [...control().secretKeys.keys()].filter(id => keyring.get(id) === undefined)
   }
 
   #isSettled (): boolean {
-    const { control, keyring, self } = this.#needs
+    const { control, keyring, self } = this.#options
     const state = control()
     if (!state.members.has(self)) return true // It joins now, or was removed.
     if (!isTrusted(state, self)) return keyring.newest === ''
@@ -88,10 +88,11 @@ export class KeyExchange {
 
   /** Before the first secret: the voters, also future ones, with which the first key is still to be exchanged. */
   #uncompared (): readonly NodeId[] {
-    const { control, self, keyring } = this.#needs
+    const { control, self, keyring } = this.#options
     const state = control()
     const hasKey = keyring.oldest !== ''
-    if (state.secretKeys.size > 0 || (hasKey && !state.voters.includes(self))) return [] // Only a voter is believed.
+    // Peers accept a first key only from a voter.
+    if (state.secretKeys.size > 0 || (hasKey && !state.voters.includes(self))) return []
     const future = hasKey ? state.learners : []
     return [...state.voters, ...future].filter(id => id !== self && !this.#compared.has(id) && isTrusted(state, id) &&
       !isUnreachable(state, id) && supportsSecrets(state, id))
@@ -99,14 +100,14 @@ export class KeyExchange {
 
   /** @returns whether all have answered */
   async #exchangeFirstKey (): Promise<boolean> {
-    const { keyring } = this.#needs
+    const { keyring } = this.#options
     const own = keyring.get(keyring.oldest)
     const answers = await Promise.allSettled(this.#uncompared().map(async id => {
       if (own === undefined) {
         const keys = keysFrom(listIn(await this.#ask(id, 'secret-keys', { ids: [] }), 'keys')) ?? []
         if (keys.length > 0 && keyring.oldest === '') {
           keyring.add(keys.slice(0, 1))
-          this.#compared.clear() // Those that had none get it now.
+          this.#compared.clear() // Voters that had no key get this one next.
           return
         }
       } else await this.#ask(id, 'secret-keys-take', { keys: [own.toString('base64')] })
@@ -117,7 +118,7 @@ export class KeyExchange {
 
   /** @returns when to look again, in milliseconds */
   async #sync (): Promise<number> {
-    const { control, self } = this.#needs
+    const { control, self } = this.#options
     if (!isTrusted(control(), self)) return await this.handOver() ? 0 : RETRY_MS
     if (control().secretKeys.size === 0) return await this.#exchangeFirstKey() ? 0 : RETRY_MS
     return (await this.fetch(this.#missing())).length === 0 ? LOCKED_MS : RETRY_MS
@@ -125,10 +126,10 @@ export class KeyExchange {
 
   /** Give all keys to the voters, and delete them here. @returns false when too few voters could take them */
   async handOver (): Promise<boolean> {
-    const { keyring, control, log } = this.#needs
+    const { keyring, control, log } = this.#options
     const keys = keyring.ids.filter(id => control().secretKeys.has(id))
     if (!await this.share(keys)) return false
-    if (isTrusted(control(), this.#needs.self)) return true
+    if (isTrusted(control(), this.#options.self)) return true
     keyring.clear()
     log.info({}, 'this node does not vote any more, and deleted the keys of secrets')
     return true
@@ -144,14 +145,14 @@ export class KeyExchange {
   /** Make a new key that a majority of the voters has. @throws {HivemindError} HIVE_SECRET_LOCKED */
   async create (): Promise<Buffer> {
     const key = createKey()
-    this.#needs.keyring.add([key])
+    this.#options.keyring.add([key])
     if (await this.share([keyId(key)])) return key
     throw new HivemindError(errorOf('HIVE_SECRET_LOCKED', 'a new key did not reach a majority of the voters'))
   }
 
   /** Send keys to the other voters. @returns whether a majority has them */
   async share (ids: readonly string[]): Promise<boolean> {
-    const { control, self, keyring } = this.#needs
+    const { control, self, keyring } = this.#options
     if (ids.length === 0) return true
     const keys = ids.flatMap(id => keyring.get(id)?.toString('base64') ?? [])
     const { voters } = control()
@@ -168,7 +169,7 @@ export class KeyExchange {
    * @returns voters that may have what is still missing
    */
   async fetch (missing: readonly string[]): Promise<readonly NodeId[]> {
-    const { control, self, keyring } = this.#needs
+    const { control, self, keyring } = this.#options
     const unreachable: NodeId[] = []
     const has = (): boolean =>
       missing.length === 0 ? keyring.newest !== '' : missing.every(id => keyring.get(id) !== undefined)
@@ -183,7 +184,7 @@ export class KeyExchange {
   }
 
   #give (input: unknown, from: NodeId): unknown {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     if (!isTrusted(control(), from))
       throw new HivemindError(errorOf('HIVE_SECRET_DENIED', `${from} is no voter, and gets no key`))
     const ids = listIn(input, 'ids')
@@ -193,7 +194,7 @@ export class KeyExchange {
 
   /** The state says which keys are genuine. A voter may send one before it is in the log. */
   #take (input: unknown, from: NodeId): unknown {
-    const { control, keyring, self } = this.#needs
+    const { control, keyring, self } = this.#options
     const state = control()
     const keys = keysFrom(listIn(input, 'keys')) ?? []
     const isGenuine = state.voters.includes(from) || keys.every(key => state.secretKeys.has(keyId(key)))
@@ -204,7 +205,7 @@ export class KeyExchange {
   }
 
   async #ask (to: NodeId, name: string, input: unknown): Promise<unknown> {
-    return await this.#needs.calls.ask(to, name, input, AbortSignal.timeout(CALL_MS))
+    return await this.#options.calls.ask(to, name, input, AbortSignal.timeout(CALL_MS))
   }
 }
 

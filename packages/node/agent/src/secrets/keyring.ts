@@ -57,7 +57,7 @@ export class Keyring {
   }
 }
 
-export const keyFileText = (keys: readonly Uint8Array[]): string =>
+const keyFileText = (keys: readonly Uint8Array[]): string =>
   `${JSON.stringify({ keys: keys.map(key => Buffer.from(key).toString('base64')) })}\n`
 
 function readKeys (path: string): ReadonlyMap<string, Buffer> {
@@ -94,7 +94,7 @@ export function decodeRecoveryKey (text: string): Buffer {
 }
 
 /** One key, or several on lines of their own: a backup from the middle of a rotation needs two. */
-export const decodeRecoveryKeys = (text: string): readonly Buffer[] =>
+const decodeRecoveryKeys = (text: string): readonly Buffer[] =>
   text.trim().split(/\n(?=\s*hmr_)/).map(decodeRecoveryKey)
 
 export interface RestoredSecrets {

@@ -2,21 +2,22 @@
  * The second half of a rotation: encrypts all secrets with the present key. If the voter that began it fails, the
  * leader finishes it.
  *
- * It does so only for a key that the admin had before the rotation began; a claimed unique key records that, since all
- * releases understand one. Finishing any other would leave no secret that a known recovery key opens.
+ * The leader finishes only rotations to a key that the admin had before the rotation began. Finishing any other would
+ * leave no secret that a known recovery key opens. Such a key is marked by claiming a unique key in the log, because
+ * all releases understand that entry.
  */
 import type { NodeId } from '@hivemind/base'
 import { type Control, type Draft, presentSecretKey, rotationClaim, unseenKeyClaim } from '@hivemind/control'
 import { seal, unseal } from './cipher.ts'
-import type { KeyExchangeNeeds } from './key-exchange.ts'
-import type { ChangeNote } from './voter-requests.ts'
-import { draftOf, type WriteNeeds, writeAll } from './writes.ts'
+import type { KeyExchangeOptions } from './key-exchange.ts'
+import { type ChangeNote, draftOf } from '../calls/drafts.ts'
+import { type LogWriter, writeAll } from './writes.ts'
 
-export interface RotationNeeds extends WriteNeeds, Pick<KeyExchangeNeeds, 'self' | 'control' | 'keyring'> {
+export interface RotationOptions extends LogWriter, Pick<KeyExchangeOptions, 'self' | 'control' | 'keyring'> {
   readonly leader: () => NodeId | null
 }
 
-/** Time for the voter that began it, and between attempts. */
+/** How long the leader leaves a rotation to the voter that began it, and its pause between attempts. */
 const RESUME_MS = 5_000
 /** Encrypted values in one request to the leader. */
 const BATCH_CHARACTERS = 256 * 1024
@@ -25,15 +26,15 @@ type Claim = ReturnType<typeof rotationClaim>
 const isClaimed = ({ keys }: Pick<Control, 'keys'>, { key, holder }: Claim): boolean => keys.get(key)?.holder === holder
 
 export class Rotation {
-  readonly #needs: RotationNeeds
+  readonly #options: RotationOptions
   #timer: NodeJS.Timeout | null = null
   #stopped = false
 
-  constructor (needs: RotationNeeds) { this.#needs = needs }
+  constructor (options: RotationOptions) { this.#options = options }
 
   /** Look for an unfinished rotation, after each change of the state. */
   reconcile (): void {
-    const { control, self } = this.#needs
+    const { control, self } = this.#options
     const { voters, secretKeys } = control()
     if (this.#stopped || this.#timer !== null || secretKeys.size === 0 || !voters.includes(self)) return
     if (!isClaimed(control(), rotationClaim(presentSecretKey(control())))) return
@@ -46,7 +47,7 @@ export class Rotation {
   }
 
   async #resume (): Promise<void> {
-    const { control, leader, self } = this.#needs
+    const { control, leader, self } = this.#options
     const key = presentSecretKey(control())
     if (leader() === self && isClaimed(control(), rotationClaim(key)))
       await this.finish(key, { actor: 'voter', reason: 'an interrupted rotation is finished' })
@@ -56,24 +57,24 @@ export class Rotation {
 
   /** Encrypt with a key, as far as the old ones are here and the leader accepts it. */
   async finish (keyId: string, note: ChangeNote): Promise<void> {
-    const { control } = this.#needs
+    const { control } = this.#options
     const unseen = [...control().keys.keys()].flatMap(key => /^unseen-([0-9a-f]{32})$/.exec(key)?.[1] ?? [])
     const claims = [
       ...[...control().secretKeys.keys()].map(rotationClaim), ...unseen.filter(id => id !== keyId).map(unseenKeyClaim)
     ]
     for (const batch of this.#batches(keyId, note)) {
-      const results = await writeAll(this.#needs, batch)
+      const results = await writeAll(this.#options, batch)
       if (results.some(result => result.type === 'refused' && result.error.code !== 'HIVE_SECRET_CHANGED')) return
     }
     const { secretKeys } = control()
     const releases = claims
       .filter(claim => isClaimed(control(), claim))
       .map(claim => draftOf('key-released', claim, note))
-    if (secretKeys.size === 1 && secretKeys.has(keyId) && releases.length > 0) await writeAll(this.#needs, releases)
+    if (secretKeys.size === 1 && secretKeys.has(keyId) && releases.length > 0) await writeAll(this.#options, releases)
   }
 
   * #batches (id: string, note: ChangeNote): Generator<readonly Draft[], void, void> {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     const key = keyring.get(id)
     if (key === undefined) return
     let [batch, characters]: [Draft[], number] = [[], 0]

@@ -13,25 +13,19 @@ import type { ProposeResult, } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
 import { actorFor } from '../audit/actors.ts'
 import { createKey, keyId, seal, unseal } from './cipher.ts'
-import { KeyExchange, type KeyExchangeNeeds } from './key-exchange.ts'
+import { KeyExchange, type KeyExchangeOptions } from './key-exchange.ts'
 import { decodeRecoveryKey } from './keyring.ts'
-import { Rotation, type RotationNeeds } from './rotation.ts'
+import { Rotation, type RotationOptions } from './rotation.ts'
+import { type ChangeNote, draftOf } from '../calls/drafts.ts'
 import type {
-  ChangeNote,
-  SecretRead,
-  SecretReadRequest,
-  SecretRotated,
-  SecretRotateRequest,
-  SecretSetRequest,
-  SecretWriteRequest,
-  SecretWritten,
-  VoterRequests
+  SecretRead, SecretReadRequest, SecretRotated, SecretRotateRequest, SecretSetRequest, SecretWriteRequest,
+  SecretWritten, VoterRequests
 } from './voter-requests.ts'
-import { CATCH_UP_MS, draftOf, WRITE_MS, writeAll } from './writes.ts'
+import { CATCH_UP_MS, WRITE_MS, writeAll } from './writes.ts'
 
-export type SecretsNeeds = KeyExchangeNeeds & RotationNeeds
+export type SecretsOptions = KeyExchangeOptions & RotationOptions
 
-/** Writes of others may come first. */
+/** Attempts of a write that conflicts with concurrent writes. */
 const TRIES_MAX = 5
 
 type ShownKey = Pick<SecretWritten, 'recoveryKey' | 'isNewKey'>
@@ -43,14 +37,14 @@ type Writer = 'admin' | 'role'
 interface PresentKey { readonly key: Buffer, readonly shown: ShownKey }
 
 export class Secrets implements VoterRequests {
-  readonly #needs: SecretsNeeds
+  readonly #options: SecretsOptions
   readonly keys: KeyExchange
   readonly rotation: Rotation
 
-  constructor (needs: SecretsNeeds) {
-    this.#needs = needs
-    this.keys = new KeyExchange(needs)
-    this.rotation = new Rotation(needs)
+  constructor (options: SecretsOptions) {
+    this.#options = options
+    this.keys = new KeyExchange(options)
+    this.rotation = new Rotation(options)
   }
 
   /** Set a value, who may read it, or both. */
@@ -64,11 +58,12 @@ export class Secrets implements VoterRequests {
     for (let tries = 1; ; tries++) {
       await this.#catchUp()
       check()
-      const before = this.#needs.control().secrets.get(name)
+      const before = this.#options.control().secrets.get(name)
       if (before === undefined && value === null) throw unknown(name)
       const from = before?.version ?? 0
       const bytes = value === null ? await this.#open(before as Secret) : Buffer.from(value, 'base64')
-      const present = await this.#settledKey(note, writer) // Last: only a successful answer shows a new recovery key.
+      // The key comes last, because an error after its creation would lose the new recovery key.
+      const present = await this.#settledKey(note, writer)
       if (shown === NO_KEY) shown = present.shown
       const key = keyId(present.key)
       const sealed = seal(present.key, bytes, { name, version: from + 1 })
@@ -84,7 +79,7 @@ export class Secrets implements VoterRequests {
 
   /** Use a new key, and encrypt all secrets with it. The same recovery key again continues that. */
   async rotate ({ recoveryKey, ...note }: SecretRotateRequest): Promise<SecretRotated> {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     const chosen = recoveryKey === undefined ? undefined : decodeRecoveryKey(recoveryKey)
     await this.#catchUp()
     const key = chosen === undefined ? await this.#replaceKey(note) : await this.#useChosen(chosen, note)
@@ -99,7 +94,7 @@ export class Secrets implements VoterRequests {
 
   /** The claim is written first, so that no leader sees the key without it. */
   async #useChosen (key: Buffer, note: ChangeNote): Promise<Buffer> {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     keyring.add([key])
     if (presentSecretKey(control()) === keyId(key)) return key
     const claim = rotationClaim(keyId(key))
@@ -114,7 +109,7 @@ export class Secrets implements VoterRequests {
 
   /** The first key of a new cluster, before it has secrets. @returns null when there is one already */
   async found (): Promise<{ readonly recoveryKey: string | null }> {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     const exists = control().secretKeys.size > 0 || keyring.newest !== ''
     return { recoveryKey: exists ? null : encodeRecoveryKey(await this.keys.create()) }
   }
@@ -122,17 +117,17 @@ export class Secrets implements VoterRequests {
   /** Make secrets readable again with a recovery key. @throws {HivemindError} HIVE_SECRET_RECOVERY_KEY */
   async unlock ({ recoveryKey }: { readonly recoveryKey: string }): Promise<{ readonly secrets: number }> {
     const key = decodeRecoveryKey(recoveryKey)
-    const { secretKeys, secrets } = this.#needs.control()
+    const { secretKeys, secrets } = this.#options.control()
     if (!secretKeys.has(keyId(key)))
       throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', 'the recovery key belongs to none of the secrets'))
-    this.#needs.keyring.add([key])
+    this.#options.keyring.add([key])
     await this.keys.share([keyId(key)])
     return { secrets: [...secrets.values()].filter(one => one.key === keyId(key)).length }
   }
 
   /** For this node only: the keys in use, the present one last. @throws {HivemindError} HIVE_SECRET_LOCKED */
   recoveryKeys (): readonly string[] {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     const present = presentSecretKey(control()) || keyring.oldest
     if (keyring.get(present) === undefined)
       throw locked('this voter has no recovery key: hivemind secret unlock takes it, and hivemind secret rotate makes one')
@@ -141,7 +136,7 @@ export class Secrets implements VoterRequests {
   }
 
   /** IDs of the keys that are here. */
-  async readable (): Promise<{ readonly keys: readonly string[] }> { return { keys: this.#needs.keyring.ids } }
+  async readable (): Promise<{ readonly keys: readonly string[] }> { return { keys: this.#options.keyring.ids } }
 
   /**
    * Read a secret for a role that works on a node.
@@ -149,7 +144,7 @@ export class Secrets implements VoterRequests {
    * Without a quorum the decision uses the state as it was.
    */
   async read ({ role, name, index }: SecretReadRequest, from: NodeId): Promise<SecretRead> {
-    const { control, catchUp } = this.#needs
+    const { control, catchUp } = this.#options
     await catchUp(CATCH_UP_MS)
     const state = control()
     if (state.appliedIndex < index) throw locked(`this voter has not applied entry ${index} yet`)
@@ -171,7 +166,7 @@ export class Secrets implements VoterRequests {
     { role, fence, name, value, readers, author, reason }: SecretWriteRequest,
     from: NodeId
   ): Promise<{ readonly index: number }> {
-    const { control, self } = this.#needs
+    const { control, self } = this.#options
     const check = (): void => {
       if (!name.startsWith(`${role}.`)) throw denied(`role ${role} may not write ${name}`)
       if (fenceOf(control(), role, from) !== fence) throw denied(`${from} does not hold role ${role}`)
@@ -183,7 +178,7 @@ export class Secrets implements VoterRequests {
     if (value !== null) {
       const { index, isNewKey } = await this.#set({ name, value, roles: readers, ...note }, 'role', check)
       if (isNewKey === true)
-        this.#needs.log.warn({}, 'secrets have a key now: hivemind secret rotate shows one to keep')
+        this.#options.log.warn({}, 'secrets have a key now: hivemind secret rotate shows one to keep')
       return { index }
     }
     await this.#catchUp()
@@ -197,8 +192,8 @@ export class Secrets implements VoterRequests {
 
   /** @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT: nothing can be written now */
   async #catchUp (): Promise<void> {
-    if (await this.#needs.catchUp(WRITE_MS)) return
-    const answer = await this.#needs.request({ type: 'read-index' }, WRITE_MS)
+    if (await this.#options.catchUp(WRITE_MS)) return
+    const answer = await this.#options.request({ type: 'read-index' }, WRITE_MS)
     if (answer.type === 'refused') throw new HivemindError(answer.error)
   }
 
@@ -213,7 +208,7 @@ export class Secrets implements VoterRequests {
 
   /** The key for new values. The first one, or one that replaces a lost one, is made now. */
   async #presentKey (note: ChangeNote, writer: Writer): Promise<PresentKey> {
-    const { control, keyring } = this.#needs
+    const { control, keyring } = this.#options
     const id = presentSecretKey(control())
     const kept = (): Buffer | undefined => keyring.get(id === '' ? keyring.oldest : id)
     const unreachable = kept() === undefined ? await this.keys.fetch(id === '' ? [] : [id]) : []
@@ -240,9 +235,13 @@ export class Secrets implements VoterRequests {
     return key
   }
 
-  /** Before other voters are bothered, which may be too old. @throws {HivemindError} HIVE_UPGRADE_PENDING */
+  /**
+   * Check that the log would accept a new key before it is sent to other voters, whose release may be too old for it.
+   *
+   * @throws {HivemindError} HIVE_UPGRADE_PENDING
+   */
   #checkKeyChange (note: ChangeNote): void {
-    const control = this.#needs.control()
+    const control = this.#options.control()
     const body = { key: '0'.repeat(32), from: presentSecretKey(control) }
     const error = precheck(control, draftOf('secret-key-changed', body, note))
     if (error !== null) throw new HivemindError(error)
@@ -250,7 +249,7 @@ export class Secrets implements VoterRequests {
 
   /** Write to the log that another key is used from now on. @returns the key */
   async #replaceKey (note: ChangeNote, known?: Buffer): Promise<Buffer> {
-    const { control } = this.#needs
+    const { control } = this.#options
     const from = presentSecretKey(control())
     this.#checkKeyChange(note)
     const key = known ?? await this.keys.create()
@@ -263,7 +262,7 @@ export class Secrets implements VoterRequests {
 
   /** @throws {HivemindError} HIVE_SECRET_LOCKED */
   async #open ({ id: name, version, key: id, sealed }: Secret): Promise<Buffer> {
-    const { keyring } = this.#needs
+    const { keyring } = this.#options
     if (keyring.get(id) === undefined) await this.keys.fetch([id])
     const key = keyring.get(id)
     const value = key === undefined ? null : unseal(key, sealed, { name, version })
@@ -275,7 +274,7 @@ export class Secrets implements VoterRequests {
   async #propose<Type extends keyof EntryBodies> (
     type: Type, body: EntryBodies[Type], note: ChangeNote
   ): Promise<ProposeResult> {
-    const [result] = await writeAll(this.#needs, [draftOf(type, body, note)])
+    const [result] = await writeAll(this.#options, [draftOf(type, body, note)])
     invariant(result !== undefined, 'one draft has one result')
     return result
   }

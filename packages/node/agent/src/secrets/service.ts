@@ -1,21 +1,12 @@
 /** The part of the agent that handles secrets: keeps the keys of a voter, and finds a voter for everything else. */
 import type { ErrorDetails } from '@hivemind/base'
-import { clusterStatus, isDegraded, type Kernel } from '@hivemind/kernel'
+import { clusterStatus, isDegraded } from '@hivemind/kernel'
 import { AuditLog } from '../audit/audit-log.ts'
-import type { PeerCalls, VoterAccess } from '../calls/peer-calls.ts'
-import type { Logger } from '../os/logging.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import type { VoterAccess } from '../calls/peer-calls.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import { type KeyDirectory, Keyring } from './keyring.ts'
 import { Secrets } from './secrets.ts'
 import { type AskVoter, connectVoters } from './voter-requests.ts'
-
-export interface SecretServiceNeeds {
-  readonly kernel: Kernel
-  readonly runtime: Pick<Runtime, 'request' | 'appliedIndex'>
-  readonly directory: KeyDirectory
-  readonly calls: PeerCalls
-  readonly log: Pick<Logger, 'info' | 'warn'>
-}
 
 /** Errors after which this node does not come back as the same member. */
 const REMOVED: ReadonlySet<string> = new Set(['HIVE_MEMBER_LEFT', 'HIVE_MEMBER_CUT'])
@@ -30,7 +21,7 @@ export class SecretService {
   readonly #keyring: Keyring
 
   /** @throws {HivemindError} HIVE_AGENT_KEY_OPEN, HIVE_AGENT_SETTINGS when the file of the keys cannot be used */
-  constructor ({ kernel, runtime, directory, calls, log }: SecretServiceNeeds) {
+  constructor ({ kernel, runtime, calls, log }: AgentContext, directory: KeyDirectory) {
     this.#keyring = new Keyring(directory)
     this.audit = new AuditLog(directory, log)
     const { self } = kernel
@@ -55,7 +46,11 @@ export class SecretService {
 
   recoveryKeys (): readonly string[] { return this.#secrets.recoveryKeys() }
 
-  /** Before this voter leaves the cluster. @throws {HivemindError} HIVE_SECRET_LOCKED when others lack the keys */
+  /**
+   * Give the keys to the other voters, before this voter leaves the cluster.
+   *
+   * @throws {HivemindError} HIVE_SECRET_LOCKED when others lack the keys
+   */
   async handOver (): Promise<void> { await this.#secrets.keys.leave() }
 
   /** Delete the keys of a node that is no member any more. */

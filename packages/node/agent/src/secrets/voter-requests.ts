@@ -7,9 +7,7 @@ import type { Origin } from '@hivemind/role/protocol'
 import type { AuditLog } from '../audit/audit-log.ts'
 import { askVoters, type PeerCalls } from '../calls/peer-calls.ts'
 import { errorOf } from '../errors.ts'
-
-/** What the entries of a request say. Agents of 0.1.1 name no actor. */
-export interface ChangeNote { readonly actor?: string, readonly reason: string }
+import type { ChangeNote } from '../calls/drafts.ts'
 
 /** A null value, or null roles, stay as they are. */
 export interface SecretSetRequest extends ChangeNote {
@@ -28,7 +26,7 @@ export interface SecretWritten {
   readonly version: number
   /** Only when a key is used for the first time. */
   readonly recoveryKey: string | null
-  /** With it: false for the key that `found` has shown. */
+  /** Set together with `recoveryKey`; false for the key that `hivemind init` has already shown. */
   readonly isNewKey?: boolean
 }
 
@@ -57,7 +55,7 @@ export interface SecretWriteRequest extends SecretReadRequest, Origin {
   readonly readers: readonly string[]
 }
 
-/** Each one is a call to another agent as well, named `secret-` and its name. */
+/** The requests that a voter answers. Other agents send each as a call named `secret-NAME`. */
 export interface VoterRequests {
   set (request: SecretSetRequest, from: NodeId): Promise<SecretWritten>
   rotate (request: SecretRotateRequest, from: NodeId): Promise<SecretRotated>
@@ -76,7 +74,7 @@ const CHANGES: ReadonlySet<keyof VoterRequests> = new Set(['set', 'rotate', 'fou
 /** Requests that use a value, or change who can. */
 const AUDITED: ReadonlySet<keyof VoterRequests> = new Set(['set', 'rotate', 'unlock', 'read', 'write'])
 
-export interface VoterClientNeeds {
+export interface VoterClientOptions {
   readonly audit: Pick<AuditLog, 'record'>
   readonly self: NodeId
   readonly control: () => Pick<Control, 'voters' | 'members' | 'settings' | 'epochs'>
@@ -88,7 +86,7 @@ export type AskVoter = <Name extends keyof VoterRequests> (
   name: Name, input: Parameters<VoterRequests[Name]>[0], deadlineMs: number
 ) => Promise<Awaited<ReturnType<VoterRequests[Name]>>>
 
-/** Codes with which another voter may do better. */
+/** Error codes after which the next voter is tried. */
 const ELSEWHERE: ReadonlySet<string> = new Set(['HIVE_SECRET_LOCKED', 'HIVE_SECRET_NO_VOTER', 'HIVE_BUSY'])
 
 /**
@@ -97,8 +95,8 @@ const ELSEWHERE: ReadonlySet<string> = new Set(['HIVE_SECRET_LOCKED', 'HIVE_SECR
  *
  * @returns a function that throws the error of the voter, or HIVE_SECRET_NO_VOTER when none can be reached
  */
-export function connectVoters (voter: VoterRequests, needs: VoterClientNeeds): AskVoter {
-  const { self, control, leader, calls, audit } = needs
+export function connectVoters (voter: VoterRequests, options: VoterClientOptions): AskVoter {
+  const { self, control, leader, calls, audit } = options
   const answerHere = async (name: keyof VoterRequests, input: unknown, from: NodeId): Promise<unknown> => {
     if (!control().voters.includes(self)) throw noVoter(`${self} does not vote`)
     const { role, name: secret = 'all secrets', actor: named = 'an admin' } = Object(input) as Record<string, unknown>

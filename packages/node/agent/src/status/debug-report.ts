@@ -1,4 +1,4 @@
-/** What an agent tells about itself for a bug report: what a viewer may read, and its log without free text. */
+/** An agent's part of a bug report: the status and metrics that a viewer may read, and its log without free text. */
 import type { DebugReport } from '@hivemind/api'
 import { readAgentLog } from '@hivemind/system/agent-log'
 import { debugStateOf, statusOf, type StatusSource } from './status.ts'

@@ -93,7 +93,7 @@ export interface LocalNode {
   precheck (draft: Draft): ErrorDetails | null
   /** Status of a role on this node; null when it does not run here. */
   roleStatus (name: string): LocalRoleStatus | null
-  /** Why a role that this node lost could not clean up; empty for no reason. */
+  /** Why a role that this node lost could not clean up; empty if nothing has failed. */
   roleCleanupProblem (name: string): string
   /**
    * Load the code of a role, read its definition and check its settings.

@@ -9,8 +9,9 @@ export async function exposition (source: StatusSource): Promise<string> {
   return expositionText([...ofNode(source), ...ofProcess(source), ...ofProblems(problems), ...ofRoles(roles)])
 }
 
-/** Without what roles name and report. */
-export const agentExposition = (source: StatusSource): string => expositionText([...ofNode(source), ...ofProcess(source)])
+/** The metrics of the agent alone. They contain no names or values from roles, so they can go into a bug report. */
+export const agentExposition = (source: StatusSource): string =>
+  expositionText([...ofNode(source), ...ofProcess(source)])
 
 function ofNode ({ node, tickMs }: StatusSource): readonly Family[] {
   const view = node.view()
@@ -86,13 +87,13 @@ function ofRoles (roles: ReadonlyMap<string, RoleMetrics | null>): readonly Fami
   return [
     {
       name: 'role_up', type: 'gauge', about: 'Whether a role that this node holds works, and has told its metrics.',
-      samples: all.map(([role, told]) => [{ role }, Number(told !== null)])
+      samples: all.map(([role, reported]) => [{ role }, Number(reported !== null)])
     },
     {
       name: 'role_dropped_samples', type: 'gauge', about: 'Samples of a role that exceed the limit, and are left out.',
-      samples: all.map(([role, told]) => [{ role }, told?.dropped ?? 0])
+      samples: all.map(([role, reported]) => [{ role }, reported?.dropped ?? 0])
     },
-    ...all.flatMap(([role, told]) => (told?.metrics ?? []).map(metric =>
+    ...all.flatMap(([role, reported]) => (reported?.metrics ?? []).map(metric =>
       ({ ...metric, name: `${role.replace(/^hivemind-/, '').replace(/\W/g, '_')}_${metric.name}` })))
   ]
 }

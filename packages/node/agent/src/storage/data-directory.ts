@@ -18,7 +18,7 @@ import type { KnownPeer, KnownPeers, Peer } from '@hivemind/kernel'
 import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hivemind/net'
 import type { Repair } from '@hivemind/raft'
 import { replaceFile, replaceFileSync } from '@hivemind/system'
-import { errorOf, mayPass } from '../errors.ts'
+import { errorOf, isTransient } from '../errors.ts'
 
 /** Boot numbers per process start. A million starts fit below the largest incarnation (swim/incarnation.ts). */
 const BOOT_STEP = 4_096
@@ -44,7 +44,7 @@ export class DataDirectory {
       mkdirSync(path, { recursive: true, mode: 0o700 })
     } catch (cause) {
       const { message } = cause as Error
-      const code = mayPass(cause) ? 'HIVE_AGENT_DISK' : 'HIVE_AGENT_SETTINGS'
+      const code = isTransient(cause) ? 'HIVE_AGENT_DISK' : 'HIVE_AGENT_SETTINGS'
       const error = errorOf(code, `${path} cannot be used as data directory: ${message}`)
       throw new HivemindError(error, { cause })
     }
@@ -259,7 +259,7 @@ export const SHARED_DIRECTORIES: readonly string[] = ['role-code', 'roles', 'pro
  * Close everything in the data directory to other accounts: LevelDB and Node create directories for everybody. Our own
  * files have mode 0600, so a right of the group was given on purpose, for example to read `agent.log`.
  */
-export function closeToOthers (dataDirectory: string): void {
+function closeToOthers (dataDirectory: string): void {
   for (const name of readdirSync(dataDirectory)) {
     const path = join(dataDirectory, name)
     try {

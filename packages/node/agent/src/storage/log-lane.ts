@@ -9,7 +9,7 @@ import type { Batch, Wal } from '@hivemind/wal'
 
 interface QueueItem { readonly effect: Effect | null, readonly whenDone: (() => void) | null, ready: boolean }
 
-export interface LogLaneNeeds {
+export interface LogLaneOptions {
   readonly wal: Wal
   readonly perform: (effect: Effect) => void
   readonly onPersisted: (index: Index, term: Term) => void
@@ -18,17 +18,17 @@ export interface LogLaneNeeds {
 }
 
 export class LogLane {
-  readonly #needs: LogLaneNeeds
+  readonly #options: LogLaneOptions
   readonly #queue: QueueItem[] = []
   #stopped = false
 
-  constructor (needs: LogLaneNeeds) { this.#needs = needs }
+  constructor (options: LogLaneOptions) { this.#options = options }
 
   /** @param effect - an effect whose lane is `log` */
   push (effect: Effect): void {
     if (this.#stopped) return
     if (effect.type === 'persist') return this.#persist(effect)
-    if (this.#queue.length === 0) return this.#needs.perform(effect)
+    if (this.#queue.length === 0) return this.#options.perform(effect)
     this.#queue.push({ effect, whenDone: null, ready: true })
   }
 
@@ -59,19 +59,19 @@ export class LogLane {
    * to truncate then; a snapshot will close the gap.
    */
   #isInGap ({ entries, truncateFrom }: Effect & { type: 'persist' }): boolean {
-    return entries.length === 0 && truncateFrom !== null && truncateFrom < this.#needs.wal.first()
+    return entries.length === 0 && truncateFrom !== null && truncateFrom < this.#options.wal.first()
   }
 
   #append (batch: Batch, effect: Effect | null, whenDone: (() => void) | null): void {
     const item: QueueItem = { effect, whenDone, ready: false }
     this.#queue.push(item)
-    this.#needs.wal.append(batch).then(() => {
+    this.#options.wal.append(batch).then(() => {
       item.ready = true
       this.#drain()
     }, (error: unknown) => {
       if (this.#stopped) return
       this.stop()
-      this.#needs.onFailure(error)
+      this.#options.onFailure(error)
     })
   }
 
@@ -86,8 +86,8 @@ export class LogLane {
   #done ({ effect, whenDone }: QueueItem): void {
     whenDone?.()
     if (effect === null) return
-    if (effect.type !== 'persist') return this.#needs.perform(effect)
+    if (effect.type !== 'persist') return this.#options.perform(effect)
     const last = effect.entries.at(-1)
-    if (last !== undefined) this.#needs.onPersisted(last.index, last.term)
+    if (last !== undefined) this.#options.onPersisted(last.index, last.term)
   }
 }

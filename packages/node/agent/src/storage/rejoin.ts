@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { HivemindError, LIMITS, type NodeId, nodeId } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 
-export const QUARANTINE_FILE = 'quarantine.json'
+const QUARANTINE_FILE = 'quarantine.json'
 
 /** @throws {HivemindError} HIVE_AGENT_DISK */
 export function writeQuarantine (directory: DataDirectory, { code, message }: QuarantineReason): void {

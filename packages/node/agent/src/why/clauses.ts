@@ -5,14 +5,14 @@
 import { authorOf, type Entry, type History, resourceOf } from '../history/history.ts'
 import { isDeepStrictEqual } from 'node:util'
 
-/** Among which the earlier settings of a role are looked for. */
+/** How many entries of a role are searched for its previous settings. */
 const ROLE_ENTRIES_MAX = 20
 
 /** @param object - the name of what it changes, or `it` */
 export async function clauseOf (entry: Entry, object: string, history: History): Promise<string> {
   const who = authorOf(entry).text
   const { reason, cause } = entry
-  const done = nodeClause(entry, who, object) ?? `${who} ${await deedOf(entry, object, history)}`
+  const done = nodeClause(entry, who, object) ?? `${who} ${await actionOf(entry, object, history)}`
   const by = /^(task|cron) /.test(cause) ? ` with ${cause}` : ''
   return reason === '' ? done + by : `${done}${by}: ${reason.replace(/\s+/g, ' ').replace(/[. ]+$/, '')}`
 }
@@ -43,7 +43,7 @@ function nodeClause (entry: Entry, who: string, node: string): string | null {
   }
 }
 
-async function deedOf (entry: Entry, object: string, history: History): Promise<string> {
+async function actionOf (entry: Entry, object: string, history: History): Promise<string> {
   switch (entry.type) {
     case 'resource-created': return `created ${object}`
     case 'resource-removed': return `removed ${object}`
@@ -84,7 +84,7 @@ async function roleChangeOf ({ body, index }: Entry & { type: 'role-enabled' }, 
   return `changed the role ${body.role}${noted(changed)}`
 }
 
-/** It names no fields if the log has lost what was there before. */
+/** Describe the change of a resource. The changed fields are named only if the log still has the previous version. */
 async function changeOf (
   entry: Entry & { type: 'resource-changed' }, object: string, history: History
 ): Promise<string> {
@@ -113,7 +113,9 @@ const WORD_MAX = 40
 const TEXT_MAX = 300
 /** Larger numbers are times in milliseconds, which nobody can read. */
 const TIME_MIN = 1e12
-/** Viewers can read these in the log too, but sentences get pasted into chats and tickets. */
+/**
+ * Fields whose values are left out. Viewers can read them in the log, but sentences get pasted into chats and tickets.
+ */
 const PRIVATE = /secret|password|token|hash|key|proof|credential|auth|env/i
 
 /** @returns null for what would be no help in a sentence, such as a hash or a table */

@@ -9,8 +9,8 @@ import type { DependencyGraph, Fault } from './graph.ts'
 
 const OBJECTS_MAX = 5_000
 const DEPTH_MAX = 32
-/** A warning that was there so long before the outage has not caused it. */
-const STANDING_MS = 600_000
+/** A warning that began this long before an outage is not taken for its cause. */
+const PREEXISTING_MS = 600_000
 
 /** `path` leads from the object of the question to that of the fault. */
 export type Suspect = Fault & { readonly path: readonly string[] }
@@ -27,7 +27,7 @@ interface Visit {
   /** Whether only a dependency of the type `related` leads to it. */
   readonly isRelated: boolean
   readonly below: Visit[]
-  /** The longest one. */
+  /** The longest path from the object of the question to this one. */
   path: readonly string[]
 }
 
@@ -84,7 +84,7 @@ function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Fo
   function explains ({ visit, fault: { type, severity, since = Infinity } }: Found): boolean {
     if (severity === 'critical') return true
     if (critical.length > 0 && !belowOutage.has(visit) && visit.path.length > 1) return false
-    return type === 'unreachable' || (visit.type === 'part' && since >= outageSince - STANDING_MS)
+    return type === 'unreachable' || (visit.type === 'part' && since >= outageSince - PREEXISTING_MS)
   }
 
   const faulty = new Set(found.filter(explains).map(({ visit }) => visit))

@@ -7,7 +7,7 @@ import { type DependencyGraph, objectOf } from './graph.ts'
 import { type Clock, storiesFrom, storiesOf } from './stories.ts'
 import type { Subject } from './subjects.ts'
 
-/** `alike` is of one type, so that a hundred failing replicas leave room for the rest. */
+/** `alike` limits the causes of one type, so that a hundred failing replicas leave room for the rest. */
 const SHOWN_MAX = { causes: 12, alike: 3, ended: 5 } as const
 /** Dependencies whose changes are read, and changes of each. */
 const READ_MAX = { objects: 50, changes: 8 } as const
@@ -47,7 +47,10 @@ function causesOf (suspects: readonly Suspect[]): Cause[] {
     }))
 }
 
-/** The last change of what has the deepest cause, and the last one that a person made to any dependency before it. */
+/**
+ * The changes that may have led to the fault: the last change of the most likely cause, and the last change that a
+ * person made to any dependency before the fault began.
+ */
 async function leadsOf ({ suspects: [first], objects }: Diagnosis, { history, graph }: Sources): Promise<Entry[]> {
   if (first === undefined) return []
   const { since } = first
@@ -59,7 +62,8 @@ async function leadsOf ({ suspects: [first], objects }: Diagnosis, { history, gr
   const others = await Promise.all(objects.slice(1, READ_MAX.objects).map(changesOf))
   const [ordered] = others.flat().filter(entry => authorOf(entry).isPerson && entry.index > (deepest?.index ?? 0))
     .sort((one, other) => other.index - one.index)
-  // An order has no time of its own. A service that is scaled to zero has no entries either: its application has them.
+  // A fault of the type `halted` has no start time. If its object has no entries either, the order to halt is in an
+  // entry of another dependency.
   const isSuspect = since !== undefined || (first.type === 'halted' && first.path.length > 1 && deepest === undefined)
   return [isSuspect ? ordered : undefined, deepest].filter(entry => entry !== undefined)
 }

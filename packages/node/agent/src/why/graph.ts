@@ -12,7 +12,7 @@ import type { Registration } from '../monitoring/targets.ts'
 
 export interface Observations {
   readonly problems: readonly ClusterProblem[]
-  /** Null if no voter has told them. */
+  /** The nodes of each service; null if no voter has answered. */
   readonly registrations: readonly Registration[] | null
   /** Without a quorum, the names of the nodes that do not answer this one. Null while there is a quorum. */
   readonly silent: readonly string[] | null
@@ -34,8 +34,8 @@ const link = (object: string, on: string): Dependency =>
   ({ object, on, type: /^(node|role|secret)\//.test(on) ? 'shared' : 'part' })
 
 /**
- * What problems say that they depend on. The problem of a route can name only its whole application, although the route
- * needs one service of it. So what the definitions call related stays related.
+ * The dependencies that problems report in `dependsOn`. A problem may name a whole object although it needs only one
+ * part of it. So a pair that the definitions call `related` keeps that weaker type.
  */
 function reportedLinks (problems: readonly ClusterProblem[], defined: ReadonlyArray<Dependency | Halt>): Dependency[] {
   const related = new Set(
@@ -80,7 +80,7 @@ export class DependencyGraph {
     return [...this.#problems.keys(), ...this.#stated.keys(), ...wanted]
   }
 
-  /** Under which the object index has the entries about an object. */
+  /** The key under which the object index has the entries about an object. */
   keyOf (object: string): string { return (this.#resources.get(object) ?? this.#members.get(object))?.id ?? object }
 
   /** @param isAsked - whether the question is about this object itself */
@@ -120,7 +120,10 @@ export class DependencyGraph {
     ]
   }
 
-  /** Those who use a role need neither all of its secrets, nor each of its nodes while another one holds it. */
+  /**
+   * The nodes and secrets that a role depends on. An object that only uses the role depends on none of its secrets, and
+   * on its nodes only while none of them holds it.
+   */
   #ofRole (name: string, isAsked: boolean): readonly string[] {
     const control = this.#control
     const role = control.roles.get(name)

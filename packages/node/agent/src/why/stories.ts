@@ -10,10 +10,10 @@ import { clauseOf } from './clauses.ts'
 import { authorOf, type Entry, type History, isMeasurement, resourceOf } from '../history/history.ts'
 import type { Subject } from './subjects.ts'
 
-/** Besides those that are always told. */
+/** Limits the stories of an object, besides those of its `lasting` entries. */
 const STORIES_MAX = 3
 const CAUSES_MAX = 200
-/** For one object, also those of changes that turn out to belong to an earlier story. */
+/** Limits the entries that are followed for one object, including those that turn out to belong to an earlier story. */
 const FOLLOWED_MAX = 500
 const STEPS_MAX = 8
 
@@ -85,7 +85,7 @@ const namesRemoval = (entry: Entry): boolean => entry.cause.startsWith('removed 
 
 async function storyOf ({ entries, end }: Chain, history: History, clock: Clock): Promise<Story> {
   const ids = await Promise.all(entries.map(async entry => resourceOf(entry) || await history.memberOf(entry)))
-  // Of the steps that one object took in a row, the one that something else has caused matters.
+  // Of consecutive changes to one object, keep the earliest, because its cause leads to another object.
   const turns = entries.map((entry, at) => ({ entry, id: ids[at] ?? '' }))
     .filter(({ id }, at) => at === 0 || id === '' || id !== ids[at + 1])
   const told = turns.filter((_, at) => at < STEPS_MAX - 1 || at === turns.length - 1)

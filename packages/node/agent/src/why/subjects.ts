@@ -76,7 +76,7 @@ async function findResources (
   const present = [...history.node.control().resources.values()]
   const named = present.filter(one => one.name === name || one.id === name)
   const ids = [...named.map(({ id }) => id), ...naming.map(resourceOf).filter(id => id !== '')]
-  // Such as the address that a resource has. Or it is the ID of one that is gone.
+  // The text may also be a unique key of a resource, such as its address, or the ID of a removed resource.
   const others = ids.length > 0 ? [] : [...present.filter(one => hasKey(one, name)).map(({ id }) => id), name]
   const found = new Map<string, Subject>()
   for (const id of new Set([...ids, ...others])) {

@@ -2,7 +2,7 @@
 import type { Control } from '@hivemind/control'
 import t from 'tap'
 import { RecoveryKeyCheck } from '../../src/monitoring/recovery-key-findings.ts'
-import { draftOf } from '../../src/secrets/writes.ts'
+import { draftOf } from '../../src/calls/drafts.ts'
 
 const [member, key] = ['12D3KooWa' as never, '1'.repeat(32)]
 const note = { actor: 'leader', reason: '' }

@@ -3,7 +3,7 @@ import { clusterId, epoch, index, TIMES, wallMs } from '@hivemind/base'
 import type { ClusterStatus, PullFrame, PullMessage } from '@hivemind/kernel'
 import { decodePullFrame } from '@hivemind/wire'
 import t from 'tap'
-import { EntryFrames, type LogServerNeeds, serveLog, untilHeartbeatMs } from '../../src/replication/log-server.ts'
+import { EntryFrames, type LogServerOptions, serveLog, untilHeartbeatMs } from '../../src/replication/log-server.ts'
 import { append, eventEntries } from '../fixtures/disk.ts'
 import { CLUSTER, NO_CHAIN, newSource, type Source, saveState, stateAt, streamed } from '../fixtures/log-transfer.ts'
 
@@ -15,7 +15,7 @@ const asks = (over: Partial<PullMessage> = {}): PullMessage => ({
 /** Decoded frames of one transfer, which the reader ends. */
 async function * frames (
   { wal, db, waiters }: Source, message: PullMessage, gone = new AbortController(),
-  history: ReturnType<LogServerNeeds['history']> = { lineage: 0, epochs: [] }
+  history: ReturnType<LogServerOptions['history']> = { lineage: 0, epochs: [] }
 ): AsyncGenerator<PullFrame, void, void> {
   const cluster = { id: CLUSTER, name: 'lab' }
   const bearing = () => ({ cluster, leader: null, epoch: epoch(1), degraded: true }) as ClusterStatus

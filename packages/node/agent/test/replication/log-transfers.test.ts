@@ -3,7 +3,7 @@ import { index, nodeId } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
 import { decodePullFrame, encodePull, encodePullFrame } from '@hivemind/wire'
 import t from 'tap'
-import { LogTransfers, type LogTransfersNeeds } from '../../src/replication/log-transfers.ts'
+import { LogTransfers, type LogTransfersOptions } from '../../src/replication/log-transfers.ts'
 import { LogLane } from '../../src/storage/log-lane.ts'
 import { newWal, type Test } from '../fixtures/disk.ts'
 import { CLUSTER, NO_CHAIN, SOURCE, stampNow } from '../fixtures/log-transfer.ts'
@@ -33,7 +33,7 @@ async function newPulls (t: Test): Promise<{ pulls: LogTransfers, asked: string[
     }
   }
   const needs = { wal, lane, net: () => net, stamp: () => stampNow, feed: () => {} }
-  return { pulls: new LogTransfers(needs as unknown as LogTransfersNeeds), asked, ask }
+  return { pulls: new LogTransfers(needs as unknown as LogTransfersOptions), asked, ask }
 }
 
 t.test('a transfer that was cancelled first never starts', async t => {
@@ -61,7 +61,7 @@ async function newServer (t: Test, more: object): Promise<LogTransfers> {
     wal: await newWal(t), log: { debug: () => {} }, identity: { id: 'self' }, appliedIndex: { value: 5_000 },
     clusterStatus: () => ({ cluster: { id: CLUSTER } }), history: () => ({ lineage: 0, epochs: [] }), ...more
   }
-  return new LogTransfers(needs as unknown as LogTransfersNeeds)
+  return new LogTransfers(needs as unknown as LogTransfersOptions)
 }
 
 async function answers (server: LogTransfers, from: string, frame: Uint8Array): Promise<readonly unknown[]> {

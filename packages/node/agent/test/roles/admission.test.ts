@@ -3,12 +3,12 @@ import { setImmediate as settled } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import { ADMISSION, type Admission, roleErrorOf } from '@hivemind/role/protocol'
 import t from 'tap'
-import { type AdmissionNeeds, AdmissionTrial, askAdmission } from '../../src/roles/rolling-update.ts'
+import { type AdmissionOptions, AdmissionTrial, askAdmission } from '../../src/roles/rolling-update.ts'
 
 type Said = Admission['state'] | 'HIVE_ROLE_ELSEWHERE' | 'HIVE_ROLE_ASK' | 'nonsense'
 
 /** A role that runs on one node for each of the answers. */
-const cluster = (said: readonly Said[], performs: readonly string[] = [ADMISSION.capability]): AdmissionNeeds => ({
+const cluster = (said: readonly Said[], performs: readonly string[] = [ADMISSION.capability]): AdmissionOptions => ({
   self: { name: 'a' }, offered: () => [{ service: 'shop', port: 80 }],
   control: () => ({
     roles: new Map([['gate', { id: 'gate', holders: 0, members: [], performs }]]), failures: new Map(),

@@ -4,7 +4,7 @@ import { index, nodeId } from '@hivemind/base'
 import { type Control, type Draft, precheck } from '@hivemind/control'
 import t from 'tap'
 import { Keyring } from '../../src/secrets/keyring.ts'
-import { Secrets, type SecretsNeeds } from '../../src/secrets/secrets.ts'
+import { Secrets, type SecretsOptions } from '../../src/secrets/secrets.ts'
 import { applied } from '../http/fixtures/applied.ts'
 
 t.test('all of the first writes succeed, with one key', async t => {
@@ -21,7 +21,7 @@ t.test('all of the first writes succeed, with one key', async t => {
     else secrets.set(name, { ...draft.body as object, id: name, version: 1 })
     return { type: 'applied' }
   }
-  const needs: Partial<SecretsNeeds> = {
+  const needs: Partial<SecretsOptions> = {
     self, control: () => control, catchUp: async () => true, calls: { handle () {} } as never,
     keyring: new Keyring({ file: name => `${folder}/${name}`, writeFile () {} }),
     async request (request) {
@@ -29,7 +29,7 @@ t.test('all of the first writes succeed, with one key', async t => {
       return { type: 'proposed', results: request.type === 'propose' ? request.drafts.map(write) : [] } as never
     }
   }
-  const voter = new Secrets(needs as SecretsNeeds)
+  const voter = new Secrets(needs as SecretsOptions)
   const written = await Promise.all(['a', 'b', 'c'].map(async name =>
     await voter.set({ name, value: 'eA==', roles: [], reason: '' })))
   t.same([secrets.size, secretKeys.size, written.filter(({ recoveryKey }) => recoveryKey !== null).length], [3, 1, 1])

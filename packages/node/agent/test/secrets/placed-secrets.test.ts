@@ -4,7 +4,7 @@ import { type NodeId, nodeId } from '@hivemind/base'
 import t from 'tap'
 import { RoleSecrets } from '../../src/roles/requests/role-secrets.ts'
 import { keyId, seal } from '../../src/secrets/cipher.ts'
-import { Secrets, type SecretsNeeds } from '../../src/secrets/secrets.ts'
+import { Secrets, type SecretsOptions } from '../../src/secrets/secrets.ts'
 import { applied } from '../http/fixtures/applied.ts'
 
 const [a, b] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
@@ -43,7 +43,7 @@ const voter = new Secrets({
   catchUp: async () => true,
   calls: { handle () {} },
   keyring: { get: () => key }
-} as never as SecretsNeeds)
+} as never as SecretsOptions)
 const read = async (name: string, from: NodeId, role = 'host') => await voter.read({ role, name, index: 0 }, from)
 
 t.test('a voter gives it to the node of the guest, and to no other node or role', async t => {

@@ -2,7 +2,7 @@
 import { index, nodeId, wallMs } from '@hivemind/base'
 import type { Request } from '@hivemind/kernel'
 import t from 'tap'
-import { Secrets, type SecretsNeeds } from '../../src/secrets/secrets.ts'
+import { Secrets, type SecretsOptions } from '../../src/secrets/secrets.ts'
 import { applied } from '../http/fixtures/applied.ts'
 
 const [holder, other] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
@@ -16,14 +16,14 @@ const control = { ...state, secrets: new Map([...state.secrets, [secret.id, secr
 
 t.test('a voter checks the name and the holder before it writes', async t => {
   const requests: Request[] = []
-  const needs: Partial<SecretsNeeds> = {
+  const needs: Partial<SecretsOptions> = {
     self: holder, control: () => control as never, catchUp: async () => true, calls: { handle () {} } as never,
     request: async request => {
       requests.push(request)
       return { type: 'proposed', results: [{ type: 'applied', index: index(9), term: 1, epoch: 1, txid: '' }] } as never
     }
   }
-  const secrets = new Secrets(needs as SecretsNeeds)
+  const secrets = new Secrets(needs as SecretsOptions)
   const request = { role: 'lead', fence: 2, name: 'lead.key', value: null, readers: [], index: 0 }
   for (const value of [null, 'eA==']) {
     await t.rejects(secrets.write({ ...request, value, name: 'token' }, holder), { code: 'HIVE_SECRET_DENIED' })

@@ -6,7 +6,7 @@ import { chmodSync, lstatSync, unlinkSync } from 'node:fs'
 import { connect, type Server } from 'node:net'
 import { errorOf } from '@hivemind/api'
 import { EXIT, HivemindError, type HostPort, withPort } from '@hivemind/base'
-import { mayPass } from '../../errors.ts'
+import { isTransient } from '../../errors.ts'
 
 /** Longest path of a unix socket: `sun_path` of Linux without its final zero. unix(7). */
 const PATH_BYTES_MAX = 107
@@ -82,7 +82,7 @@ function startListening (server: Server, listen: () => void, where: string): Pro
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const onError = (cause: Error): void => {
     const error = listenError(`cannot listen on ${where}: ${cause.message}`, undefined, cause)
-    reject(mayPass(cause) ? new HivemindError({ ...error.details, exit: EXIT.failure }, { cause }) : error)
+    reject(isTransient(cause) ? new HivemindError({ ...error.details, exit: EXIT.failure }, { cause }) : error)
   }
   server.once('error', onError)
   server.once('listening', () => {

@@ -19,7 +19,7 @@ const OTHERS_ASKED_MAX = 8
 const TRANSFER_MS = 600_000
 const PROGRESS_MS = 500
 
-export interface CodeTransferNeeds {
+export interface CodeTransferOptions {
   readonly self: NodeId
   readonly store: ArchiveStore
   readonly control: () => Pick<Control, 'voters' | 'members'>
@@ -29,19 +29,19 @@ export interface CodeTransferNeeds {
   readonly stopped: AbortSignal
 }
 
-/** What a voter has of an archive. */
+/** The progress of one voter in fetching an archive. */
 export interface Copy { readonly member: NodeId, received: number, problem: string }
 
 export const codeError = (message: string): HivemindError => new HivemindError(roleErrorOf('HIVE_ROLE_CODE', message))
 export const shortHash = (sha256: string): string => sha256.slice(0, 12)
 
 export class CodeTransfer {
-  readonly #needs: CodeTransferNeeds
+  readonly #options: CodeTransferOptions
   readonly #fetching = new Map<string, Promise<void>>()
   #sent = 0
 
-  constructor (needs: CodeTransferNeeds) {
-    this.#needs = needs
+  constructor (options: CodeTransferOptions) {
+    this.#options = options
   }
 
   /**
@@ -51,7 +51,7 @@ export class CodeTransfer {
    * @throws {HivemindError} HIVE_ROLE_CODE when no node can send it
    */
   async fetch (sha256: string, first?: NodeId): Promise<void> {
-    if (this.#needs.store.bytesOf(sha256) > 0) return
+    if (this.#options.store.bytesOf(sha256) > 0) return
     const fetching = this.#fetching.get(sha256) ?? this.#fetchFromAny(sha256, first)
     this.#fetching.set(sha256, fetching)
     await fetching.finally(() => this.#fetching.delete(sha256))
@@ -61,8 +61,8 @@ export class CodeTransfer {
     await fetchFromAny(this.#sources(first), {
       fetchFrom: async member => await this.#fetchFrom(member, sha256),
       describeFailure: (member, error) => {
-        if (this.#needs.stopped.aborted) throw error
-        const { name = member } = this.#needs.control().members.get(member) ?? {}
+        if (this.#options.stopped.aborted) throw error
+        const { name = member } = this.#options.control().members.get(member) ?? {}
         return `${name}: ${error.message}`
       },
       giveUp: failures =>
@@ -72,15 +72,15 @@ export class CodeTransfer {
 
   /** Voters have every archive that is needed. Random order spreads the load. */
   #sources (first?: NodeId): readonly NodeId[] {
-    const { voters, members } = this.#needs.control()
+    const { voters, members } = this.#options.control()
     const others = shuffled([...members.keys()].filter(id => !voters.includes(id))).slice(0, OTHERS_ASKED_MAX)
     const all = new Set([...first === undefined ? [] : [first], ...shuffled(voters), ...others])
-    all.delete(this.#needs.self)
+    all.delete(this.#options.self)
     return [...all]
   }
 
   async #fetchFrom (member: NodeId, sha256: string): Promise<void> {
-    const { store, calls, stopped } = this.#needs
+    const { store, calls, stopped } = this.#options
     const signal = AbortSignal.any([stopped, AbortSignal.timeout(TRANSFER_MS)])
     const from = store.received(sha256)
     let [at, total] = [from, 0]
@@ -99,7 +99,7 @@ export class CodeTransfer {
 
   /** Answer `role-code-read`: the size of an archive, and its bytes. */
   async * send (...[input]: Parameters<CallHandler>): ReturnType<CallHandler> {
-    const { store } = this.#needs
+    const { store } = this.#options
     const { sha256, from } = requestOf(input)
     const total = store.bytesOf(sha256)
     if (total === 0) throw codeError('it does not have it')
@@ -114,7 +114,7 @@ export class CodeTransfer {
 
   /** Answer `role-code-keep`: fetch an archive from the caller, or from another node, and report the progress. */
   async * keep (...[input, member]: Parameters<CallHandler>): ReturnType<CallHandler> {
-    const { store, reserve } = this.#needs
+    const { store, reserve } = this.#options
     const { sha256, bytes } = requestOf(input)
     if (store.bytesOf(sha256) === 0) reserve(sha256, bytes)
     const fetched = this.fetch(sha256, member).then(() => true)
@@ -124,7 +124,7 @@ export class CodeTransfer {
 
   /** Have a node keep a copy. `copy` follows the progress. Never rejects. */
   async sendTo (copy: Copy, sha256: string): Promise<void> {
-    const { store, calls, stopped } = this.#needs
+    const { store, calls, stopped } = this.#options
     const bytes = store.bytesOf(sha256)
     copy.problem = ''
     try {

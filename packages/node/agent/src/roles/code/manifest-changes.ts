@@ -1,6 +1,7 @@
 /**
- * The log has the manifest with which a role was enabled, and its code may have a later one. After an upgrade that is
- * so for shipped roles, until `hivemind upgrade finish`: it is not automatic, since it ends the way back. Pure.
+ * Compares the manifest with which a role was enabled, which is in the log, with the manifest of its installed code.
+ * For shipped roles they differ after an upgrade, until `hivemind upgrade finish`. That step is manual, because it
+ * rules out a downgrade. Pure.
  */
 import { canonical, type ErrorDetails } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
@@ -27,7 +28,10 @@ function laterFields ({ roles, kinds }: Tables, kind: string): readonly string[]
     .map(({ name }) => name.replace(/\W.*/, '')).filter(name => !Object.hasOwn(logged, name))
 }
 
-/** The log would only say that it does not know a field. Any other error is returned as it is. */
+/**
+ * Turn the error about an unknown field into HIVE_UPGRADE_PENDING, if this release has added the field. Other errors
+ * are returned unchanged.
+ */
 export function explainError (control: Tables, entry: Entry, error: ErrorDetails): ErrorDetails {
   if (error.code !== 'HIVE_RESOURCE_DEFINITION') return error
   const written = entry.type === 'role-wrote' ? (entry.body as EntryBodies['role-wrote']).fact : entry
@@ -39,7 +43,7 @@ export function explainError (control: Tables, entry: Entry, error: ErrorDetails
     'when every node is upgraded, run: hivemind upgrade finish')
 }
 
-/** The same for all entries of a request. */
+/** Apply `explainError` to each refused entry of a request. */
 export function explainErrors (control: Tables, request: Request, answer: Answer): Answer {
   if (request.type !== 'propose' || answer.type !== 'proposed') return answer
   const results = answer.results.map((result, at) => {

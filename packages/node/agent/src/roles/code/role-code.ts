@@ -17,7 +17,7 @@ import { CODE_DIRECTORY } from '../../processes/account.ts'
 import { ArchiveStore } from './archive-store.ts'
 import { CodeTransfer, type Copy, codeError, shortHash } from './code-transfer.ts'
 
-export interface RoleCodeNeeds {
+export interface RoleCodeOptions {
   readonly self: NodeId
   readonly dataDirectory: string
   readonly control: () => Pick<Control, 'roles' | 'voters' | 'members' | 'resources' | 'children'>
@@ -37,7 +37,7 @@ const CHECK_MS = 60_000
 const RETRY_MS = 5_000
 
 export class RoleCode {
-  readonly #needs: RoleCodeNeeds
+  readonly #options: RoleCodeOptions
   readonly #store: ArchiveStore
   readonly #transfer: CodeTransfer
   readonly #stopping = new AbortController()
@@ -48,9 +48,9 @@ export class RoleCode {
   #needed = ''
   #checkAt = 0
 
-  constructor (needs: RoleCodeNeeds) {
-    this.#needs = needs
-    const { self, control, calls, dataDirectory } = needs
+  constructor (options: RoleCodeOptions) {
+    this.#options = options
+    const { self, control, calls, dataDirectory } = options
     this.#store = new ArchiveStore(join(dataDirectory, CODE_DIRECTORY))
     this.#transfer = new CodeTransfer({
       self, control, calls, store: this.#store, stopped: this.#stopping.signal,
@@ -91,14 +91,14 @@ export class RoleCode {
       await Promise.race([this.#transfer.fetch(sha256).catch(() => {}), delay(timeoutMs, undefined, { ref: false })])
     const bytes = this.#store.bytesOf(sha256)
     if (bytes === 0) throw codeError(`this node does not have the archive ${shortHash(sha256)}; send it first`)
-    const { voters } = this.#needs.control()
+    const { voters } = this.#options.control()
     const held = this.#copies.get(sha256) ?? new Map<NodeId, { readonly copy: Copy, readonly done: Promise<void> }>()
     this.#copies.set(sha256, held)
     for (const member of voters) {
       const before = held.get(member)
       if (before !== undefined && before.copy.problem === '') continue
-      const copy: Copy = { member, received: member === this.#needs.self ? bytes : 0, problem: '' }
-      const done = member === this.#needs.self ? Promise.resolve() : this.#transfer.sendTo(copy, sha256)
+      const copy: Copy = { member, received: member === this.#options.self ? bytes : 0, problem: '' }
+      const done = member === this.#options.self ? Promise.resolve() : this.#transfer.sendTo(copy, sha256)
       held.set(member, { copy, done })
     }
     const copies = voters.flatMap(member => held.get(member)?.copy ?? [])
@@ -119,14 +119,14 @@ export class RoleCode {
       throw codeError(`the archive ${shortHash(at)} cannot be unpacked: ${error.message}`)
     })
     if (path !== null) return path
-    this.#needs.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
+    this.#options.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
     await this.#transfer.fetch(at)
     return await this.#store.unpacked(at) ?? this.#store.codeOf(at)
   }
 
   /** Fetch what is missing, and delete what has not been needed for a while. */
   reconcile (): void {
-    const { self, control } = this.#needs
+    const { self, control } = this.#options
     const state = control()
     const isNeeded = (role: Role): boolean => state.voters.includes(self) || runsOn(state, role, self)
     const needed = [...state.roles.values()].filter(isNeeded).flatMap(archivesOf)
@@ -141,7 +141,7 @@ export class RoleCode {
   }
 
   async #fetch (sha256: string): Promise<void> {
-    const { log } = this.#needs
+    const { log } = this.#options
     try {
       await this.#transfer.fetch(sha256)
       log.info({ archive: sha256 }, 'fetched the code of a role')
@@ -158,17 +158,17 @@ export class RoleCode {
       this.#unneededSince.set(sha256, since)
       if (now - since < UNNEEDED_MS) continue
       this.#store.remove(sha256)
-      this.#needs.log.info({ archive: sha256 }, 'deleted the code of a role, since nothing needs it any more')
+      this.#options.log.info({ archive: sha256 }, 'deleted the code of a role, since nothing needs it any more')
     }
   }
 
   /** Archives that neither a role nor a process of this node needs. */
   #unneeded (): readonly string[] {
-    const control = this.#needs.control()
+    const control = this.#options.control()
     const stored = this.#store.list().map(({ sha256 }) => sha256)
     if (stored.length === 0) return []
     const needed = neededArchives(control)
-    const commands = JSON.stringify(processesOf(control, this.#needs.self).map(({ definition }) => definition))
+    const commands = JSON.stringify(processesOf(control, this.#options.self).map(({ definition }) => definition))
     return stored.filter(sha256 => !needed.has(sha256) && !commands.includes(sha256))
   }
 

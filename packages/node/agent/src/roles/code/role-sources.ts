@@ -10,59 +10,6 @@ import { type Account, accountFor } from '../../processes/account.ts'
 import type { RoleCode } from './role-code.ts'
 import { openPlaces } from '@hivemind/api/open-permissions'
 
-export interface RoleSourcesNeeds {
-  readonly dataDirectory: string
-  /** The program that role processes run. */
-  readonly main: string
-  readonly code: Pick<RoleCode, 'locate'>
-}
-
-export class RoleSources {
-  readonly #needs: RoleSourcesNeeds
-
-  constructor (needs: RoleSourcesNeeds) { this.#needs = needs }
-
-  /** The code of a role that runs as the agent and is not in an archive; null for others, which `prepare` finds. */
-  readonly locate = ({ source, user }: Sourced): string | null =>
-    source.type === 'archive' || user !== undefined ? null : this.#find(source)
-
-  /**
-   * Find the code of a role and its account.
-   *
-   * @param directory - the working directory of its process
-   * @throws {HivemindError} HIVE_ROLE_CODE, HIVE_ROLE_USER
-   */
-  async prepare ({ source, user }: Sourced, directory: string): Promise<Launch> {
-    const { code, dataDirectory, main } = this.#needs
-    const path = source.type === 'archive' ? await code.locate(source) : this.#find(source)
-    if (user === undefined) return { path, account: null }
-    // Every account can read unpacked archives.
-    const reads = [process.execPath, main, ...source.type === 'archive' ? [] : [path]]
-    return { path, account: await accountFor(user, { what: 'a role', dataDirectory, directory, reads }) }
-  }
-
-  /** Find a package: first beside the roles' directories, then among the agent's own packages. */
-  #find ({ type, at }: RoleSource): string {
-    if (type === 'path') return at
-    // A plain word means a role that ships with the agent: `dns` is @hivemind/role-dns, not a module of Node.
-    const names = /^[a-z][a-z0-9-]*$/.test(at)
-      ? [shippedRoleAt({ type, at })?.module ?? `@hivemind/role-${at}`, at]
-      : [at]
-    for (const name of names) {
-      for (const from of [join(this.#needs.dataDirectory, 'roles', 'package.json'), import.meta.url]) {
-        try {
-          const found = createRequire(from).resolve(name)
-          if (isAbsolute(found)) return found
-        } catch { /* Try the next place. */ }
-      }
-    }
-    return at
-  }
-}
-
-/** An operator may create a missing account, and a node with the code may return, so they are looked for again. */
-const RETRY_MS = 10_000
-
 /** The part of a role that says what to start. */
 export interface Sourced {
   readonly source: RoleSource
@@ -78,7 +25,60 @@ export interface Launch {
   readonly account: Account | null
 }
 
-export interface LaunchPreparationNeeds {
+export class RoleSources {
+  readonly #dataDirectory: string
+  readonly #main: string
+  readonly #code: RoleCode
+
+  /** @param main - the program that role processes run */
+  constructor (dataDirectory: string, main: string, code: RoleCode) {
+    this.#dataDirectory = dataDirectory
+    this.#main = main
+    this.#code = code
+  }
+
+  /** The code of a role that runs as the agent and is not in an archive; null for others, which `prepare` finds. */
+  readonly locate = ({ source, user }: Sourced): string | null =>
+    source.type === 'archive' || user !== undefined ? null : this.#find(source)
+
+  /**
+   * Find the code of a role and its account.
+   *
+   * @param directory - the working directory of its process
+   * @throws {HivemindError} HIVE_ROLE_CODE, HIVE_ROLE_USER
+   */
+  async prepare ({ source, user }: Sourced, directory: string): Promise<Launch> {
+    const dataDirectory = this.#dataDirectory
+    const path = source.type === 'archive' ? await this.#code.locate(source) : this.#find(source)
+    if (user === undefined) return { path, account: null }
+    // Every account can read unpacked archives.
+    const reads = [process.execPath, this.#main, ...source.type === 'archive' ? [] : [path]]
+    return { path, account: await accountFor(user, { what: 'a role', dataDirectory, directory, reads }) }
+  }
+
+  /** Find a package: first beside the roles' directories, then among the agent's own packages. */
+  #find ({ type, at }: RoleSource): string {
+    if (type === 'path') return at
+    // A plain word is first tried as a shipped role, because Node has built-in modules with some of the same names.
+    const names = /^[a-z][a-z0-9-]*$/.test(at)
+      ? [shippedRoleAt({ type, at })?.module ?? `@hivemind/role-${at}`, at]
+      : [at]
+    for (const name of names) {
+      for (const from of [join(this.#dataDirectory, 'roles', 'package.json'), import.meta.url]) {
+        try {
+          const found = createRequire(from).resolve(name)
+          if (isAbsolute(found)) return found
+        } catch { /* Try the next place. */ }
+      }
+    }
+    return at
+  }
+}
+
+/** An operator may create a missing account, and a node with the code may return, so they are looked for again. */
+const RETRY_MS = 10_000
+
+export interface LaunchPreparationOptions {
   /** Find the code of a role that needs no preparation; null for others. */
   readonly locate: (role: Sourced) => string | null
   /** Fetch the code, find the account, and prepare the node for it. @throws {HivemindError} HIVE_ROLE_* */
@@ -88,40 +88,44 @@ export interface LaunchPreparationNeeds {
   readonly warn: (message: string) => void
 }
 
+/** Looks up the launch of one supervised role in the background, and retries after a failure. */
 export class LaunchPreparation {
-  readonly #needs: LaunchPreparationNeeds
-  /** User and source of the present or last look. */
+  readonly #options: LaunchPreparationOptions
+  /** The user and source of the current or last lookup. */
   #key = ''
   #found: Launch | null = null
   #problem = ''
   #timer: NodeJS.Timeout | null = null
 
-  constructor (needs: LaunchPreparationNeeds) { this.#needs = needs }
+  constructor (options: LaunchPreparationOptions) { this.#options = options }
 
   /** Why the role cannot run here; empty when there is no known reason. */
   get problem (): string { return this.#problem }
 
   /**
-   * Take what one process needs. The next process needs another look, since the account may have changed.
+   * Take the code and account for one process. Each process needs a new lookup, since the account may have changed.
    *
    * @returns undefined while it is unknown or missing
    */
   take ({ user, source }: Sourced): Launch | undefined {
     const role = { source, user }
-    const path = this.#needs.locate(role)
+    const path = this.#options.locate(role)
     if (path !== null) return this.#checked({ path, account: null })
     const key = JSON.stringify(role)
-    if (this.#key !== key) void this.#look(key, role)
+    if (this.#key !== key) void this.#lookUp(key, role)
     const found = this.#found
     if (found === null) return undefined
     this.reset()
     return this.#checked(found)
   }
 
-  /** An upgrade must not stop a role, so open permissions are refused only when it is enabled. */
+  /**
+   * Warn if other accounts can change the role's code. That is refused only when a role is enabled, because an upgrade
+   * must not stop a running role.
+   */
   #checked (launch: Launch): Launch {
     for (const { path, remedy } of openPlaces(launch.path, launch.account?.uid))
-      this.#needs.warn(`other accounts can change ${path}, and so replace the code of the role; run: ${remedy}`)
+      this.#options.warn(`other accounts can change ${path}, and so replace the code of the role; run: ${remedy}`)
     return launch
   }
 
@@ -133,21 +137,21 @@ export class LaunchPreparation {
     this.#problem = ''
   }
 
-  async #look (key: string, role: Sourced): Promise<void> {
+  async #lookUp (key: string, role: Sourced): Promise<void> {
     const before = this.#problem
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#key = key
     this.#found = null
-    const found = await this.#needs.prepare(role).catch((error: Error) => error)
+    const found = await this.#options.prepare(role).catch((error: Error) => error)
     if (this.#key !== key) return
     if (found instanceof Error) {
       this.#problem = `${(found as { readonly code?: string }).code ?? found.name}: ${found.message}`
-      if (this.#problem !== before) this.#needs.warn(this.#problem)
-      this.#timer = setTimeout(() => { this.#key = ''; this.#needs.changed() }, RETRY_MS).unref()
+      if (this.#problem !== before) this.#options.warn(this.#problem)
+      this.#timer = setTimeout(() => { this.#key = ''; this.#options.changed() }, RETRY_MS).unref()
     } else {
       this.#problem = ''
       this.#found = found
-      this.#needs.changed()
+      this.#options.changed()
     }
   }
 }

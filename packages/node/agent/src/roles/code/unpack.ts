@@ -30,7 +30,7 @@ export async function unpack (file: string, directory: string): Promise<void> {
   await settleModes(await realpath(directory))
 }
 
-/** Not with the option `recursive`, with which Node may follow links to directories. */
+/** This avoids the option `recursive`, with which Node may follow links to directories. */
 async function * entriesBelow (directory: string): AsyncGenerator<Dirent> {
   for (const entry of await readdir(directory, { withFileTypes: true })) {
     yield entry

@@ -36,7 +36,7 @@ export class CleanupRecords {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     for (const name of readdirSync(directory)) {
       const worked = readWorked(join(directory, name))
-      if (worked?.role.id === name) this.#worked.set(name, worked) // Not a file that was never renamed.
+      if (worked?.role.id === name) this.#worked.set(name, worked) // Skips temporary files.
     }
   }
 
@@ -48,7 +48,7 @@ export class CleanupRecords {
     return [...this.#worked.keys()].filter(name => (this.#failures.get(name)?.retryMs ?? 0) <= now)
   }
 
-  /** Why a role could not clean up the last time; empty for no reason. */
+  /** Why a role could not clean up the last time; empty if nothing has failed. */
   problemOf (role: string): string { return this.#failures.get(role)?.problem ?? '' }
 
   /** The role begins to work. */

@@ -39,7 +39,7 @@ export function loadProgram (home: string): ProgramState | null {
   } catch { return null }
 }
 
-/** Its name as a process, and that of its directory. Processes of the log have other ones, without a dot. */
+/** The name of a program's process and directory. The dot keeps it apart from the IDs of processes in the log. */
 export const programId = ({ role, name }: Pick<ProgramState, 'role' | 'name'>): string => `${role}.${name}`
 
 /** Whether an earlier agent has started programs of roles. */

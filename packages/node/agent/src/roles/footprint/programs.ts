@@ -1,6 +1,6 @@
 /**
- * The programs that the roles of this node run, such as nginx. The agent is their parent and restarts them; the role
- * decides when each starts and stops. They end when the role is released, unless they outlive that.
+ * The programs that the roles of this node run, such as a web server. The agent is their parent and restarts them; the
+ * role decides when each starts and stops. They end when the role is released, unless they outlive that.
  */
 import { isAbsolute, join } from 'node:path'
 import { canonical, HivemindError } from '@hivemind/base'
@@ -16,7 +16,7 @@ import { ProcessSupervisor } from '../../processes/process-supervisor.ts'
 import { loadProgram, type ProgramState, programId, saveProgram, supervisedProcess } from './program-file.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
 
-export interface ProgramsNeeds {
+export interface ProgramsOptions {
   /** Name of this node. */
   readonly node: string
   readonly dataDirectory: string
@@ -35,7 +35,7 @@ interface Program {
   lastExit: string
 }
 
-/** As many as are kept of the role itself. */
+/** Lines of output that are shown of a program, as many as of the role itself. */
 const OUTPUT_LINES = 20
 const TICK_MS = 250
 /** A request to follow a program is answered after this time, even if nothing happened. */
@@ -45,17 +45,17 @@ const OFFLINE: ProcessStatus = { state: 'OFFLINE', pid: null, ports: {}, exits: 
 const processError = (message: string): HivemindError => new HivemindError(roleErrorOf('HIVE_ROLE_PROCESS', message))
 
 export class Programs {
-  readonly #needs: ProgramsNeeds
+  readonly #options: ProgramsOptions
   readonly #programs = new Map<string, Program>()
   readonly #waiting = new Set<() => void>()
   readonly #timer: NodeJS.Timeout
 
-  constructor (needs: ProgramsNeeds) {
-    this.#needs = needs
+  constructor (options: ProgramsOptions) {
+    this.#options = options
     this.#timer = setInterval(() => {
       for (const { supervisor } of this.#programs.values()) supervisor.tick()
     }, TICK_MS).unref()
-    for (const home of leftoverHomes(needs.dataDirectory)) {
+    for (const home of leftoverHomes(options.dataDirectory)) {
       const state = loadProgram(home)
       if (state === null) continue
       if (findLeftover(home) === null) removeHome(home) // Its role starts it again when it is ready for that.
@@ -147,7 +147,7 @@ export class Programs {
   }
 
   #add (state: ProgramState): void {
-    const { node, dataDirectory, directoryOf, log } = this.#needs
+    const { node, dataDirectory, directoryOf, log } = this.#options
     const id = programId(state)
     saveProgram(this.#homeOf(id), state)
     const supervisor = new ProcessSupervisor({
@@ -160,7 +160,7 @@ export class Programs {
     this.#programs.set(id, { state, supervisor, lastExit: '' })
   }
 
-  #homeOf (id: string): string { return join(homeOf(this.#needs.dataDirectory), id) }
+  #homeOf (id: string): string { return join(homeOf(this.#options.dataDirectory), id) }
 
   /** Change its desired state. Only a higher version starts or restarts it. */
   #set (program: Program, state: ProgramState): void {
@@ -178,7 +178,7 @@ export class Programs {
       program.lastExit = output === '' ? problem : `${problem}; its last output: ${output.slice(0, 500)}`
     }
     for (const look of this.#waiting) look()
-    this.#needs.changed()
+    this.#options.changed()
   }
 
   #require (id: string): Program {
@@ -225,11 +225,11 @@ export class Programs {
     removeHome(this.#homeOf(id))
   }
 
-  /** Resolves when it is so, or the time is over. */
-  async #until (isSo: () => boolean, timeoutMs = Infinity): Promise<void> {
-    if (isSo()) return
+  /** Resolves when the condition holds, or after the timeout. */
+  async #until (condition: () => boolean, timeoutMs = Infinity): Promise<void> {
+    if (condition()) return
     const { promise, resolve } = Promise.withResolvers<void>()
-    const look = (): void => { if (isSo()) resolve() }
+    const look = (): void => { if (condition()) resolve() }
     const timer = timeoutMs === Infinity ? undefined : setTimeout(resolve, timeoutMs)
     this.#waiting.add(look)
     try {
@@ -241,7 +241,7 @@ export class Programs {
   }
 }
 
-/** Whether both are to run, in the same way. */
+/** Whether a running program can stay as it is under the other state. */
 const isSame = (one: ProgramState, other: ProgramState): boolean => {
   const parts = ({ spec: { command, environment, ports }, user = '', wanted }: ProgramState): string =>
     canonical({ command, environment, ports, user, wanted })

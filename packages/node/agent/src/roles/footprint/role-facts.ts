@@ -14,7 +14,7 @@ import type { RoleCaller } from '../requests/role-requests.ts'
 
 type Facts = Readonly<Record<string, unknown>>
 
-export interface RoleFactsNeeds {
+export interface RoleFactsOptions {
   /** Where instances are saved. */
   readonly file: string
   /** Replace all facts of this node on a topic. */
@@ -38,16 +38,16 @@ interface Served {
 const keyOf = (service: string): string => `service/${service}`
 
 export class RoleFacts {
-  readonly #needs: RoleFactsNeeds
+  readonly #options: RoleFactsOptions
   /** By topic and role. */
   readonly #facts = new Map<string, Map<string, Facts>>()
   readonly #served: Map<string, Served>
   /** Whether instances of the last agent were not published yet. */
   #isRestored: boolean
 
-  constructor (needs: RoleFactsNeeds) {
-    this.#needs = needs
-    this.#served = new Map(loadServed(needs.file))
+  constructor (options: RoleFactsOptions) {
+    this.#options = options
+    this.#served = new Map(loadServed(options.file))
     this.#isRestored = this.#served.size > 0
   }
 
@@ -55,8 +55,8 @@ export class RoleFacts {
   get roles (): readonly string[] { return [...this.#served.values()].map(({ role }) => role) }
 
   /**
-   * The instances of a role that balancers should send traffic to, as soon as their programs run. One that yields only
-   * shares its name with the application that routes mean.
+   * The instances of a role that balancers should send traffic to, as soon as their programs run. An instance with
+   * `yields` is left out, because routes to that name are meant for another role's instance.
    */
   offered (role: string): ReadonlyArray<{ readonly service: string, readonly port: number }> {
     return [...this.#served].flatMap(([service, { role: owner, instance }]) => {
@@ -88,7 +88,7 @@ export class RoleFacts {
     }
     const before = this.#served.get(service)
     if (instance === null) this.#served.delete(service)
-    else this.#served.set(service, this.#judged({
+    else this.#served.set(service, this.#withHealth({
       role: role.id, revision: role.revision, instance, reason: before?.reason ?? '', since: before?.since ?? Date.now()
     }))
     this.#change()
@@ -97,7 +97,7 @@ export class RoleFacts {
   /** The state of programs may have changed, and with it which instances get traffic. */
   update (): void {
     const before = [...this.#served]
-    for (const [service, served] of before) this.#served.set(service, this.#judged(served))
+    for (const [service, served] of before) this.#served.set(service, this.#withHealth(served))
     if (this.#isRestored || before.some(([service, served]) => this.#served.get(service) !== served)) this.#change()
   }
 
@@ -123,9 +123,9 @@ export class RoleFacts {
   }
 
   /** @returns the same object when nothing changed */
-  #judged (served: Served): Served {
+  #withHealth (served: Served): Served {
     const { role, instance: { accepting, process } } = served
-    const isDown = process !== undefined && !this.#needs.isOnline(role, process)
+    const isDown = process !== undefined && !this.#options.isOnline(role, process)
     const reason = isDown ? `its process ${process} is not online` : accepting ? '' : 'it accepts no new work'
     return reason === served.reason ? served : { ...served, reason, since: Date.now() }
   }
@@ -133,7 +133,7 @@ export class RoleFacts {
   #change (): void {
     this.#isRestored = false
     this.#publishTopic(SERVICES)
-    const { file, log } = this.#needs
+    const { file, log } = this.#options
     try {
       replaceFileSync(file, JSON.stringify([...this.#served]), { durable: false })
     } catch (error) { log.warn({ file }, `cannot save the services of this node: ${String(error)}`) }
@@ -151,14 +151,14 @@ export class RoleFacts {
     for (const [role, facts] of this.#facts.get(topic) ?? []) {
       for (const [key, value] of Object.entries(facts)) {
         if (!merged.has(key)) merged.set(key, value)
-        else this.#needs.log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
+        else this.#options.log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
       }
     }
-    this.#needs.publish(topic, Object.fromEntries(merged))
+    this.#options.publish(topic, Object.fromEntries(merged))
   }
 }
 
-/** The same form as that of role `host`. */
+/** The fact of one instance, in the form that `publishedServices` of the SDK reads. */
 const factOf = ([service, { instance, reason, since }]: readonly [string, Served]): readonly [string, unknown] => {
   const { port, protocol, tags, address, standby } = instance
   return [keyOf(service), {

@@ -6,65 +6,64 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import type { Publication } from '@hivemind/feed'
 import { bootMs, isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
 import { CleanupRecords, type WorkedRole } from './cleanup-records.ts'
-import { RoleMessages, type RoleSupervisorNeeds } from '../supervision/role-messages.ts'
+import { RoleMessages, type RoleSupervisorOptions } from '../supervision/role-messages.ts'
 import { ObservationFeed } from '../../facts/observations.ts'
-import { type ProgramOutput, Programs, type ProgramsNeeds } from './programs.ts'
-import { RoleFacts, type RoleFactsNeeds } from './role-facts.ts'
+import { type ProgramOutput, Programs, type ProgramsOptions } from './programs.ts'
+import { RoleFacts } from './role-facts.ts'
 import type { RoleRequestHandler } from '../requests/role-requests.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateUpdates } from '../process/state-updates.ts'
+import type { NodeServices } from '../process/node-services.ts'
 
 const CATCH_UP_MS = 5_000
 const CATCH_UP_AGAIN_MS = 1_000
 /** A program that does not stop in time is killed so long before the lease ends. */
 const KILL_MS = 300
 
-type FootprintNeeds = Omit<ProgramsNeeds, 'changed'> & Pick<RoleFactsNeeds, 'publish'> & {
-  /** What a supervisor of a role is given. */
-  readonly supervisorNeeds: (role: string) => RoleSupervisorNeeds
-  readonly control: () => DesiredState['control']
-  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
-  readonly catchUp: (timeoutMs: number) => Promise<boolean>
-  readonly publishFacts: (facts: readonly Publication[]) => void
+interface FootprintOptions extends NodeServices, Pick<ProgramsOptions, 'node' | 'directoryOf'> {
+  /** The options of a role's supervisor, which a process that only cleans up needs as well. */
+  readonly supervisorOptions: (role: string) => RoleSupervisorOptions
 }
 
 export class RoleFootprint {
-  readonly #needs: FootprintNeeds
+  readonly #options: FootprintOptions
   readonly #programs: Programs
   readonly #facts: RoleFacts
   readonly #cleanups: CleanupRecords
   readonly #observations: ObservationFeed
-  /** After a start, the applied state may be older than what was left here. */
+  /**
+   * Whether the node has caught up since its start. Until then, the applied state may be too old to tell which roles it
+   * has lost.
+   */
   #isCurrent = false
   /** End of the last lease of each role that has one, by `bootMs`. */
   readonly #leaseEnds = new Map<string, number>()
   /** Answers to requests of roles. */
   readonly handlers: { readonly process: RoleRequestHandler, readonly serve: RoleRequestHandler }
 
-  constructor (needs: FootprintNeeds) {
-    this.#needs = needs
-    const { directoryOf, publish, log } = needs
+  constructor (options: FootprintOptions) {
+    this.#options = options
+    const { directoryOf, publish, log } = options
     this.#facts = new RoleFacts({
       file: directoryOf('.served'), publish, log, isOnline: (role, name) => this.#programs.isOnline(role, name)
     })
-    this.#programs = new Programs({ ...needs, changed: () => this.#facts.update() })
-    this.#cleanups = new CleanupRecords(needs.dataDirectory)
-    this.#observations = new ObservationFeed(needs.publishFacts)
+    this.#programs = new Programs({ ...options, changed: () => this.#facts.update() })
+    this.#cleanups = new CleanupRecords(options.dataDirectory)
+    this.#observations = new ObservationFeed(options.publishFacts)
     void this.#catchUp()
     this.handlers = { process: this.#programs.answer, serve: this.#facts.serve }
   }
 
   async #catchUp (): Promise<void> {
-    while (!await this.#needs.catchUp(CATCH_UP_MS)) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
+    while (!await this.#options.catchUp(CATCH_UP_MS)) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
     this.#isCurrent = true
   }
 
-  /** Roles that have something here, or must clean up now. Whether this node still holds them is known. */
+  /** Roles that have something here, or must clean up now. Empty until the node has caught up. */
   get roles (): readonly string[] {
     return this.#isCurrent ? [...this.#programs.roles, ...this.#facts.roles, ...this.#cleanups.due()] : []
   }
@@ -85,7 +84,7 @@ export class RoleFootprint {
 
   programOutput (role: string): readonly ProgramOutput[] { return this.#programs.outputOf(role) }
 
-  /** Why a role that this node lost could not clean up; empty for no reason. */
+  /** Why a role that this node lost could not clean up; empty if nothing has failed. */
   problemOf (role: string): string { return this.#cleanups.problemOf(role) }
 
   /** Compare with the state of a role that this node holds. */
@@ -111,15 +110,19 @@ export class RoleFootprint {
     this.observe(role, {})
   }
 
-  /** The node has lost a role, and its process has ended. @param releasedFor - why that has cleaned up last */
+  /**
+   * The node has lost a role, and its process has ended.
+   *
+   * @param releasedFor - the reason for which that process last ran `release`
+   */
   async remove (role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
-    const { supervisorNeeds, control, log } = this.#needs
+    const { supervisorOptions, control, log } = this.#options
     await this.#programs.release(role, reason, this.#leftMs(role)) // Cleaning up may take longer than the lease.
     const worked = this.#cleanups.get(role)
     const isClean = releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')
     const problem = worked === null || isClean
       ? null
-      : await cleanUp(supervisorNeeds(role), worked, reason, control()).catch(String)
+      : await cleanUp(supervisorOptions(role), worked, reason, control()).catch(String)
     this.#leaseEnds.delete(role)
     if (problem === null) return this.#cleanups.forget(role)
     this.#cleanups.fail(role, problem)
@@ -134,14 +137,14 @@ export class RoleFootprint {
   }
 }
 
-/** @returns why it could not clean up; null when it did */
+/** Start a role's code once more, only to run its `release`. @returns why that failed; null on success */
 export async function cleanUp (
-  needs: RoleSupervisorNeeds, { role, fence }: WorkedRole, reason: ReleaseReason,
+  options: RoleSupervisorOptions, { role, fence }: WorkedRole, reason: ReleaseReason,
   control: DesiredState['control']
 ): Promise<string | null> {
-  const { self, main, directory, log, topics } = needs
-  const { account, path } = await needs.prepare(role)
-  const messages = new RoleMessages(needs, new PendingCalls(), new RunningActions(() => {}))
+  const { self, main, directory, log, topics } = options
+  const { account, path } = await options.prepare(role)
+  const messages = new RoleMessages(options, new PendingCalls(), new RunningActions(() => {}))
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const process = new RoleProcess({
     role: role.id, main, directory, account, log,

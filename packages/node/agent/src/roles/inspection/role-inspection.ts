@@ -1,19 +1,19 @@
 /** Runs the code of a role without granting the role: to read its manifest, to check its settings, or as a standby. */
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { type Control, protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
+import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
   DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, type NodeNeeds, protocolProblem, roleErrorOf
 } from '@hivemind/role/protocol'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
 import { detailsOf } from '../process/pending-calls.ts'
-import type { ProposalsNeeds } from '../requests/proposals.ts'
-import { RoleProcess, type RoleProcessNeeds } from '../process/role-process.ts'
+import { RoleProcess, type RoleProcessOptions } from '../process/role-process.ts'
 import { supportsInitialConfig } from '../../compat.ts'
+import type { NodeServices } from '../process/node-services.ts'
 
-export interface RoleInspectionNeeds extends Pick<ProposalsNeeds, 'self'>, Pick<RoleProcessNeeds, 'main' | 'log'> {
-  readonly dataDirectory: string
-  readonly control: () => Readonly<Control>
+export interface RoleInspectionOptions extends NodeServices {
+  /** The program that role processes run. */
+  readonly main: string
   readonly sources: Pick<RoleSources, 'prepare'>
   /** Settings with which roles work here, by role. */
   readonly presentSettings: () => Record<string, Record<string, unknown>>
@@ -28,22 +28,25 @@ export interface RoleExamination extends RoleDescription {
   readonly undeclared: readonly string[]
 }
 
+type Hello = FromRole & { readonly type: 'hello' }
+
 const DESCRIBE_MS = 15_000
 
 export class RoleInspection {
-  readonly #needs: RoleInspectionNeeds
+  readonly #options: RoleInspectionOptions
 
-  constructor (needs: RoleInspectionNeeds) { this.#needs = needs }
+  constructor (options: RoleInspectionOptions) { this.#options = options }
 
   /** Start a process that gets no fence. */
   async start (
-    { id, source, config, user }: Role, events: Pick<RoleProcessNeeds, 'received' | 'exited' | 'drained'>
+    { id, source, config, user }: Role, events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
   ): Promise<RoleProcess> {
-    const { self, log, main } = this.#needs
+    const { self, log, main } = this.#options
     const { directory, account, path } = await this.#prepare({ source, user })
     const process = new RoleProcess({ role: id, main, directory, account, log, ...events })
     const proposed = { runsHere: false, present: {} }
-    process.send({ type: 'begin', path, self, cluster: this.#needs.control().cluster, config: { ...config }, proposed })
+    const { cluster } = this.#options.control()
+    process.send({ type: 'begin', path, self, cluster, config: { ...config }, proposed })
     return process
   }
 
@@ -63,7 +66,7 @@ export class RoleInspection {
   async #load (
     source: Role['source'], config: Readonly<Record<string, unknown>>, user: string | undefined, runsHere: boolean
   ): Promise<Hello> {
-    const { self, log, main } = this.#needs
+    const { self, log, main } = this.#options
     const { directory, account, path } = await this.#prepare({ source, user })
     const hello = await new Promise<FromRole | string>(resolve => {
       const process = new RoleProcess({
@@ -73,7 +76,7 @@ export class RoleInspection {
         exited: reason => resolve([reason, ...process.lastLines].join('; '))
       })
       setTimeout(() => process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`), DESCRIBE_MS).unref()
-      const proposed = { runsHere, present: this.#needs.presentSettings(), ...this.#enabledRoles() }
+      const proposed = { runsHere, present: this.#options.presentSettings(), ...this.#enabledRoles() }
       process.send({ type: 'begin', path, self, config: { ...config }, proposed })
     })
     if (typeof hello === 'string')
@@ -87,7 +90,7 @@ export class RoleInspection {
   }
 
   #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
-    const control = this.#needs.control()
+    const control = this.#options.control()
     const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
     return { enabled, isMixed: !supportsInitialConfig(control) }
   }
@@ -96,7 +99,7 @@ export class RoleInspection {
   async examine (
     role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
   ): Promise<RoleExamination> {
-    const runsHere = runsOn(this.#needs.control(), role, this.#needs.self.id)
+    const runsHere = runsOn(this.#options.control(), role, this.#options.self.id)
     const hello = await this.#load(role.source, role.config, role.user, runsHere)
     const found = descriptionOf(hello)
     const fits = found.name === role.id && isCompatible(found.version, role.version)
@@ -109,13 +112,11 @@ export class RoleInspection {
   }
 
   async #prepare (role: Sourced): Promise<Launch & { readonly directory: string }> {
-    const { dataDirectory, sources } = this.#needs
+    const { dataDirectory, sources } = this.#options
     const directory = join(dataDirectory, 'roles', role.user === undefined ? '.described' : `.described-${role.user}`)
     return { ...await sources.prepare(role, directory), directory }
   }
 }
-
-type Hello = FromRole & { readonly type: 'hello' }
 
 /** What is empty is left out, since members of an earlier release need the form without it. */
 export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
@@ -135,7 +136,7 @@ export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
   }
 }
 
-/** @returns why it cannot, or null */
+/** Why the code that a process has loaded cannot serve the enabled role; null if it can. */
 export function versionProblem ({ manifest, protocol }: Hello, role: Role): string | null {
   const mismatch = protocolProblem(protocol)
   if (mismatch !== null) return `HIVE_ROLE_VERSION: ${mismatch}`

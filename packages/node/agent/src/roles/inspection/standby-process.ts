@@ -8,31 +8,30 @@ import {
   CHECK_RESOURCE, type FromRole, type ResourceRow, type ResourceVerdict, type ResourceWrite, roleErrorOf
 } from '@hivemind/role/protocol'
 import { PendingCalls } from '../process/pending-calls.ts'
-import type { RoleProcess, RoleProcessNeeds } from '../process/role-process.ts'
+import type { RoleProcess, RoleProcessOptions } from '../process/role-process.ts'
 import type { RoleRequests } from '../requests/role-requests.ts'
-import { StateUpdates, type Topics } from '../process/state-updates.ts'
+import { StateUpdates } from '../process/state-updates.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { NodeServices } from '../process/node-services.ts'
 
 const IDLE_MS = 60_000
 /** For so long a process that could not load its role is not started again. */
 const FAILED_MS = 10_000
 
-export interface StandbyNeeds {
-  readonly control: () => Readonly<Control>
-  readonly topics: Topics
+export interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics'> {
   /** Answers what a standby process may request: to read a resource, or the role's events. */
   readonly requests: Pick<RoleRequests, 'answer'>
   /** Start a process that loads the code of a role. */
   readonly start: (
-    role: Role, events: Pick<RoleProcessNeeds, 'received' | 'exited' | 'drained'>
+    role: Role, events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
   ) => Promise<RoleProcess>
 }
 
 export class StandbyProcesses {
-  readonly #needs: StandbyNeeds
+  readonly #options: StandbyOptions
   readonly #processes = new Map<string, StandbyProcess>()
 
-  constructor (needs: StandbyNeeds) { this.#needs = needs }
+  constructor (options: StandbyOptions) { this.#options = options }
 
   /** @param withResources - whether its view contains resources */
   of (role: Role, withResources: boolean): Pick<StandbyProcess, 'ask'> {
@@ -40,7 +39,7 @@ export class StandbyProcesses {
     const known = this.#processes.get(key)
     if (known !== undefined) return known
     const watches = withResources ? role.watches : { ...role.watches, resources: [] }
-    const started = new StandbyProcess(role, watches, this.#needs, () => this.#processes.delete(key))
+    const started = new StandbyProcess(role, watches, this.#options, () => this.#processes.delete(key))
     this.#processes.set(key, started)
     return started
   }
@@ -51,7 +50,7 @@ export class StandbyProcesses {
 class StandbyProcess {
   readonly #role: Role
   readonly #watches: Role['watches']
-  readonly #needs: StandbyNeeds
+  readonly #options: StandbyOptions
   readonly #calls = new PendingCalls()
   readonly #updates = new StateUpdates()
   readonly #process: Promise<RoleProcess>
@@ -62,10 +61,10 @@ class StandbyProcess {
   #isLoaded = false
   #notifyDrained = (): void => {}
 
-  constructor (role: Role, watches: Role['watches'], needs: StandbyNeeds, ended: () => void) {
+  constructor (role: Role, watches: Role['watches'], options: StandbyOptions, ended: () => void) {
     this.#role = role
     this.#watches = watches
-    this.#needs = needs
+    this.#options = options
     const end = (reason: string): void => {
       if (this.#isLoaded) ended()
       else setTimeout(ended, FAILED_MS).unref()
@@ -75,7 +74,7 @@ class StandbyProcess {
       this.#calls.failAll(reason)
     }
     this.#loaded.promise.then(() => { this.#isLoaded = true }, () => {}) // Each request reports a failure.
-    this.#process = needs.start(role, {
+    this.#process = options.start(role, {
       received: message => this.#receive(message), drained: () => this.#notifyDrained(), exited: end
     })
     this.#process.catch((error: Error) => end(error.message))
@@ -87,7 +86,7 @@ class StandbyProcess {
     else if (message.type === 'answered') this.#calls.answer(message)
     else if (message.type === 'unfit') this.stop()
     else if (message.type === 'request')
-      void this.#needs.requests.answer({ role: this.#role, fence: 0 }, message)
+      void this.#options.requests.answer({ role: this.#role, fence: 0 }, message)
         .then(async reply => (await this.#process).send(reply))
   }
 
@@ -119,7 +118,7 @@ class StandbyProcess {
   }
 
   async #sendUpdates (process: RoleProcess): Promise<void> {
-    const { control, topics } = this.#needs
+    const { control, topics } = this.#options
     for (;;) {
       const rows = this.#updates.next(control(), topics, this.#watches)
       if (rows === null) return
@@ -138,7 +137,7 @@ const COMPARED_MAX = 10_000
 
 type Ask = (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number) => Promise<unknown>
 
-export interface ResourceChecksNeeds {
+export interface ResourceChecksOptions {
   readonly control: () => Readonly<Control>
   /** The role's process on this node; undefined when the role does not run here. */
   readonly present: (role: string) => { readonly ask: Ask } | undefined
@@ -149,18 +148,23 @@ export interface ResourceChecksNeeds {
 const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
   kinds.some(({ kind }) => kind === name) && proposes.resources.includes(name)
 
+/**
+ * Asks the roles that watch a kind whether they can use a resource, before it is written. If a role cannot be asked,
+ * because its first `reconcile` fails or it does not answer in time, the resource is written unchecked, and the log
+ * checks only its form.
+ */
 export class ResourceChecks {
-  readonly #needs: ResourceChecksNeeds
+  readonly #options: ResourceChecksOptions
   /** Roles, with their revision, whose code checks no resources. */
   readonly #withoutCheck = new Set<string>()
 
-  constructor (needs: ResourceChecksNeeds) { this.#needs = needs }
+  constructor (options: ResourceChecksOptions) { this.#options = options }
 
   /** @returns why a role could not use it, or the definition to write */
   async check (resource: ResourceRow, isAdmin: boolean): Promise<string | ResourceRow['definition']> {
-    const write = { isAdmin, before: this.#needs.control().resources.get(resource.id)?.definition }
+    const write = { isAdmin, before: this.#options.control().resources.get(resource.id)?.definition }
     let { definition } = resource
-    for (const role of this.#needs.control().roles.values()) {
+    for (const role of this.#options.control().roles.values()) {
       const key = `${role.id}@${role.revision}`
       if (!role.watches.resources.includes(resource.kind) || this.#withoutCheck.has(key)) continue
       const verdict = await this.#ask(role, { ...resource, definition, write }).catch(() => null)
@@ -172,7 +176,7 @@ export class ResourceChecks {
   }
 
   async #ask (role: Role, resource: ResourceRow & { readonly write: ResourceWrite }): Promise<ResourceVerdict | false> {
-    const { control, present, standby } = this.#needs
+    const { control, present, standby } = this.#options
     const end = performance.now() + CHECK_MS
     for (;;) {
       const asked = present(role.id) ?? standby.of(role, control().resources.size <= COMPARED_MAX)

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 
-export const SILENCE_LIMITS = {
+const SILENCE_LIMITS = {
   /** It sleeps, as in a deadlock or a synchronous call that does not return. */
   blockedMs: 10_000,
   /** The same before its first message, while it loads its code. */

@@ -45,6 +45,7 @@ export function stateOf (phase: Phase, isFailing: boolean, isReady: boolean): Lo
 
 type ProgressReport = FromRole & { readonly type: 'reconciled' | 'failed' | 'health' | 'report' | 'ran' }
 
+/** What a role last reported about its work on this node. */
 export class RoleProgress {
   /** Whether it is ready, as of its last `reconcile`. */
   ready = false
@@ -52,7 +53,7 @@ export class RoleProgress {
   reconciledIndex = 0
   /** What went wrong in `reconcile` or the health check; empty when they work. */
   #problem = ''
-  /** What went wrong last in things that run at times, by their place in the definition. */
+  /** The last error of each interval and schedule, by a name such as `schedules.noon`. */
   readonly #failedRuns = new Map<string, string>()
 
   /** Everything that goes wrong now, with the lines of the role's code; empty when it works. */
@@ -86,7 +87,7 @@ export class RoleProgress {
     return problem === null || isKnown ? null : `${name} failed: ${problem}`
   }
 
-  /** Another version of the role may not have them. */
+  /** Forget failed runs, because the next version of the role may not have these intervals and schedules. */
   forgetRuns (): void { this.#failedRuns.clear() }
 }
 

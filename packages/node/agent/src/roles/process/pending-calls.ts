@@ -13,7 +13,7 @@ const PENDING_CALLS_MAX = 64
 interface PendingCall {
   readonly resolve: (value: unknown) => void
   readonly reject: (error: Error) => void
-  /** What is known if no answer comes. */
+  /** Whether the call may have changed something, for the error if no answer comes. */
   readonly changed: ErrorDetails['changed']
 }
 

@@ -19,7 +19,7 @@ import { RunningTime } from '../../os/time.ts'
 import { HangDetector, threadStateOf } from './hang-detector.ts'
 import { StringDecoder } from 'node:string_decoder'
 
-export interface RoleProcessNeeds {
+export interface RoleProcessOptions {
   readonly role: string
   /** The program that role processes run. */
   readonly main: string
@@ -52,13 +52,13 @@ const MESSAGES_PER_SECOND = 2_000
 const RENEWALS_FD = 4
 
 export class RoleProcess {
-  readonly #needs: RoleProcessNeeds
+  readonly #options: RoleProcessOptions
   readonly #child: ChildProcess
   readonly #lines: NdjsonStream
   readonly #memoryMiB: number
   readonly #output: Output
   readonly #timer: NodeJS.Timeout
-  /** Its silence is measured when health is checked. */
+  /** Measures the silence of the process, without the pauses of the agent itself. */
   readonly #time = new RunningTime(ROLE_TIMES.pingMs)
   readonly #hangs = new HangDetector()
   readonly #renewals: Writable
@@ -80,9 +80,9 @@ export class RoleProcess {
   /** When a renewal last came after the end of the lease. */
   #lateRenewalMs = -Infinity
 
-  constructor (needs: RoleProcessNeeds) {
-    this.#needs = needs
-    const { role, main, directory, account, log, limits = DEFAULT_LIMITS } = needs
+  constructor (options: RoleProcessOptions) {
+    this.#options = options
+    const { role, main, directory, account, log, limits = DEFAULT_LIMITS } = options
     this.#memoryMiB = limits.memoryMiB
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     const conditions = process.execArgv.filter(word => word.startsWith('--conditions'))
@@ -110,7 +110,7 @@ export class RoleProcess {
     this.#output.read('stdout', this.#child.stdout as Readable)
     this.#output.read('stderr', this.#child.stderr as Readable)
     const stream = this.#child.stdio[3] as unknown as Duplex
-    stream.on('drain', () => needs.drained?.())
+    stream.on('drain', () => options.drained?.())
     this.#lines = new NdjsonStream({
       stream,
       lineMax: ROLE_LINE_MAX,
@@ -132,7 +132,7 @@ export class RoleProcess {
 
   send (message: FromAgent): void {
     const isServed = (message.type === 'answer' || message.type === 'reply') && message.refusal === null
-    if (isServed) this.#messages-- // That work goes no faster than the agent does it.
+    if (isServed) this.#messages-- // The agent paces served requests, so they do not count as a flood.
     this.#lines.write(message)
   }
 
@@ -145,7 +145,7 @@ export class RoleProcess {
     this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs, renewals: RENEWALS_FD })
   }
 
-  /** Why it had to stop its work last. */
+  /** The reason of the last revocation. */
   get revokedFor (): ReleaseReason | null { return this.#revokedFor }
 
   /** Whether it does something when it is revoked. */
@@ -191,7 +191,7 @@ export class RoleProcess {
     if (message.type === 'hello') this.#releaseMs = message.releaseMs ?? 0
     if (message.type === 'revoked') clearTimeout(this.#revokeTimer)
     if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
-    if (message.type !== 'pong') return this.#needs.received(message)
+    if (message.type !== 'pong') return this.#options.received(message)
     this.#reconcilingMs = message.reconcilingMs ?? 0
   }
 
@@ -228,7 +228,7 @@ export class RoleProcess {
     clearInterval(this.#timer)
     clearTimeout(this.#revokeTimer)
     this.#renewals.destroy()
-    this.#needs.exited(this.#killReason ?? reason)
+    this.#options.exited(this.#killReason ?? reason)
   }
 }
 
@@ -237,6 +237,7 @@ const LINES_PER_SECOND = 100
 /** Lines that are kept for `hivemind role show`. */
 const LINES_KEPT = 20
 
+/** Passes the output of a role on to the agent's log, with limits on the length and the rate of lines. */
 export class Output {
   readonly last: string[] = []
   readonly #write: (stream: string, line: string) => void

@@ -193,7 +193,7 @@ export class StateSender {
     return false
   }
 
-  /** Whether it must be told to work on the state. */
+  /** Whether the process needs another `now` message. */
   isNew (desired: DesiredState): boolean { return this.#sentRows || !this.wasTold(desired) }
 
   /** Whether it knows its fence, and whether there is a quorum. */
@@ -209,7 +209,7 @@ export class StateSender {
     this.#told = { fence, degraded }
   }
 
-  /** It was revoked, and must be told again. */
+  /** The role was revoked, so it needs a `now` message before it works again. */
   forget (): void { this.#told = null }
 }
 

@@ -35,7 +35,7 @@ interface LocalRoles {
   programOutput (role: string): readonly ProgramOutput[]
 }
 
-export interface HandlerNeeds {
+export interface HandlerOptions {
   readonly roles: () => Promise<LocalRoles>
   /** Facts that this node publishes on a topic; null for none. */
   readonly ownFacts: (topic: string) => Pick<Contents, 'at' | 'facts'> | null
@@ -46,7 +46,7 @@ export interface HandlerNeeds {
 
 const LIST_MS = 5_000
 
-const askHandler = ({ roles, self, control, audit }: HandlerNeeds): CallHandler => answerAsks(
+const askHandler = ({ roles, self, control, audit }: HandlerOptions): CallHandler => answerAsks(
   async ({ role, ask, input, deadlineMs, ...terms }) =>
     await (await roles()).ask(role, ask, input, terms.readsOnly, deadlineMs, terms),
   self, // What a role on this node writes for its own callers is checked by the leader.
@@ -58,20 +58,20 @@ const askHandler = ({ roles, self, control, audit }: HandlerNeeds): CallHandler 
 )
 
 export const roleCallHandlers = (
-  needs: HandlerNeeds
+  options: HandlerOptions
 ): Readonly<Record<string, CallHandler>> => ({
-  'role-ask': askHandler(needs),
-  [ASK_WITH_TERMS]: askHandler(needs),
-  [ASK_WITH_SCOPE]: askHandler(needs),
+  'role-ask': askHandler(options),
+  [ASK_WITH_TERMS]: askHandler(options),
+  [ASK_WITH_SCOPE]: askHandler(options),
 
   /**
    * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.
    * Programs write such things as the URLs of clients, so another node gets that only if it votes.
    */
   async * 'role-status' (input, from) {
-    const [{ role, withPrograms }, roles] = [input as AboutRole, await needs.roles()]
+    const [{ role, withPrograms }, roles] = [input as AboutRole, await options.roles()]
     const status = roles.localStatus(role)
-    const mayRead = from === needs.self || needs.control().voters.includes(from)
+    const mayRead = from === options.self || options.control().voters.includes(from)
     yield status !== null && withPrograms === true && mayRead
       ? { ...status, programs: roles.programOutput(role) }
       : status
@@ -79,12 +79,12 @@ export const roleCallHandlers = (
 
   async * 'role-commands' (input) {
     const { role } = input as AboutRole
-    const commands = await (await needs.roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS) as readonly RoleCommand[]
-    yield withoutNewCommands(needs.control().roles.get(role), commands)
+    const commands = await (await options.roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS) as readonly RoleCommand[]
+    yield withoutNewCommands(options.control().roles.get(role), commands)
   },
 
   async * 'role-facts' (input) {
-    const own = needs.ownFacts((input as AboutRole).topic ?? '')
+    const own = options.ownFacts((input as AboutRole).topic ?? '')
     yield own === null ? null : { at: own.at, facts: parseFacts(own.facts) } satisfies NodeFacts
   }
 })
@@ -138,7 +138,10 @@ export async function * answerHere (
   }
 }
 
-/** Errors of the request for a page, which say nothing about the ask that has begun. */
+/**
+ * Errors of a request for the next page. They claim that nothing has changed, but the ask itself has begun and may have
+ * written.
+ */
 const PAGE_ERRORS: ReadonlySet<string> = new Set(['HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ASK', 'HIVE_BUSY'])
 
 const withinStream = (error: unknown, { readsOnly, dryRun }: RoleAsk): unknown =>
@@ -158,15 +161,15 @@ export interface AskGuard {
   readonly audit: Pick<AuditLog, 'record'>
 }
 
-/** Answer the call `role-ask`. That of another agent is not trusted to be well-formed. */
-export const answerAsks = (
+/** Answer the call `role-ask`. The input may come from another agent, so it is validated. */
+const answerAsks = (
   askProcess: AskProcess, self: NodeId, guard: AskGuard
 ): CallHandler => async function * (given, from, signal) {
   const request = readAsk(given)
   const isOwn = from === self
   const denied = isOwn || request.readsOnly ? null : guard.ofRole(from, request.role)
   const untrusted = guard.ofRights(from)
-  // Root on another node is not root here, and only a voter's word about its caller counts.
+  // Root on another node is not root here, and only a voter is trusted to state the permission of its caller.
   const { permission, scope } = request.asker
   const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }
   const author = authorAt(request.author ?? 'unknown', guard.nameOf(from))
@@ -182,7 +185,10 @@ export const answerAsks = (
   }
 }
 
-/** The caller may not have chosen the node that refuses, and signing in does not make anybody root there. */
+/**
+ * Name the node in a denial, since the caller may not have chosen it. If the ask needs root, say that signing in will
+ * not help.
+ */
 const explained = (denial: ErrorDetails, role: string, node: string): ErrorDetails => ({
   ...denial, message: `${denial.message}; ${node} answered`,
   ...demandsRoot(denial.message) && {
@@ -192,8 +198,8 @@ const explained = (denial: ErrorDetails, role: string, node: string): ErrorDetai
 })
 
 /**
- * What the caller is told when it may not send an ask; null for other errors. With HIVE_WRITE_DENIED, its node has a
- * voter try it for a caller who is signed in.
+ * What the caller is told when it may not send an ask; null for other errors. After HIVE_WRITE_DENIED, the caller's
+ * node repeats the ask through a voter if the caller is signed in.
  */
 function denialOf (error: unknown, denied: ErrorDetails | null, untrusted: ErrorDetails | null): ErrorDetails | null {
   if (!(error instanceof HivemindError)) return null

@@ -10,12 +10,10 @@ import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
-import { type AnswerPart, type HandlerNeeds, roleCallHandlers } from './handlers.ts'
+import { type AnswerPart, type HandlerOptions, roleCallHandlers } from './handlers.ts'
 import { UNSUPPORTED_CALLS } from '../../compat.ts'
 
-export interface RoleReachNeeds extends HandlerNeeds {
-  readonly self: NodeId
-  readonly control: () => Readonly<Control>
+export interface RoleReachOptions extends HandlerOptions {
   readonly calls: Pick<PeerCalls, 'call'>
 }
 
@@ -37,12 +35,12 @@ const RESTART_MS = 1_000
 const sharedErrorOf = errorFactory(sharedErrors)
 
 export class RoleReach {
-  readonly #needs: RoleReachNeeds
+  readonly #options: RoleReachOptions
   readonly #handlers: Readonly<Record<string, CallHandler>>
 
-  constructor (needs: RoleReachNeeds) {
-    this.#needs = needs
-    this.#handlers = roleCallHandlers(needs)
+  constructor (options: RoleReachOptions) {
+    this.#options = options
+    this.#handlers = roleCallHandlers(options)
   }
 
   /** Answer a call on this node. */
@@ -60,7 +58,7 @@ export class RoleReach {
   async * askAny<Part> (
     role: string, name: string, input: object, deadlineMs: number, signal: AbortSignal
   ): AsyncGenerator<FromNode<Part>, void, void> {
-    const { self, control } = this.#needs
+    const { self, control } = this.#options
     if (fenceOf(control(), role, self) !== null) return yield * this.askNode(self, name, input, deadlineMs, signal)
     const holders = shuffled(this.#holdersOf(role).filter(id => !isUnreachable(control(), id))).slice(0, TRIES_MAX)
     let last = withoutHolder(control(), role)
@@ -94,7 +92,7 @@ export class RoleReach {
         }
         return
       } catch (error) {
-        const isMoving = !answered && isElsewhere(error) && this.#needs.control().roles.has(role)
+        const isMoving = !answered && isElsewhere(error) && this.#options.control().roles.has(role)
         if (!isMoving || performance.now() > endMs) throw error
       }
       missed()
@@ -107,7 +105,7 @@ export class RoleReach {
     request: { readonly role: string, readonly ask: string, readonly input: unknown }, deadlineMs: number,
     signal: AbortSignal
   ): AsyncGenerator<FromNode<AnswerPart>, void, void> {
-    const { self, control } = this.#needs
+    const { self, control } = this.#options
     const { role, ask, input } = request
     const [answered, needless] = [new AbortController(), new AbortController()]
     const endMs = performance.now() + deadlineMs
@@ -146,7 +144,7 @@ export class RoleReach {
 
   /** Ask a process on this node that does not hold the role. @throws {HivemindError} as `Roles.askStandby` */
   async askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
-    return await (await this.#needs.roles()).askStandby(role, ask, input, deadlineMs)
+    return await (await this.#options.roles()).askStandby(role, ask, input, deadlineMs)
   }
 
   /**
@@ -159,7 +157,7 @@ export class RoleReach {
   ): AsyncGenerator<FromNode<Part>, void, void> {
     const holders = this.#holdersOf(role)
     if (holders.length === 0)
-      throw withoutHolder(this.#needs.control(), role)
+      throw withoutHolder(this.#options.control(), role)
     if (holders.length > HOLDERS_MAX) {
       const message = `role ${role} has ${holders.length} holders, and at most ${HOLDERS_MAX} can be asked at once`
       throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', message, { hint: 'Choose a node with --on NODE.' }))
@@ -191,7 +189,7 @@ export class RoleReach {
   }
 
   #call (node: NodeId, name: string, input: object, signal: AbortSignal): AsyncGenerator<unknown, void, void> {
-    const { self, calls } = this.#needs
+    const { self, calls } = this.#options
     return node === self ? this.answer(name, input, self, signal) : calls.call(node, name, input, signal)
   }
 
@@ -199,7 +197,7 @@ export class RoleReach {
     node: NodeId, ...given: [string, object, number, AbortSignal]
   ): AsyncGenerator<FromNode<Part>, void, void> {
     try {
-      if (isUnreachable(this.#needs.control(), node))
+      if (isUnreachable(this.#options.control(), node))
         throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `${this.#nameOf(node)} is unreachable`))
       yield * this.askNode<Part>(node, ...given)
     } catch (error) {
@@ -209,18 +207,18 @@ export class RoleReach {
   }
 
   #holdersOf (name: string): readonly NodeId[] {
-    const control = this.#needs.control()
+    const control = this.#options.control()
     const role = control.roles.get(name)
     if (role === undefined) return []
     return role.holders > 0 ? grantsOf(control, name).map(({ member }) => member) : membersOf(control, role)
   }
 
-  /** The caller knows roles and nodes, not connections and protocols. */
+  /** Translate a network error into one about the role and the node, which the caller understands. */
   #explained (node: NodeId, call: string, error: unknown): unknown {
     if (!(error instanceof HivemindError) || !error.code.startsWith('HIVE_NET_')) return error
     const name = this.#nameOf(node)
     if (error.code === 'HIVE_NET_UNSUPPORTED') {
-      const { version = '' } = this.#needs.control().members.get(node) ?? {}
+      const { version = '' } = this.#options.control().members.get(node) ?? {}
       const message = `${name} runs release ${version}, whose agent ` +
         (UNSUPPORTED_CALLS[call] ?? 'answers only callers on its own node')
       return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
@@ -236,7 +234,7 @@ export class RoleReach {
     return new HivemindError(sharedErrorOf('HIVE_TIMEOUT', message, { changed: 'unknown' }))
   }
 
-  #nameOf (node: NodeId): string { return this.#needs.control().members.get(node)?.name ?? node }
+  #nameOf (node: NodeId): string { return this.#options.control().members.get(node)?.name ?? node }
 }
 
 const membersOf = (control: Readonly<Control>, role: Role): readonly NodeId[] =>
@@ -258,10 +256,11 @@ function withoutHolder ({ roles }: Readonly<Control>, name: string): HivemindErr
       enable === undefined ? {} : { hint: `Enable it with: ${enable}` }))
 }
 
-/** Callers spread over the holders. */
+/** A random order spreads the requests over the holders. */
 const shuffled = <Item>(items: readonly Item[]): readonly Item[] =>
   items.map(item => [Math.random(), item] as const).sort(([one], [other]) => one - other).map(([, item]) => item)
 
+/** Merge several generators into one that yields their values as they come. None runs ahead of the reader. */
 export async function * mergeAll<Value> (
   sources: ReadonlyArray<AsyncGenerator<Value, void, void>>
 ): AsyncGenerator<Value, void, void> {

@@ -5,7 +5,7 @@ import type { Broadcasts } from '../../calls/broadcasts.ts'
 import type { Logger } from '../../os/logging.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
 
-/** After this time the role is asked for no more; its function may still run. */
+/** The agent waits this long for a role to handle a broadcast. The role's handler is not cancelled afterwards. */
 const RECEIVE_MS = 10_000
 
 /** The handler of `context.broadcast`. */

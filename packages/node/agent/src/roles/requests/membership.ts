@@ -3,48 +3,45 @@
  * node's roles, and works out the packages and ports that a new node needs.
  */
 import { randomBytes } from 'node:crypto'
-import { HivemindError, type NodeId, nodeId, type WallMs, wallMs } from '@hivemind/base'
+import { HivemindError, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import {
   type Control, type Draft, type EntryBodies, errorFromCode, fenceOf, mayRunOn, type Role
 } from '@hivemind/control'
-import type { Answer, Request } from '@hivemind/kernel'
 import {
   MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NeedsOfRoles, needsRequest, type NewJoinToken,
   type NodeNeeds, type RoleOnNode
 } from '@hivemind/role/protocol'
-import type { PeerCalls } from '../../calls/peer-calls.ts'
 import { newJoinToken } from '../../membership/new-join-token.ts'
 import { expectNoData } from '../../membership/node-data.ts'
 import { actorFor } from '../../audit/actors.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
 import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
+import type { NodeServices } from '../process/node-services.ts'
 
-export interface MembershipNeeds {
-  readonly self: { readonly id: NodeId, readonly name: string }
-  readonly control: () => Readonly<Control>
-  readonly now: () => WallMs
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
-  readonly calls: Pick<PeerCalls, 'call'>
+export interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls'> {
   readonly localStatus: (role: string) => LocalRoleStatus | null
 }
 
 const WRITE_MS = 10_000
 const STATUS_MS = 3_000
 
-export const membershipRequests = (needs: MembershipNeeds): Readonly<Record<string, RoleRequestHandler>> => ({
+export const membershipRequests = (options: MembershipOptions): Readonly<Record<string, RoleRequestHandler>> => ({
   async [MEMBERSHIP_REQUEST] (caller, input) {
     const request = membershipRequest.parse(input)
-    if (request.event === null) return await rolesOf(needs, nodeId(request.member))
+    if (request.event === null) return await rolesOf(options, nodeId(request.member))
     const { event, cause } = request
-    checkCaller(caller, event, needs)
-    if (event === 'token-created') return await createToken(needs, caller, request.ttlMs, request.tags, cause)
-    return await removeNode(needs, caller, nodeId(request.member), request.reason, cause)
+    checkCaller(caller, event, options)
+    if (event === 'token-created') return await createToken(options, caller, request.ttlMs, request.tags, cause)
+    return await removeNode(options, caller, nodeId(request.member), request.reason, cause)
   }
 })
 
-/** These entries have no fence that the log could check, so this agent does. Both are harmless if it is behind. */
+/**
+ * These entries have no fence that the log could check, so this agent does. A new token and the removal of a dead node
+ * do no harm even if this agent's state is out of date.
+ */
 function checkCaller (
-  { role: { id: role, proposes }, fence }: RoleCaller, event: string, { control, self }: MembershipNeeds
+  { role: { id: role, proposes }, fence }: RoleCaller, event: string, { control, self }: MembershipOptions
 ): void {
   if (fenceOf(control(), role, self.id) !== fence)
     throw new HivemindError(errorFromCode('HIVE_ROLE_FENCED', `${self.name} does not hold role ${role} any more`))
@@ -54,36 +51,38 @@ function checkCaller (
 }
 
 async function createToken (
-  needs: MembershipNeeds, caller: RoleCaller, ttlMs: number, tags: Readonly<Record<string, string>>, cause: string
+  options: MembershipOptions, caller: RoleCaller, ttlMs: number, tags: Readonly<Record<string, string>>, cause: string
 ): Promise<NewJoinToken> {
-  const expiresAt = wallMs(needs.now() + ttlMs)
-  const { fact, text } = newJoinToken(needs.control(), { role: '', uses: 1, voter: false, expiresAt, tags })
-  await write(needs, caller, { type: 'token-created', body: fact, reason: '', cause })
-  const control = needs.control()
+  const expiresAt = wallMs(options.now() + ttlMs)
+  const { fact, text } = newJoinToken(options.control(), { role: '', uses: 1, voter: false, expiresAt, tags })
+  await write(options, caller, { type: 'token-created', body: fact, reason: '', cause })
+  const control = options.control()
   const peers = control.voters.flatMap(id => control.members.get(id)?.addresses ?? [])
   return { token: text(control), peers, expiresAt }
 }
 
-/** It is removed only if it is unreachable since the failure that is known here, so never while it works. */
+/**
+ * The entry names the failure that this agent knows of, so the log refuses the removal if the node has returned since.
+ */
 async function removeNode (
-  needs: MembershipNeeds, caller: RoleCaller, member: NodeId, reason: string, cause: string
+  options: MembershipOptions, caller: RoleCaller, member: NodeId, reason: string, cause: string
 ): Promise<void> {
-  const { members, failures } = needs.control()
+  const { members, failures } = options.control()
   const known = members.get(member)
   if (known === undefined) return
   const failure = failures.get(member)
   if (failure?.returned !== null)
     throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
-  expectNoData(needs.control(), known)
+  expectNoData(options.control(), known)
   const body = { member, failed: failure.index }
-  await write(needs, caller, { type: 'member-removed', body, reason, cause }).catch((error: unknown) => {
+  await write(options, caller, { type: 'member-removed', body, reason, cause }).catch((error: unknown) => {
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_MEMBER_UNKNOWN') throw error
   })
 }
 
 /** Every role that the log gives to a node, as its agent describes it. */
 async function rolesOf (
-  { self, control, calls, localStatus }: MembershipNeeds, node: NodeId
+  { self, control, calls, localStatus }: MembershipOptions, node: NodeId
 ): Promise<readonly RoleOnNode[]> {
   const state = control()
   const held = [...state.roles.keys()].filter(role => fenceOf(state, role, node) !== null)
@@ -108,7 +107,7 @@ type Write = {
 
 /** @throws {HivemindError} when the leader refuses it */
 async function write (
-  { self, request }: MembershipNeeds, { role, author, reason = '' }: RoleCaller, entry: Write
+  { self, request }: MembershipOptions, { role, author, reason = '' }: RoleCaller, entry: Write
 ): Promise<void> {
   const draft: Draft = {
     ...entry, version: 1, txid: randomBytes(16).toString('hex'), reason: entry.reason || reason,
@@ -122,7 +121,7 @@ async function write (
 
 /** After that time, a role whose code could not be read is tried again. */
 const RETRY_MS = 60_000
-/** The new node is no member, so no role names it. */
+/** The ID of a node that has not joined yet, so that only its tags can match a role. */
 const NEW_NODE = '' as NodeId
 
 interface Known { readonly needs: Promise<NeedsOfRoles>, retryAtMs: number }
@@ -158,7 +157,7 @@ export function needsRequests (
   }
 }
 
-/** A role with a number of holders may never be given to the node. */
+/** A role with a limited number of holders may never run on the node, so the node is ready without its ports. */
 const usable = ({ packages, ports }: NodeNeeds, { holders }: Role): NeedsOfRoles => ({
   packages, problems: [],
   ports: ports.filter(({ port }) => port !== 0).map(port => ({ ...port, onDemand: port.onDemand || holders !== 0 }))

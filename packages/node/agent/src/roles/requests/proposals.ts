@@ -4,19 +4,13 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
-import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
-import { type Control, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
-import type { Answer, Request } from '@hivemind/kernel'
+import type { ErrorDetails } from '@hivemind/base'
+import { checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
 import { actorFor } from '../../audit/actors.ts'
 import { explainError } from '../code/manifest-changes.ts'
-import type { MembershipNeeds } from './membership.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
-
-export interface ProposalsNeeds {
-  readonly self: { readonly id: NodeId, readonly name: string }
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
-}
+import type { NodeServices } from '../process/node-services.ts'
 
 /** Unanswered writes of one role. */
 const PROPOSALS_MAX = 64
@@ -31,14 +25,14 @@ type RoleRequest = FromRole & { readonly type: 'request' }
 interface Unseen { readonly index: number, readonly end: (problem: string | null) => void }
 
 export class Proposals {
-  readonly #needs: ProposalsNeeds
+  readonly #node: Pick<NodeServices, 'self' | 'request'>
   #pending = 0
   #pendingBatches = 0
   /** The process was sent the state of this index; `Infinity` while it is sent none, so that no write waits for it. */
   #sentIndex = Infinity
   readonly #unseen = new Set<Unseen>()
 
-  constructor (needs: ProposalsNeeds) { this.#needs = needs }
+  constructor (node: Pick<NodeServices, 'self' | 'request'>) { this.#node = node }
 
   async propose (role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
     const { id } = proposal
@@ -47,8 +41,8 @@ export class Proposals {
     if (this.#pending >= PROPOSALS_MAX)
       return refuse('HIVE_BUSY', `the role has ${PROPOSALS_MAX} unanswered writes already`)
     this.#pending++
-    const draft = draftOf(this.#needs.self, role, proposal)
-    const answer = await this.#needs.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
+    const draft = draftOf(this.#node.self, role, proposal)
+    const answer = await this.#node.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
     const [result] = answer.type === 'proposed' ? answer.results : []
     const problem = result?.type === 'applied' ? await this.#untilSent(result.index) : null
     this.#pending--
@@ -77,8 +71,8 @@ export class Proposals {
       return refuse(errorFromCode('HIVE_BUSY', `the role has ${BATCHES_MAX} unanswered batches of writes already`))
     this.#pendingBatches++
     const drafts = data.facts.map(({ cause = data.cause, reason, ...fact }) =>
-      draftOf(this.#needs.self, role, { ...request, fact, cause, reason: request.reason || reason }))
-    const answer = await this.#needs.request({ type: 'propose', drafts }, PROPOSAL_MS)
+      draftOf(this.#node.self, role, { ...request, fact, cause, reason: request.reason || reason }))
+    const answer = await this.#node.request({ type: 'propose', drafts }, PROPOSAL_MS)
     const results = answer.type === 'proposed' ? answer.results : []
     const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
     const problem = await this.#untilSent(last)
@@ -93,7 +87,7 @@ export class Proposals {
 
   /** Answer when the process was sent everything that is committed now. */
   async refresh ({ id }: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
-    const answer = await this.#needs.request({ type: 'read-index' }, REFRESH_MS)
+    const answer = await this.#node.request({ type: 'read-index' }, REFRESH_MS)
     const problem = answer.type === 'read-index' ? await this.#untilSent(answer.index) : null
     const error = answer.type === 'refused'
       ? { code: answer.error.code, message: answer.error.message }
@@ -132,7 +126,7 @@ export class Proposals {
 }
 
 function draftOf (
-  self: ProposalsNeeds['self'], role: string,
+  self: NodeServices['self'], role: string,
   { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>
 ): Draft {
   return {
@@ -144,12 +138,12 @@ function draftOf (
 
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
 export const checkWrites = (
-  { self, control, now }: Pick<ProposalsNeeds, 'self'> & Pick<MembershipNeeds, 'now'> & { control: () => Control }
+  { self, control, now }: NodeServices
 ): RoleRequestHandler => ({ role, fence }, input): BatchAnswer => {
   const { facts, cause } = batchInput.parse(input)
   return facts.map(({ type, body }) => {
     const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
-    const error = precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now() as WallMs)
+    const error = precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())
     if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
     const { code, message } = explainError(control(), draft, error)
     return { code, message: message.slice(0, 1_000) }

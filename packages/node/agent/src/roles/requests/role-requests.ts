@@ -2,20 +2,17 @@
  * Dispatches the requests of role processes by name, and answers those that leave the cluster unchanged. Each handler
  * is the agent's side of a member of `context` in the SDK.
  */
-import { HivemindError, type Index, index as toIndex, type NodeId, nodeId } from '@hivemind/base'
-import { claimsOf, type Control, errorFromCode, eventIn, nameKey, type Role } from '@hivemind/control'
+import { HivemindError, type Index, index as toIndex, nodeId } from '@hivemind/base'
+import { claimsOf, errorFromCode, eventIn, nameKey, type Role } from '@hivemind/control'
 import {
-  ADDRESSES_REQUEST, BACKUP_REQUESTS, type ClusterProblems, EVENTS_REQUEST, eventsRequest, type FromAgent,
-  type FromRole, type Origin, PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, type RoleEvent, SILENCE_REQUEST,
-  silenceRequest
+  ADDRESSES_REQUEST, BACKUP_REQUESTS, EVENTS_REQUEST, eventsRequest, type FromAgent, type FromRole, type Origin,
+  PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, type RoleEvent, SILENCE_REQUEST, silenceRequest
 } from '@hivemind/role/protocol'
-import type { RoleLeasesNeeds } from '../supervision/role-leases.ts'
 import { resourceRow } from '../process/state-updates.ts'
-import type { Db } from '@hivemind/db'
-import type { Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import { writeFile } from 'node:fs/promises'
 import { errorOf } from '../../errors.ts'
+import type { NodeServices } from '../process/node-services.ts'
 
 /** Who sends a request, and for whom. */
 export interface RoleCaller extends Origin { readonly role: Role, readonly fence: number }
@@ -58,37 +55,28 @@ export class RoleRequests {
   }
 }
 
-interface NodeRequestsNeeds {
-  readonly self: { readonly id: NodeId }
-  readonly control: () => Pick<Control, 'members'>
-  readonly problems: () => Promise<ClusterProblems>
-}
-
-export const nodeRequests = (
-  { self, control, problems }: NodeRequestsNeeds
-): Readonly<Record<string, RoleRequestHandler>> => ({
-  [ADDRESSES_REQUEST]: () => control().members.get(self.id)?.addresses ?? [],
-  [PROBLEMS_REQUEST]: async () => await problems()
+/** The handlers of `context.resources`, `history`, `addresses` and `problems`. Standby processes get only these. */
+export const readRequests = (node: NodeServices): Readonly<Record<string, RoleRequestHandler>> => ({
+  resource: resourceRequests(node),
+  ...eventRequests(node),
+  [ADDRESSES_REQUEST]: () => node.control().members.get(node.self.id)?.addresses ?? [],
+  [PROBLEMS_REQUEST]: async () => await node.problems()
 })
 
 const SILENCE_TIMEOUT_MS = 2_000
 
+/** The handler of `context.silentMs`. */
 export const silenceRequests = (
-  { silentMs }: Pick<RoleLeasesNeeds, 'silentMs'>
+  { silentMs }: NodeServices
 ): Readonly<Record<string, RoleRequestHandler>> => ({
-  [SILENCE_REQUEST]: async (_caller, input) => await silentMs(nodeId(silenceRequest.parse(input).member), SILENCE_TIMEOUT_MS)
+  [SILENCE_REQUEST]: async (_caller, input) =>
+    await silentMs(nodeId(silenceRequest.parse(input).member), SILENCE_TIMEOUT_MS)
 })
-
-export interface ResourceRequestsNeeds {
-  readonly control: () => Pick<Control, 'resources' | 'keys' | 'spellings'>
-  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
-  readonly catchUp: (timeoutMs: number) => Promise<boolean>
-}
 
 const FRESH_MS = 5_000
 
 /** @returns the handler of `ResourceQuery`; it answers null when there is no such resource */
-export const resourceRequests = ({ control, catchUp }: ResourceRequestsNeeds): RoleRequestHandler =>
+const resourceRequests = ({ control, catchUp }: NodeServices): RoleRequestHandler =>
   async ({ role: { id: role, watches, proposes } }, input): Promise<ResourceRow | null> => {
     const { id, kind, name, fresh } = input as ResourceQuery
     if (fresh === true && !await catchUp(FRESH_MS)) {
@@ -105,16 +93,13 @@ export const resourceRequests = ({ control, catchUp }: ResourceRequestsNeeds): R
     throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
   }
 
-export interface EventHistoryNeeds {
-  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
-}
-
 /** Indexes that are read at once, to find the last ones. */
 const INDEXES_READ = 10_000
 const ENTRY_BYTES = 1
 
-export const eventRequests = (
-  { storage: { wal, db } }: EventHistoryNeeds
+/** The handler of `context.history`, which reads the events of a role back from the log. */
+const eventRequests = (
+  { storage: { wal, db } }: NodeServices
 ): Readonly<Record<string, RoleRequestHandler>> => ({
   async [EVENTS_REQUEST] ({ role: { id: role, proposes: { events } } }, input): Promise<readonly RoleEvent[]> {
     const { event, limit } = eventsRequest.parse(input)
@@ -141,19 +126,13 @@ export const eventRequests = (
   }
 })
 
-export interface BackupRequestsNeeds {
-  readonly self: { readonly id: NodeId }
-  readonly control: () => Pick<Control, 'voters'>
-  readonly backup: {
-    readonly create: (deadlineMs: number) => Promise<AsyncIterable<Uint8Array>>
-    readonly recoveryKeys: () => readonly string[]
-  }
-}
-
-/** For the applied state to reach the disk. */
+/** Time limit for the applied state to reach the disk. */
 const DURABLE_MS = 30_000
 
-export function backupRequests ({ self, control, backup }: BackupRequestsNeeds): Record<string, RoleRequestHandler> {
+/** The handlers of `context.backup`. Only a role that could read the log and the keys on this disk may use them. */
+export function backupRequests (
+  { self, control, backup }: Pick<NodeServices, 'self' | 'control' | 'backup'>
+): Record<string, RoleRequestHandler> {
   const guarded = (answer: (input: unknown) => unknown): RoleRequestHandler => ({ role }, input) => {
     if (role.user === undefined && control().voters.includes(self.id)) return answer(input)
     const message = `role ${role.id} can back up the cluster only on a voter, and without --user`

@@ -4,24 +4,22 @@
  */
 import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
 import { type Control, errorFromCode, placingFields, readableBy, type SecretAccess } from '@hivemind/control'
-import type { SecretRead, SecretReadRequest, SecretWriteRequest } from '../../secrets/voter-requests.ts'
 import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
+import type { NodeServices } from '../process/node-services.ts'
 
-export interface RoleSecretsNeeds {
+export interface RoleSecretsOptions extends Pick<NodeServices, 'readSecret' | 'writeSecret'> {
   readonly self: { readonly id: string }
   readonly control: () => SecretAccess & Pick<Control, 'appliedIndex'>
-  readonly readSecret: (request: SecretReadRequest) => Promise<SecretRead>
-  readonly writeSecret: (request: SecretWriteRequest) => Promise<{ readonly index: number }>
 }
 
-/** What a role was last told. The value is null if it could not be read. */
-interface Told { readonly index: number, readonly value: string | null }
+/** The version of a secret that a role last read. The value is null if the read failed. */
+interface CachedSecret { readonly index: number, readonly value: string | null }
 
 export class RoleSecrets {
-  readonly #needs: RoleSecretsNeeds
-  readonly #told = new Map<string, Map<string, Told>>()
+  readonly #options: RoleSecretsOptions
+  readonly #cached = new Map<string, Map<string, CachedSecret>>()
 
-  constructor (needs: RoleSecretsNeeds) { this.#needs = needs }
+  constructor (options: RoleSecretsOptions) { this.#options = options }
 
   readonly handlers: Readonly<Record<string, RoleRequestHandler>> = {
     secret: async ({ role: { id: role } }, input) => {
@@ -34,56 +32,56 @@ export class RoleSecrets {
   async #write (
     { role: { id: role }, fence, author, reason }: RoleCaller, { name, value, roles: readers }: Write
   ): Promise<void> {
-    const index = this.#needs.control().appliedIndex
-    const written = await this.#needs.writeSecret({ role, fence, name, value, readers, index, author, reason })
+    const index = this.#options.control().appliedIndex
+    const written = await this.#options.writeSecret({ role, fence, name, value, readers, index, author, reason })
     // The role knows what it wrote, so that is no change.
-    const told = this.#told.get(role)
-    if (told?.has(name) === true) told.set(name, { index: value === null ? 0 : written.index, value })
+    const cached = this.#cached.get(role)
+    if (cached?.has(name) === true) cached.set(name, { index: value === null ? 0 : written.index, value })
   }
 
   async #read (role: string, name: string): Promise<string> {
-    const { secrets, appliedIndex } = this.#needs.control()
-    const told = this.#told.get(role) ?? new Map<string, Told>()
-    this.#told.set(role, told)
+    const { secrets, appliedIndex } = this.#options.control()
+    const cached = this.#cached.get(role) ?? new Map<string, CachedSecret>()
+    this.#cached.set(role, cached)
     const secret = secrets.get(name)
-    const before = told.get(name)
+    const before = cached.get(name)
     if (before?.value != null && secret?.changedIndex === before.index && this.#readable(role)(name))
       return before.value
-    if (before === undefined && told.size >= LIMITS.secretsMax)
-      throw new HivemindError(errorFromCode('HIVE_BUSY', `role ${role} asked for ${told.size} secrets already`))
-    told.set(name, { index: secret?.changedIndex ?? 0, value: null })
-    const { value, index } = await this.#needs.readSecret({ role, name, index: appliedIndex })
-    told.set(name, { index, value })
+    if (before === undefined && cached.size >= LIMITS.secretsMax)
+      throw new HivemindError(errorFromCode('HIVE_BUSY', `role ${role} asked for ${cached.size} secrets already`))
+    cached.set(name, { index: secret?.changedIndex ?? 0, value: null })
+    const { value, index } = await this.#options.readSecret({ role, name, index: appliedIndex })
+    cached.set(name, { index, value })
     return value
   }
 
   #readable (role: string): (name: string) => boolean {
-    return readableBy(this.#needs.control(), { role, node: this.#needs.self.id })
+    return readableBy(this.#options.control(), { role, node: this.#options.self.id })
   }
 
   /** Whether a secret that the role asked for has changed since, or has left with a resource; true once for each. */
   takeChanged (role: string): boolean {
-    const told = this.#told.get(role)
-    if (told === undefined) return false
-    const { secrets, appliedIndex } = this.#needs.control()
+    const cached = this.#cached.get(role)
+    if (cached === undefined) return false
+    const { secrets, appliedIndex } = this.#options.control()
     const isReadable = this.#readable(role)
-    const changed = [...told].filter(([name, { index, value }]) => appliedIndex >= index &&
+    const changed = [...cached].filter(([name, { index, value }]) => appliedIndex >= index &&
       ((secrets.get(name)?.changedIndex ?? 0) !== index || (value !== null && !isReadable(name))))
-    for (const [name] of changed) told.delete(name) // The role asks again, if it still needs it.
+    for (const [name] of changed) cached.delete(name) // The role asks again, if it still needs it.
     return changed.length > 0
   }
 
   /**
-   * Secrets that the role asked for, and that do not exist or are not for it. Not those that go by placement: their
-   * resource may just have left, and no admin could give them to the role.
+   * Secrets that the role asked for, and that do not exist or are not for it. Secrets that a node may read because a
+   * resource is placed on it are left out: the resource may just have moved, and no admin could grant them.
    */
   missing (role: string): string[] {
     const isReadable = this.#readable(role)
-    return [...this.#told.get(role)?.keys() ?? []]
-      .filter(name => !isReadable(name) && placingFields(this.#needs.control(), name).length === 0)
+    return [...this.#cached.get(role)?.keys() ?? []]
+      .filter(name => !isReadable(name) && placingFields(this.#options.control(), name).length === 0)
   }
 
-  forget (role: string): void { this.#told.delete(role) }
+  forget (role: string): void { this.#cached.delete(role) }
 }
 
 interface Write { readonly name: string, readonly value: string | null, readonly roles: readonly string[] }

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { Publication } from '@hivemind/feed'
 import { identityOf, isAlive, type ProcessIdentity, replaceFileSync } from '@hivemind/system'
 
-/** Nobody waits for a lease that long. */
+/** How long the end of a role stays published. No successor waits for a lease that long. */
 const RELEASED_MS = 30_000
 
 interface HeldRole { readonly fence: number, readonly process: ProcessIdentity | null }
@@ -48,7 +48,10 @@ export class HeldRoles {
     this.#held.set(role, held)
   }
 
-  /** Tell the next holders of roles that their processes have ended here: those that `isHeld` denies. */
+  /**
+   * Publish the end of each recorded role for which `isHeld` is false, so that its next holder need not wait for the
+   * lease to expire.
+   */
   publishEnded (isHeld: (role: string, fence: number) => boolean): void {
     const ended = this.#takeEnded(isHeld)
     if (ended.length === 0) return

@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '@hivemind/base'
 import { type Control, fenceOf, type Role } from '@hivemind/control'
-import type { EndedGrant } from '@hivemind/kernel'
+import type { NodeServices } from '../process/node-services.ts'
 
 /** Longer than an election on a busy node, so that a change of the leader stops no role. */
 export const LEASE_MS = 3_000
@@ -18,12 +18,9 @@ const RENEW_MS = 1_000
 const MARGIN_MS = 300
 const CONFIRM_TIMEOUT_MS = 2_000
 
-export interface RoleLeasesNeeds {
+export interface RoleLeasesOptions extends Pick<NodeServices, 'endedGrants' | 'catchUp'> {
   readonly self: NodeId
   readonly control: () => Pick<Control, 'roles' | 'grants' | 'members'>
-  readonly endedGrants: () => readonly EndedGrant[]
-  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
-  readonly catchUp: (timeoutMs: number) => Promise<boolean>
   /**
    * How long ago a member confirmed a lease, at least. Only the leader knows it, after the end of the member's grant;
    * null when it does not tell.
@@ -41,7 +38,7 @@ export interface RoleLeasesNeeds {
   readonly now: () => number
 }
 
-/** What a new holder waits for. */
+/** An earlier holder whose lease a new holder must wait out. `member` is null if it is unknown. */
 interface Predecessor {
   readonly member: NodeId | null
   readonly fence: number
@@ -54,20 +51,20 @@ interface Predecessor {
 export const needsLease = ({ holders, degraded }: Role): boolean => holders > 0 && degraded === 'stop'
 
 export class RoleLeases {
-  readonly #needs: RoleLeasesNeeds
+  readonly #options: RoleLeasesOptions
   readonly #confirmed = new Map<string, { readonly fence: number, readonly untilMs: number }>()
   readonly #predecessors = new Map<string, readonly Predecessor[]>()
   #endedIndex = 0
   #renewing = false
   #nextRenewalMs = 0
 
-  constructor (needs: RoleLeasesNeeds) {
-    this.#needs = needs
-    const { self, control, lastFence } = needs
+  constructor (options: RoleLeasesOptions) {
+    this.#options = options
+    const { self, control, lastFence } = options
     for (const role of control().roles.values()) {
       const fence = fenceOf(control(), role.id, self)
       // Who held the role before this agent started is unknown, unless it had worked under this fence already.
-      if (fence !== null && fence !== lastFence(role.id)) this.#waitFor(role.id, null, 0, needs.startedMs)
+      if (fence !== null && fence !== lastFence(role.id)) this.#waitFor(role.id, null, 0, options.startedMs)
     }
   }
 
@@ -76,7 +73,7 @@ export class RoleLeases {
    */
   untilMs (role: Role): number {
     if (!needsLease(role)) return Infinity
-    const { self, control } = this.#needs
+    const { self, control } = this.#options
     const confirmed = this.#confirmed.get(role.id)
     if (confirmed === undefined || confirmed.fence !== fenceOf(control(), role.id, self)) return 0
     return this.#predecessors.has(role.id) ? 0 : confirmed.untilMs
@@ -84,19 +81,19 @@ export class RoleLeases {
 
   /** Look at the applied state, and renew what is due. Call it at every change and at least every 250 ms. */
   update (): void {
-    const { endedGrants, self } = this.#needs
+    const { endedGrants, self } = this.#options
     for (const { role, member, fence, endedIndex } of endedGrants()) {
       if (endedIndex <= this.#endedIndex || member === self) continue
       this.#waitFor(role, member, fence)
     }
     this.#endedIndex = Math.max(this.#endedIndex, endedGrants().at(-1)?.endedIndex ?? 0)
     for (const role of this.#predecessors.keys()) this.#dropReleased(role)
-    const awake = this.#held().filter(([role]) => this.#needs.isAsleep?.(role) !== true)
+    const awake = this.#held().filter(([role]) => this.#options.isAsleep?.(role) !== true)
     for (const [role] of awake) this.#shortenWaits(role)
-    if (!this.#renewing && awake.length > 0 && this.#needs.now() >= this.#nextRenewalMs) void this.#renew()
+    if (!this.#renewing && awake.length > 0 && this.#options.now() >= this.#nextRenewalMs) void this.#renew()
   }
 
-  #waitFor (role: string, member: NodeId | null, fence: number, endedMs = this.#needs.now()): void {
+  #waitFor (role: string, member: NodeId | null, fence: number, endedMs = this.#options.now()): void {
     const untilMs = endedMs + LEASE_MS + MARGIN_MS
     this.#predecessors.set(role, [...this.#predecessors.get(role) ?? [], { member, fence, untilMs, isAsked: false }])
   }
@@ -110,18 +107,18 @@ export class RoleLeases {
   }
 
   async #shortenWait (role: string, member: NodeId, fence: number): Promise<void> {
-    const silentMs = await this.#needs.silentMs(member, CONFIRM_TIMEOUT_MS)
+    const silentMs = await this.#options.silentMs(member, CONFIRM_TIMEOUT_MS)
     if (silentMs === null) return
-    const untilMs = this.#needs.now() - silentMs + LEASE_MS + MARGIN_MS
+    const untilMs = this.#options.now() - silentMs + LEASE_MS + MARGIN_MS
     const shortened = this.#predecessors.get(role)?.map(one =>
       one.member === member && one.fence === fence ? { ...one, untilMs: Math.min(one.untilMs, untilMs) } : one)
     if (shortened === undefined) return
     this.#predecessors.set(role, shortened)
-    this.#needs.changed()
+    this.#options.changed()
   }
 
   #dropReleased (role: string): void {
-    const { now, releasedFence } = this.#needs
+    const { now, releasedFence } = this.#options
     const left = this.#predecessors.get(role)?.filter(({ member, fence, untilMs }) =>
       now() < untilMs && (member === null || releasedFence(member, role) < fence)) ?? []
     if (left.length === 0) this.#predecessors.delete(role)
@@ -130,7 +127,7 @@ export class RoleLeases {
 
   /** Roles with a lease that this node holds, with their fences. */
   #held (): ReadonlyArray<readonly [string, number]> {
-    const { control, self } = this.#needs
+    const { control, self } = this.#options
     return [...control().roles.values()].filter(needsLease).flatMap(({ id }) => {
       const fence = fenceOf(control(), id, self)
       return fence === null ? [] : [[id, fence] as const]
@@ -139,7 +136,7 @@ export class RoleLeases {
 
   /** One confirmation serves all roles. The lease counts from before the request, when no successor could exist. */
   async #renew (): Promise<void> {
-    const { now, catchUp, changed } = this.#needs
+    const { now, catchUp, changed } = this.#options
     const startedMs = now()
     this.#renewing = true
     this.#nextRenewalMs = startedMs + RENEW_MS

@@ -2,24 +2,23 @@
  * Connects a supervised role process to the rest of the agent. Handles the messages that do not affect the lifecycle of
  * the process: writes, requests, facts, observations, answers and log lines.
  */
-import type { Index, NodeId } from '@hivemind/base'
+import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import type { Answer, Request } from '@hivemind/kernel'
-import type { AuditLog } from '../../audit/audit-log.ts'
-import type { Broadcasts } from '../../calls/broadcasts.ts'
-import type { Logger } from '../../os/logging.ts'
-import type { LaunchPreparationNeeds } from '../code/role-sources.ts'
+import type { LaunchPreparationOptions } from '../code/role-sources.ts'
 import type { RoleRequests } from '../requests/role-requests.ts'
-import type { DesiredState, Topics } from '../process/state-updates.ts'
+import type { DesiredState } from '../process/state-updates.ts'
 import { BATCH_REQUEST, type FromAgent, type FromRole, REFRESH_REQUEST } from '@hivemind/role/protocol'
 import { callerIn } from '../../audit/actors.ts'
 import { declaredObservations } from '../../facts/observations.ts'
 import { logMessage } from '../process/role-process.ts'
 import type { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { Proposals } from '../requests/proposals.ts'
+import type { NodeServices } from '../process/node-services.ts'
 
-export interface RoleSupervisorNeeds extends Pick<LaunchPreparationNeeds, 'locate' | 'prepare'> {
-  readonly self: { readonly id: NodeId, readonly name: string }
+/** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
+export interface RoleSupervisorOptions
+  extends Pick<NodeServices, 'self' | 'log' | 'audit' | 'request' | 'broadcasts' | 'topics'>,
+    Pick<LaunchPreparationOptions, 'locate' | 'prepare'> {
   /** The program that role processes run. */
   readonly main: string
   /** Working directory of the role process. */
@@ -30,15 +29,10 @@ export interface RoleSupervisorNeeds extends Pick<LaunchPreparationNeeds, 'locat
   readonly limitsFile: string
   /** How long nothing must disturb a role before it may sleep; by default a minute. */
   readonly quietMs?: number | undefined
-  readonly log: Pick<Logger, 'info' | 'warn'>
-  readonly audit: Pick<AuditLog, 'record'>
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
   /** Called before a process of a role that cleans up begins to work. */
   readonly begins: (role: Role, fence: Index) => void
   /** Answer a request of the role process. Never rejects. */
   readonly answer: RoleRequests['answer']
-  readonly broadcasts: Pick<Broadcasts, 'listen'>
-  readonly topics: Topics
   /** Replace all facts of this node on a topic: JSON values by key. */
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
   /** Replace the role's observations, by resource id. @returns which limit they exceed, or null */
@@ -50,28 +44,28 @@ type RoleMessage = Extract<FromRole, { readonly type: MessageType }>
 type Caller = Pick<DesiredState, 'role' | 'control'> & { readonly isWorking: boolean }
 
 export class RoleMessages {
-  readonly #needs: RoleSupervisorNeeds
+  readonly #options: RoleSupervisorOptions
   readonly #calls: PendingCalls
   readonly #actions: RunningActions
   readonly proposals: Proposals
 
-  constructor (needs: RoleSupervisorNeeds, calls: PendingCalls, actions: RunningActions) {
-    this.#needs = needs
+  constructor (options: RoleSupervisorOptions, calls: PendingCalls, actions: RunningActions) {
+    this.#options = options
     this.#calls = calls
     this.#actions = actions
-    this.proposals = new Proposals(needs)
+    this.proposals = new Proposals(options)
   }
 
   /** @returns how the message breaks the protocol, so that the process must end; or null */
   receive (message: RoleMessage, caller: Caller, send: (message: FromAgent) => void): string | null {
     const { role } = caller
     switch (message.type) {
-      case 'log': logMessage(this.#needs.log, role.id, message); return null
+      case 'log': logMessage(this.#options.log, role.id, message); return null
       case 'propose': void this.proposals.propose(role.id, message, send); return null
       case 'request':
         if (message.name === BATCH_REQUEST) void this.proposals.proposeAll(role.id, message, send)
         else if (message.name === REFRESH_REQUEST) void this.proposals.refresh(message, send)
-        else void this.#needs.answer({ role, fence: message.fence }, message).then(send)
+        else void this.#options.answer({ role, fence: message.fence }, message).then(send)
         return null
       case 'asked': this.#audit(message, role.id); return null
       case 'answered': this.#calls.answer(message); return null
@@ -82,7 +76,7 @@ export class RoleMessages {
   }
 
   #audit ({ ask, about, author = '', reason = '' }: FromRole & { type: 'asked' }, role: string): void {
-    this.#needs.audit.record({
+    this.#options.audit.record({
       event: 'role-asked', ...callerIn(author), object: `${role} ${ask} ${about}`.trimEnd(), ...reason && { reason }
     })
   }
@@ -91,7 +85,7 @@ export class RoleMessages {
   #publish ({ topic, facts }: FromRole & { type: 'publish' }, { role, isWorking }: Caller): string | null {
     if (role.publishes?.includes(topic) !== true)
       return `it published on ${topic}, which its manifest does not declare`
-    if (isWorking) this.#needs.publish(topic, facts)
+    if (isWorking) this.#options.publish(topic, facts)
     return null
   }
 
@@ -99,8 +93,8 @@ export class RoleMessages {
     const { observes = [] } = role
     if (observes.length === 0) return 'it sent observations, and its manifest declares none'
     if (!isWorking) return null
-    const problem = this.#needs.observe(declaredObservations(control, observes, seen, this.#needs.self.id))
-    if (problem !== null) this.#needs.log.warn({ role: role.id }, problem)
+    const problem = this.#options.observe(declaredObservations(control, observes, seen, this.#options.self.id))
+    if (problem !== null) this.#options.log.warn({ role: role.id }, problem)
     return null
   }
 }

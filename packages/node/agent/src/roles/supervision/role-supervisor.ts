@@ -10,7 +10,7 @@ import {
 } from '@hivemind/role/protocol'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
 import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
-import { RoleMessages, type RoleSupervisorNeeds } from './role-messages.ts'
+import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
 import { LastGoodSettings, RememberedLimits } from './saved-settings.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
 import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
@@ -22,11 +22,11 @@ import { type DesiredState, StateSender } from '../process/state-updates.ts'
 
 const NOT_NEEDED = 'it is no longer needed'
 const OFFER_MS = 5_000
-/** Takes the rows of a role that sleeps. */
+/** Discards the rows of a sleeping role. They are computed only to notice changes that must wake it. */
 const NO_PROCESS = { keepsUp: true, send (): void {} }
 
 export class RoleSupervisor {
-  readonly #needs: RoleSupervisorNeeds
+  readonly #options: RoleSupervisorOptions
   #desired: DesiredState
   #process: RoleProcess | null = null
   #phase: Phase = 'off'
@@ -45,23 +45,23 @@ export class RoleSupervisor {
   readonly #broadcasts: BroadcastDelivery
   #onStopped: (() => void) | null = null
   #stopReason: ReleaseReason | null = null
-  /** Why its process has cleaned up last; null since it works again. */
+  /** The reason for which the process last ran `release`; null once it works again. */
   releasedFor: ReleaseReason | null = null
   /** The manifest of the code that its process has loaded last. */
   manifest: RoleSpec | null = null
   readonly #actions = new RunningActions(message => this.#process?.send(message))
 
-  constructor (needs: RoleSupervisorNeeds, desired: DesiredState) {
-    this.#needs = needs
-    this.#sleep = new RoleSleep(needs.quietMs)
-    this.#messages = new RoleMessages(needs, this.#calls, this.#actions)
+  constructor (options: RoleSupervisorOptions, desired: DesiredState) {
+    this.#options = options
+    this.#sleep = new RoleSleep(options.quietMs)
+    this.#messages = new RoleMessages(options, this.#calls, this.#actions)
     this.#launch = new LaunchPreparation({
-      locate: needs.locate, prepare: needs.prepare,
+      locate: options.locate, prepare: options.prepare,
       changed: () => this.#reconcile(), warn: message => this.#warn(message)
     })
-    this.#broadcasts = new BroadcastDelivery(needs.broadcasts, needs.log, async (...ask) => await this.ask(...ask))
-    this.settings = new LastGoodSettings(needs.settingsFile)
-    this.#limits = new RememberedLimits(needs.limitsFile)
+    this.#broadcasts = new BroadcastDelivery(options.broadcasts, options.log, async (...ask) => await this.ask(...ask))
+    this.settings = new LastGoodSettings(options.settingsFile)
+    this.#limits = new RememberedLimits(options.limitsFile)
     this.#desired = desired
     this.#reconcile()
   }
@@ -74,7 +74,7 @@ export class RoleSupervisor {
 
   #newSender (): StateSender { return new StateSender(rows => this.#sleep.notice(rows)) }
 
-  /** Null while it is not ready. */
+  /** The settings in use; null while the role is not ready. */
   get presentSettings (): Role['config'] | null { return this.#progress.ready ? this.settings.used : null }
 
   get pid (): number { return this.#process?.pid ?? 0 }
@@ -195,7 +195,7 @@ export class RoleSupervisor {
       case 'off': return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
       case 'starting': return isUnwanted ? this.#process?.kill(NOT_NEEDED) : undefined
       case 'idle':
-        // It kept what it needs for its return, and will not return.
+        // A role that was released as `degraded` expects to resume. Once it is removed, it must clean up for good.
         if (this.#process?.revokedFor === 'degraded' && this.#stopReason === 'removed') return this.#revoke('removed')
         if (isUnwanted) return this.#process?.kill(NOT_NEEDED)
         return this.#mayWork() ? this.#sendUpdates() : undefined
@@ -223,7 +223,7 @@ export class RoleSupervisor {
     if (fence !== this.#state.fence || role.revision !== this.#revision) {
       this.#abandonSleep()
     } else {
-      this.#state.sendRows(NO_PROCESS, this.#needs.topics, this.#desired)
+      this.#state.sendRows(NO_PROCESS, this.#options.topics, this.#desired)
       if (!this.#mayRun() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
       this.#sleep.beginWaking()
     }
@@ -240,7 +240,7 @@ export class RoleSupervisor {
 
   #start (): void {
     if (this.#restarts.isWaiting || this.#onStopped !== null) return
-    const { main, directory, log, self } = this.#needs
+    const { main, directory, log, self } = this.#options
     const { role, control: { cluster } } = this.#desired
     const launch = this.#launch.take(role)
     if (launch === undefined) return
@@ -264,11 +264,11 @@ export class RoleSupervisor {
     const process = this.#process
     if (process === null || fence === null) return
     process.renewLease(leaseMs)
-    if (!this.#state.sendRows(process, this.#needs.topics, this.#desired)) return
+    if (!this.#state.sendRows(process, this.#options.topics, this.#desired)) return
     if (!this.#state.wasTold(this.#desired)) this.#sleep.disturb()
     if (this.#state.isNew(this.#desired)) {
       if (this.#phase !== 'working' && process.cleansUp)
-        this.#needs.begins({ ...role, config: this.settings.used }, fence)
+        this.#options.begins({ ...role, config: this.settings.used }, fence)
       this.releasedFor = null
       this.#state.sendNow(process, this.#desired)
       this.#phase = 'working'
@@ -345,7 +345,7 @@ export class RoleSupervisor {
     this.#process?.kill(reason)
   }
 
-  #warn (message: string): void { this.#needs.log.warn({ role: this.#desired.role.id }, message) }
+  #warn (message: string): void { this.#options.log.warn({ role: this.#desired.role.id }, message) }
 
   #handleExit (reason: string): void {
     const { role } = this.#desired

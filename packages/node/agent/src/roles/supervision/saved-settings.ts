@@ -26,7 +26,7 @@ export class LastGoodSettings {
   #good: Settings | null
   #used: Settings['config'] = {}
   #problem = ''
-  /** Starts in a row with the last good settings. */
+  /** How often in a row the process has fallen back to the last good settings. */
   #refusals = 0
 
   constructor (path: string) {
@@ -40,7 +40,7 @@ export class LastGoodSettings {
   /** Settings of the present process, or the last one. */
   get used (): Settings['config'] { return this.#used }
 
-  /** Those with which the role was last ready on this node; null if it never was. */
+  /** The settings with which the role was last ready on this node; null if it never was. */
   get good (): Settings['config'] | null { return this.#good?.config ?? null }
 
   /** Settings for a new process of the role. After it was disabled its revisions start again, and old ones are void. */
@@ -90,7 +90,10 @@ function readSettings (path: string): Settings | null {
 export class RememberedLimits {
   readonly #path: string
   #limits: ProcessLimits
-  /** Whether the process was started again for them. Code that declares others each time is not started for ever. */
+  /**
+   * Whether the process was already restarted for new limits. This prevents a restart loop if the code declares other
+   * limits each time.
+   */
   #restarted = false
 
   constructor (path: string) {
@@ -98,10 +101,10 @@ export class RememberedLimits {
     this.#limits = readLimits(path)
   }
 
-  /** For the next process. */
+  /** The limits with which the next process starts. */
   get present (): ProcessLimits { return this.#limits }
 
-  /** The code declares them. @returns whether the process must be started again */
+  /** Take the limits that the loaded code declares. @returns whether the process must be started again */
   declare (limits: ProcessLimits = DEFAULT_LIMITS): boolean {
     const { memoryMiB, nice } = this.#limits
     if (limits.memoryMiB === memoryMiB && limits.nice === nice) this.#restarted = false

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { type NodeId, nodeId } from '@hivemind/base'
 import { start } from '@hivemind/control'
 import t, { type Test } from 'tap'
-import { RoleCode, type RoleCodeNeeds } from '../../../src/roles/code/role-code.ts'
+import { RoleCode, type RoleCodeOptions } from '../../../src/roles/code/role-code.ts'
 
 const VOTERS = ['a', 'b', 'c'].map(nodeId)
 const ARCHIVE = Buffer.from('the code of a role')
@@ -19,7 +19,7 @@ function agents (t: Test): ReadonlyMap<NodeId, RoleCode> {
   const all = new Map<NodeId, RoleCode>()
   for (const self of VOTERS) {
     const dataDirectory = mkdtempSync(join(tmpdir(), 'hm-code-'))
-    const call: RoleCodeNeeds['calls']['call'] = (to, name, input, signal) => {
+    const call: RoleCodeOptions['calls']['call'] = (to, name, input, signal) => {
       const other = all.get(to) as RoleCode
       return (name === 'role-code-read' ? other.send : other.keep)(input, self, signal)
     }

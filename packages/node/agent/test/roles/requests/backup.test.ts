@@ -2,9 +2,10 @@
 import type { NodeId } from '@hivemind/base'
 import t from 'tap'
 import { backupRequests, type RoleCaller } from '../../../src/roles/requests/role-requests.ts'
+import type { Control } from '@hivemind/control'
 
 const request = (name: string, node: string, user?: string): unknown => backupRequests({
-  self: { id: node as NodeId }, control: () => ({ voters: ['voter' as NodeId] }),
+  self: { id: node as NodeId, name: node }, control: () => ({ voters: ['voter' as NodeId] }) as unknown as Control,
   backup: { recoveryKeys: () => ['key'], create: async () => { throw new Error('it was not refused') } }
 })[name]?.({ role: { id: 'saver', user } } as RoleCaller, null)
 

@@ -1,0 +1,58 @@
+/**
+ * `NodeServices`: everything that the code in roles/ uses of the rest of the agent. roles/loader.ts implements it with
+ * the kernel and the runtime, and tests implement it without a cluster.
+ */
+import type { NodeId, WallMs } from '@hivemind/base'
+import type { Control } from '@hivemind/control'
+import type { Db } from '@hivemind/db'
+import type { Publication } from '@hivemind/feed'
+import type { Answer, EndedGrant, Request } from '@hivemind/kernel'
+import type { ClusterProblems } from '@hivemind/role/protocol'
+import type { Wal } from '@hivemind/wal'
+import type { AuditLog } from '../../audit/audit-log.ts'
+import type { Broadcasts } from '../../calls/broadcasts.ts'
+import type { PeerCalls } from '../../calls/peer-calls.ts'
+import type { Logger } from '../../os/logging.ts'
+import type { SecretRead, SecretReadRequest, SecretWriteRequest } from '../../secrets/voter-requests.ts'
+import type { Topics } from './state-updates.ts'
+
+export interface NodeServices {
+  readonly self: { readonly id: NodeId, readonly name: string }
+  readonly dataDirectory: string
+  readonly log: Pick<Logger, 'info' | 'warn'>
+  readonly audit: Pick<AuditLog, 'record'>
+  readonly now: () => WallMs
+
+  /** The applied state. */
+  readonly control: () => Readonly<Control>
+  /** Whether the cluster lacks a quorum. */
+  readonly degraded: () => boolean
+  /** Whether a role cannot start here yet, since a capability in its `bootstrapRequires` is missing. */
+  readonly isBlocked: (role: string) => boolean
+  readonly endedGrants: () => readonly EndedGrant[]
+  /** Send a write or a read index request to the leader. Never rejects. */
+  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
+  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
+  readonly catchUp: (timeoutMs: number) => Promise<boolean>
+  /** A lower bound on the time since a member last confirmed a lease; null if the leader does not tell. */
+  readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
+  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
+
+  readonly topics: Topics
+  /** Replace all facts of this node on a topic. */
+  readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
+  /** Publish host facts of this node. */
+  readonly publishFacts: (facts: readonly Publication[]) => void
+  /** The latest known host facts of a member; null for none. */
+  readonly hostFacts: (member: NodeId) => ReadonlyMap<string, Uint8Array> | null
+
+  readonly calls: Pick<PeerCalls, 'call'>
+  readonly broadcasts: Pick<Broadcasts, 'send' | 'listen'>
+  readonly problems: () => Promise<ClusterProblems>
+  readonly readSecret: (request: SecretReadRequest) => Promise<SecretRead>
+  readonly writeSecret: (request: SecretWriteRequest) => Promise<{ readonly index: number }>
+  readonly backup: {
+    readonly create: (deadlineMs: number) => Promise<AsyncIterable<Uint8Array>>
+    readonly recoveryKeys: () => readonly string[]
+  }
+}
