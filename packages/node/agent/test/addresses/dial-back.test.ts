@@ -22,7 +22,7 @@ function recordingNet (): { readonly dialled: string[], readonly net: Pick<Net, 
   }
 }
 
-t.test('a stranger elsewhere cannot have this machine dialled', async t => {
+t.test('a remote non-member cannot make the agent dial its own machine', async t => {
   const { net, dialled } = recordingNet()
   t.match(await dialBack(net, STRANGER, '192.0.2.7:50000')(OWN), { result: 'unchecked', reason: /from 192.0.2.7/ })
   t.match(await dialBack(net, STRANGER, '127.0.0.1:50000')([]), { result: 'unchecked' })

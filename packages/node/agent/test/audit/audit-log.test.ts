@@ -34,7 +34,7 @@ t.test('a record is in the file and in syslog', async t => {
   t.same(warned, [])
 })
 
-t.test('refused strangers leave room for the records of others', async t => {
+t.test('refused callers without a token do not use up the rate limit of others', async t => {
   const directory = t.testdir({})
   const audit = new AuditLog({ file: name => join(directory, name) }, { warn: () => undefined }, {
     write: () => undefined, close: () => undefined

@@ -15,12 +15,12 @@ function said (seen: Readonly<Record<string, unknown>>) {
   return { facts }
 }
 
-t.test('it prevents the removal of that node', async t => {
+t.test('data that a role observes on a node prevents the removal of that node', async t => {
   const facts = said({ N1: { data: ['vm/web', 'vm/db'] } })
   t.throws(() => expectNoData(control, { id: 'N1', name: 'a' }, facts), /"a" has the data of vm\/db, vm\/web/)
 })
 
-t.test('other observations do not count', async t => {
+t.test('other observations do not prevent the removal of a node', async t => {
   for (const value of [null, 'text', { data: 'vm/db' }, { data: [1] }])
     t.same(dataNames(control, 'N1', said({ N1: value })), [])
   t.same(dataNames(control, 'N2', said({ N2: { data: ['vm/db'] } })), [])

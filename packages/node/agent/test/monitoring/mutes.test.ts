@@ -31,7 +31,7 @@ t.test('a muted problem is info, and comes after the others', async t => {
   t.same(mutedAt([PROBLEM, other], 1), [other, { ...PROBLEM, severity: 'info', muted }])
 })
 
-t.test('another, a worse or a wider problem counts, and so does the same one when the time is up', async t => {
+t.test('a mute expires, and covers no other problem, higher severity or further nodes', async t => {
   for (const change of [{ role: 'dns' }, { type: 'test-fails' }, { severity: 'critical' }, { nodeCount: 2 }] as const)
     t.same(mutedAt([{ ...PROBLEM, ...change }], 1), [{ ...PROBLEM, ...change }])
   t.same(mutedAt([PROBLEM], 60_000), [PROBLEM])
@@ -66,7 +66,7 @@ t.test('a resource of another kind or form mutes nothing', async t => {
   )
 })
 
-t.test('a mute ends with its time or its problem, but not while that may last unseen', async t => {
+t.test('a mute ends with its time or its problem, unless the problem may only be unreported', async t => {
   const failing = { ...PROBLEM, role: '', type: 'role-failing', object: 'role/nginx' }
   for (const [what, problems, down, now, ends] of [
     ['it lasts', [PROBLEM], [], 30_000, false],

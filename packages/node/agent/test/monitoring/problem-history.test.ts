@@ -43,7 +43,7 @@ t.test('the records of several voters give each episode once', async t => {
     'a voter that was down does not prolong it')
 })
 
-t.test('what is no episode is dropped', async t => {
+t.test('values that are not valid episodes are dropped', async t => {
   const wrong = [{ since: 1e99 }, { endedAt: null }, { nodes: [1] }, { severity: 'fatal' }, { cause: {} }]
   t.same(episodesIn([null, 'text', ...wrong.map(fields => ({ ...LEAK, ...fields })), LEAK]), [LEAK])
 })

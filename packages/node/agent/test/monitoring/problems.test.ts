@@ -35,7 +35,7 @@ t.test('a finding is a problem when it lasts, and one problem while it comes and
   }
 })
 
-t.test('a problem of the agent before stays until it could have been found again', async t => {
+t.test('a problem from before a restart stays until the checks could have found it again', async t => {
   const debounce = new Debounce()
   debounce.restore([PROBLEM, { ...PROBLEM, object: 'route/repaired' }], 30_000)
   t.equal(debounce.update([], 25_000, 25_000).length, 2)

@@ -38,7 +38,7 @@ t.test('the oldest files are deleted', async t => {
   for (const name of readdirSync(directory)) t.ok(statSync(join(directory, name)).size < 1_100, name)
 })
 
-t.test('another file is left alone', async t => {
+t.test('an output file other than the configured one is not rotated', async t => {
   const path = join(newDirectory(t), 'mine.log')
   writeFileSync(path, 'x'.repeat(2_000))
   run("output.rotate('/elsewhere/agent.log', { bytesMax: 1000, files: 2 }); output.write('end')", path)

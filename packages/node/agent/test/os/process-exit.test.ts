@@ -12,11 +12,11 @@ function run (program: string): { readonly status: number | null, readonly signa
   return spawnSync(process.execPath, words, { stdio: 'ignore', timeout: 20_000, killSignal: 'SIGTERM' })
 }
 
-t.test('it exits with its code', async t => {
+t.test('the process exits with the given code', async t => {
   t.match(run('await endProcess(79)'), { status: 79, signal: null })
 })
 
-t.test('it is killed while disk I/O hangs, for which process.exit would wait', async t => {
+t.test('the process kills itself while disk I/O hangs, for which process.exit would wait', async t => {
   const pipe = join(newDirectory(t), 'pipe')
   execFileSync('mkfifo', [pipe]) // Opening it hangs until somebody writes.
   t.match(run(`open('${pipe}', 'r', () => {}); await endProcess(1)`), { status: null, signal: 'SIGKILL' })

@@ -44,7 +44,7 @@ t.test('a transfer that was cancelled first never starts', async t => {
   t.same(asked, [])
 })
 
-t.test('the next transfer starts', async t => {
+t.test('the transfer after a cancelled one starts', async t => {
   const { pulls, asked, ask } = await newPulls(t)
   pulls.cancel(2)
   pulls.start(pull(2))
@@ -71,7 +71,7 @@ async function answers (server: LogTransfers, from: string, frame: Uint8Array): 
   return frames
 }
 
-t.test('a relay does not repeat the refusal of the next one as its own', async t => {
+t.test('a relay does not forward the unsigned refusal of its next hop', async t => {
   const net = { pull: () => [encodePullFrame({ type: 'refused', code: 'HIVE_PULL_DIVERGED', message: 'a lie' })] }
   const relay = await newServer(t, { net: () => net, nextHop: () => SOURCE })
   const relayed = { nonce: new Uint8Array(16), signers: [SOURCE], hops: 0 }
@@ -79,7 +79,7 @@ t.test('a relay does not repeat the refusal of the next one as its own', async t
   t.match([frames.length, frames[0]], [1, { type: 'refused', code: 'HIVE_PULL_NO_VOTER' }])
 })
 
-t.test('a peer gets four snapshots at once', async t => {
+t.test('a peer gets at most four snapshots at once', async t => {
   const { promise: loading, reject } = Promise.withResolvers<never>()
   const server = await newServer(t, { db: { loadSnapshot: () => loading } })
   const ask = (from: string): Promise<readonly unknown[]> => answers(server, from, encodePull(request))

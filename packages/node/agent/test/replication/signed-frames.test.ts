@@ -71,7 +71,7 @@ for (const [what, lie] of Object.entries(LIES)) {
   })
 }
 
-t.test('a relay that holds frames back is left', async t => {
+t.test('a transfer fails if its relay delays the frames', async t => {
   const relayed = { nonce: new Uint8Array(16), signers: [voter.id], hops: 0 }
   const request = { stamp: stampNow, after: NONE, chain: NO_CHAIN, wantState: true, through: NONE, relayed }
   let nowMs = 0

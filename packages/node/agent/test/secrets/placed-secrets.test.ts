@@ -46,7 +46,7 @@ const voter = new Secrets({
 } as never as SecretsOptions)
 const read = async (name: string, from: NodeId, role = 'host') => await voter.read({ role, name, index: 0 }, from)
 
-t.test('a voter gives it to the node of the guest, and to no other node or role', async t => {
+t.test('a voter gives the secret of a guest to its node, and to no other node or role', async t => {
   state = stateWith(a)
   t.equal((await read('apps.one', a)).value, btoa('value'))
   await t.rejects(read('apps.one', b), DENIED)
@@ -65,7 +65,7 @@ t.test('a secret for voters reaches no other node, although that holds its role'
   await t.rejects(read(FOR_VOTERS, b), { ...DENIED, message: /only for voters/ })
 })
 
-t.test('an agent remembers it while the guest is on its node, and no longer', async t => {
+t.test('an agent caches the secret of a guest only while the guest is on its node', async t => {
   state = stateWith(a)
   let asked = 0
   const secrets = new RoleSecrets({

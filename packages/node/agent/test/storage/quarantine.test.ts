@@ -15,7 +15,7 @@ function emptyDirectory (t: Test): DataDirectory {
   return new DataDirectory(path)
 }
 
-t.test('the mark has the reason until it is cleared', async t => {
+t.test('the quarantine mark keeps its reason until it is cleared', async t => {
   const directory = emptyDirectory(t)
   t.equal(readQuarantine(directory), null)
   writeQuarantine(directory, ERROR)
@@ -24,7 +24,7 @@ t.test('the mark has the reason until it is cleared', async t => {
   t.equal(readQuarantine(directory), null)
 })
 
-t.test('a mark that cannot be read counts', async t => {
+t.test('an unreadable mark still puts the node in quarantine', async t => {
   const directory = emptyDirectory(t)
   for (const text of ['', '{', 'null', '{"code":1}']) {
     directory.writeFile('quarantine.json', text)
@@ -32,7 +32,7 @@ t.test('a mark that cannot be read counts', async t => {
   }
 })
 
-t.test('the archived state takes the mark along', async t => {
+t.test('archiving the state moves the quarantine mark too', async t => {
   const directory = emptyDirectory(t)
   writeQuarantine(directory, ERROR)
   archiveState(directory, ['10.0.0.1:7400'])

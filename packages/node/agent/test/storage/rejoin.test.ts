@@ -64,7 +64,7 @@ t.test('nodes to avoid are saved, and a file of an older release has none', asyn
   }
 })
 
-t.test('joining removes the file', async t => {
+t.test('becoming a member removes rejoin.json', async t => {
   const directory = member(t)
   archiveState(directory, PEERS, [], NOW)
   directory.becomeMember('c-1', 'm')

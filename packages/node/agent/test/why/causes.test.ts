@@ -103,7 +103,7 @@ t.test('a service that somebody has scaled to zero explains its route', async t 
   }])
 })
 
-t.test('a service and a secret that a route names are missed', async t => {
+t.test('a service and a secret that a route names are reported as missing', async t => {
   const cluster = await shop(t)
   cluster.create('route/blog', { definition: { to: ['service:blgo'], auth: 'staff' } })
   t.equal(await causesOf(cluster, 'blog'), 'secret/staff service/blgo')

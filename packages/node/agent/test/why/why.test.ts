@@ -45,7 +45,7 @@ for (const [log, isIndexing] of [['a new log', true], ['the log of an older rele
   })
 }
 
-t.test('a role that gives no reason is told by the fields that it changes, without private ones', async t => {
+t.test('a change without a reason is described by its fields, without private values', async t => {
   const cluster = await LoggedCluster.found(t)
   cluster.write('kind-defined', {
     kind: 'till', from: 0, schema: { type: 'object', properties: { size: { type: 'integer', default: 1 } } }
@@ -141,7 +141,7 @@ t.test('a name stands for the latest object of each kind that had it', async t =
   })
 })
 
-t.test('it says when the log no longer reaches back', async t => {
+t.test('a note says when the log no longer reaches back far enough', async t => {
   const cluster = await LoggedCluster.found(t)
   const cause = cluster.create('mall/west')
   cluster.create('till/old')
@@ -198,7 +198,7 @@ t.test('times are those of the zone of the caller, with a date unless they are o
   await t.rejects(cluster.why('a', 'Mars/Base'), { code: 'HIVE_API_BAD_REQUEST', message: 'found "Mars/Base"' })
 })
 
-t.test('a reason is told once, and a switch by its verb', async t => {
+t.test('a reason appears once, and a change of "enabled" becomes the verb', async t => {
   const cluster = await LoggedCluster.found(t)
   const reason = 'ticket 42'
   cluster.create('till/t1', { definition: { enabled: true, reason: '' } })
@@ -215,7 +215,7 @@ t.test('a reason is told once, and a switch by its verb', async t => {
   ])
 })
 
-t.test('without a quorum, it says that a node does not answer', async t => {
+t.test('without a quorum, a node that does not answer is named as a cause', async t => {
   const cluster = await LoggedCluster.found(t)
   const cases = [[true, 'suspect', 1], [true, 'alive', 0], [false, 'suspect', 0]] as const
   for (const [degraded, condition, count] of cases) {

@@ -16,7 +16,7 @@ const cluster = (source: Role['source'], version = VERSION) => ({
   members: new Map([['a', { version: VERSION }], ['b', { version }]])
 }) as never
 
-t.test('an unfinished upgrade is a problem when every node runs the release, and the role is ours', async t => {
+t.test('an outdated manifest of a shipped role is a problem once every node is upgraded', async t => {
   const loaded = { ...old, performs: ['more/1'] }
   t.match(upgradeFindings(cluster(OURS), 'nginx', loaded), [{ type: 'upgrade-unfinished', remedy: /upgrade finish/ }])
   t.same(upgradeFindings(cluster(OURS, '0.1.1'), 'nginx', loaded), [])
@@ -24,7 +24,7 @@ t.test('an unfinished upgrade is a problem when every node runs the release, and
   t.same(upgradeFindings(cluster(OURS), 'nginx', { ...old, config: { later: 1 } }), [], 'defaults apply anyway')
 })
 
-t.test('only a field that our role has gained is blamed on the upgrade', async t => {
+t.test('only a field that a shipped role has gained is blamed on the upgrade', async t => {
   const error = errorFromCode('HIVE_RESOURCE_DEFINITION', 'unknown field')
   const explained = (source: Role['source'], definition: object) =>
     explainError(cluster(source), { type: 'resource-changed', body: { id: 'R1', name: 'x', definition } }, error)

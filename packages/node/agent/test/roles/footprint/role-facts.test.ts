@@ -5,7 +5,7 @@ import t from 'tap'
 import { RoleFacts } from '../../../src/roles/footprint/role-facts.ts'
 import type { RoleCaller } from '../../../src/roles/requests/role-requests.ts'
 
-t.test('an offer that yields is not one that routes lead to', async t => {
+t.test('an instance with "yields" is not offered to balancers for admission', async t => {
   const file = join(t.testdir(), 'served.json')
   const facts = new RoleFacts({ file, publish: () => {}, isOnline: () => true, log: { warn: () => {} } })
   const caller = { role: { id: 'nginx', revision: 1, publishes: [SERVICES] } } as unknown as RoleCaller

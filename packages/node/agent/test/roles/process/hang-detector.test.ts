@@ -12,7 +12,7 @@ function verdictOf (stateAt: (ms: number) => ThreadState): string {
   }
 }
 
-t.test('the limit of a silence depends on what the process does', async t => {
+t.test('how long a process may be silent depends on whether it computes or is blocked', async t => {
   t.match(verdictOf(() => ({ cpuMs: 500, isActive: false })), /for 12 s, and was blocked/)
   t.match(verdictOf(ms => ({ cpuMs: ms / 200, isActive: false })), /for 12 s, and was blocked/, 'it polls')
   t.match(verdictOf(ms => ({ cpuMs: ms, isActive: true })), /for 34 s, and computed/)
@@ -21,7 +21,7 @@ t.test('the limit of a silence depends on what the process does', async t => {
   t.match(verdictOf(ms => ({ cpuMs: Math.min(ms, 20_000), isActive: ms <= 20_000 })), /for 32 s, and was blocked/)
 })
 
-t.test('the kernel tells that this process runs', async t => {
+t.test('a running process is read as active from /proc', async t => {
   const { cpuMs, isActive } = threadStateOf(process.pid)
   const { user, system } = process.cpuUsage()
   t.ok(isActive)

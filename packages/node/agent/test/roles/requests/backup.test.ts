@@ -9,7 +9,7 @@ const request = (name: string, node: string, user?: string): unknown => backupRe
   backup: { recoveryKeys: () => ['key'], create: async () => { throw new Error('it was not refused') } }
 })[name]?.({ role: { id: 'saver', user } } as RoleCaller, null)
 
-t.test('only a role under the account of the agent of a voter gets them', async t => {
+t.test('only a role that runs as the agent on a voter gets backups and recovery keys', async t => {
   t.same(request('recovery-keys', 'voter'), ['key'])
   for (const name of ['recovery-keys', 'backup-save']) {
     t.throws(() => request(name, 'member'), { code: 'HIVE_SECRET_DENIED' })

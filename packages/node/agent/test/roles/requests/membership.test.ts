@@ -37,7 +37,7 @@ function makeNode (events = ['token-created', 'member-removed']) {
   return { control, drafts, send }
 }
 
-t.test('the token fits what the log contains', async t => {
+t.test('the join token that a role gets matches its entry in the log', async t => {
   const { drafts, send } = makeNode()
   const { token, peers, expiresAt } = await send(TOKEN) as { token: string, peers: string[], expiresAt: number }
   const { id, secret, voters, tags, cluster } = decodeJoinToken(token)

@@ -9,7 +9,7 @@ const WRITES = `reconcile: async (_, { propose, log }) => {
   log('info', error.code + ': ' + error.message)
 }`
 
-t.test('the answer waits until this node has applied the write, and was sent it', async t => {
+t.test('a write is answered only after the role was sent the state that contains it', async t => {
   const { roles, grant, enable, control, conditions, drafts, lines } = makeNode()
   conditions.behind = true
   enable(role('waits', writeSimpleRole('waits', WRITES)))

@@ -101,7 +101,7 @@ t.test('a role wakes before the time that it has named, and after an hour at the
   }
 })
 
-t.test('a role that does not wake gets no late order, and counts as stuck after a minute', async t => {
+t.test('a write to a role that does not wake times out, and the role is stuck after a minute', async t => {
   const sleep = declared()
   await sleep.offer(consent(600_000), () => {})
   const alive = setInterval(() => {}, 1_000) // The time limit alone keeps no process running.
