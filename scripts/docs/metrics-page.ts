@@ -1,5 +1,5 @@
 /** Makes docs/reference/metrics.md from what `/metrics` would return, and finds metrics that the page lacks. */
-import { SAMPLES_MAX } from '../../packages/sdk/role/src/definition/metrics.ts'
+import { SAMPLES_MAX } from '../../packages/sdk/role/src/monitoring/metrics.ts'
 import { code, page, table } from './markdown.ts'
 import { ANY, expositionWith, ROLE_METRICS } from './metric-samples.ts'
 

@@ -56,7 +56,7 @@ const WAITING: readonly string[] = [
     roles/supervision/last-good-settings roles/supervision/process-limits roles/supervision/role-sleep
     processes/processes replication/log-client http/exactly-once`),
   ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),
-  ...inPackage('role', 'scaffold lease'),
+  ...inPackage('role', 'scaffold runner/lease'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),
   ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks hypervisor/guests/node-trouble

@@ -12,7 +12,7 @@ import {
 } from '../../packages/node/agent/src/monitoring/recovery-findings.ts'
 import { RecoveryKeyCheck } from '../../packages/node/agent/src/monitoring/recovery-key-findings.ts'
 import { roleFindings, upgradeFindings } from '../../packages/node/agent/src/roles/role-reports.ts'
-import { ROLE_PROBLEMS_MAX, readProblems } from '../../packages/sdk/role/src/definition/problems.ts'
+import { ROLE_PROBLEMS_MAX, readProblems } from '../../packages/sdk/role/src/monitoring/problems.ts'
 import { casesOf, dryRun } from './case.ts'
 
 const mapOf = (entries: object): Map<string, unknown> => new Map(Object.entries(entries))

@@ -127,3 +127,5 @@ export function errorFrom (code: string, message: string): ErrorDetails {
   const hint = 'Look the code up in docs/errors.md.'
   return { code: known as ErrorDetails['code'], message, hint, exit: 1, status: 409, changed: 'no', retry: 'no' }
 }
+
+export const roleError = (...args: Parameters<typeof errorOf>): HivemindError => new HivemindError(errorOf(...args))

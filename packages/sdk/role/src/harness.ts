@@ -5,29 +5,29 @@
  * There is no process and no agent, but the runner is the one that runs in production.
  */
 import { HivemindError } from '@hivemind/base'
-import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/batch-writes.ts'
-import { receiveAsk } from './context/broadcasts.ts'
-import { type ClusterProblems, PROBLEMS_REQUEST } from './context/cluster-problems.ts'
-import { EVENTS_REQUEST, eventsIn } from './context/event-history.ts'
-import { answerMembership, MEMBERSHIP_REQUEST } from './context/membership.ts'
-import { ADDRESSES_REQUEST } from './context/own-addresses.ts'
-import { REFRESH_REQUEST } from './context/refresh.ts'
+import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/writes.ts'
+import { receiveAsk } from './definition/asks.ts'
+import {
+  ADDRESSES_REQUEST, type ClusterProblems, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST,
+  silenceRequest
+} from './context/queries.ts'
+import {
+  AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
+} from './harness/agent-double.ts'
+import { MEMBERSHIP_REQUEST } from './context/membership.ts'
 import type { ResourceQuery } from './context/resources.ts'
-import { SECRET_WRITE_REQUEST } from './context/secret-writes.ts'
-import { SECRET_REQUEST, SecretsDouble } from './context/secrets.ts'
-import { SILENCE_REQUEST, silenceRequest } from './context/silence.ts'
+import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from './context/secrets.ts'
 import type { Role } from './definition/definition.ts'
-import type { Metric } from './definition/metrics.ts'
-import type { CheckedProblem } from './definition/problems.ts'
-import type { ReleaseReason } from './definition/release.ts'
+import type { Metric } from './monitoring/metrics.ts'
+import type { CheckedProblem } from './monitoring/problems.ts'
+import type { ReleaseReason } from './definition/hooks.ts'
 import { errorFrom, errorOf } from './errors.ts'
-import { AgentDouble, type Grounds, groundsOf, withoutReadiness } from './harness/agent-double.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
-import type { AskTerms } from './protocol.ts'
+import type { AskTerms } from './protocol/messages.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
 import { Runner } from './runner/runner.ts'
-import type { RunnerEvent } from './runner/runner-needs.ts'
+import type { RunnerEvent } from './runner/host.ts'
 import type { Cluster, LogPosition, RoleFact, RoleState, Self } from './state/state.ts'
 
 export interface HarnessOptions {
@@ -39,7 +39,7 @@ export interface HarnessOptions {
 }
 
 /** A write of the role, with the fence that it used, and the cause and reason if it has them. */
-export interface Written extends Grounds { readonly fence: number, readonly fact: RoleFact }
+export interface Written extends CauseAndReason { readonly fence: number, readonly fact: RoleFact }
 
 export class Harness {
   readonly #role: Role
@@ -125,8 +125,8 @@ export class Harness {
   }
 
   /**
-   * Run something of `every` or `schedules`, by its place in the definition, such as `schedules.noon`. A harness runs
-   * nothing at its times.
+   * Run an entry of `every` or `schedules` now, by a name such as `schedules.noon`. A harness never starts them by
+   * itself.
    *
    * @throws what it throws
    */
@@ -223,7 +223,7 @@ export class Harness {
       emit: event => { this.said.push(event) },
       propose: async (fact, fence, cause, { reason } = {}) => {
         await null // As with an agent, nothing is written while the role's code runs.
-        return this.#propose({ fence, fact, ...groundsOf(cause, reason) })
+        return this.#propose({ fence, fact, ...causeAndReason(cause, reason) })
       },
       publish: (topic, facts) => { this.published.set(topic, structuredClone(facts)) },
       observe: seen => { this.observed = structuredClone(seen) },
@@ -266,7 +266,7 @@ export class Harness {
     const fence = this.#fence ?? 0
     return input.facts.map(({ cause = input.cause, reason, ...fact }) => {
       try {
-        if (request === BATCH_REQUEST) return this.#propose({ fence, fact, ...groundsOf(cause, reason) })
+        if (request === BATCH_REQUEST) return this.#propose({ fence, fact, ...causeAndReason(cause, reason) })
         this.#registry.copy().write(structuredClone(fact), this.#state.resources)
         return { index: this.#index, term: 0, epoch: 0 }
       } catch (error) {

@@ -1,81 +1,39 @@
-// `selectorIn` is the name of `parseSelector` in the first release.
+/** `@hivemind/role`: what the author of a role imports. `selectorIn` is the name of `parseSelector` in 0.1.0. */
 export {
-  type ColumnNames,
-  coversApp,
-  coversHost,
-  decodeText,
-  didYouMean,
-  type HostPort,
-  ipFamily,
-  isGranted,
-  NAMES,
-  parseDuration,
-  parseHost,
-  parseHostPort,
-  parseSelector,
-  parseSelector as selectorIn,
-  parseSize,
-  parseTable,
-  type ScopeGrant,
-  type Selector,
-  selects,
-  type Table,
-  type TableRow,
-  type Tags,
-  type TokenScope,
-  withPort
+  type ColumnNames, coversApp, coversHost, decodeText, didYouMean, type HostPort, ipFamily, isGranted, NAMES,
+  parseDuration, parseHost, parseHostPort, parseSelector, parseSelector as selectorIn, parseSize, parseTable,
+  type ScopeGrant, type Selector, selects, type Table, type TableRow, type Tags, type TokenScope, withPort
 } from '@hivemind/base'
-export type { ProposeAll, WriteResult } from './context/batch-writes.ts'
-export type { Broadcast, Receive } from './context/broadcasts.ts'
-export type { ClusterBackup } from './context/cluster-backup.ts'
-export type { ClusterProblem, ClusterProblems } from './context/cluster-problems.ts'
 export type { ActionContext, Context } from './context/context.ts'
-export type { EventHistory, RoleEvent } from './context/event-history.ts'
 export type { JoinTokenOptions, Membership, NewJoinToken, RoleOnNode } from './context/membership.ts'
-export type { ProcessControl } from './context/program-control.ts'
+export type { ProcessControl, ProcessStatus } from './context/programs.ts'
+export type { Broadcast, InstanceInput } from './context/publishing.ts'
+export type { ClusterBackup, ClusterProblem, ClusterProblems, EventHistory, RoleEvent } from './context/queries.ts'
 export type { NewResource, ResourceChange, Resources } from './context/resources.ts'
-export type { InstanceInput } from './context/serve.ts'
-export type { WriteOptions } from './context/writes.ts'
-export type { Action } from './definition/actions.ts'
-export { ADMISSION, type Admission, type AdmissionInput } from './definition/admission.ts'
+export type { ProposeAll, WriteOptions, WriteResult } from './context/writes.ts'
 export {
   type Ask, type AskContext, type AskOptions, type CallableAsk, type Caller, defineAsk, incomplete, notFound,
-  requireApp
+  type Receive, requireApp
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
 export {
-  type ConfigCheck,
-  defineRole,
-  type Role,
-  type RoleDefinition,
-  type Sample,
-  type TrackingRoleDefinition
+  type ConfigCheck, defineRole, type Role, type RoleDefinition, type Sample, type TrackingRoleDefinition
 } from './definition/definition.ts'
-export type { Manifest } from './definition/manifest.ts'
-export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './definition/metrics.ts'
-export type { NeedsOfRoles, RolePort } from './definition/node-needs.ts'
-export { type AskPermission, type AskRight, permissionOf } from './definition/permissions.ts'
-export { portProblem } from './definition/port-problem.ts'
-export type { Problem, Severity } from './definition/problems.ts'
-export type { ProcessInput } from './definition/process-template.ts'
-export type { ProcessStatus, ProgramInput } from './definition/program.ts'
-export type { ReleaseReason } from './definition/release.ts'
-export type { ResourceVerdict, ResourceWrite } from './definition/resource-check.ts'
-export type { Sleep } from './definition/sleep.ts'
-export type { SystemPackages } from './definition/system-packages.ts'
-export { type MissingFacts, missing } from './state/missing-facts.ts'
+export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } from './definition/hooks.ts'
+export type { ProgramInput } from './definition/program.ts'
+export type { Manifest } from './manifest/manifest.ts'
+export { type NeedsOfRoles, portProblem, type RolePort, type SystemPackages } from './manifest/node-needs.ts'
+export { type AskPermission, type AskRight, permissionOf } from './manifest/permissions.ts'
+export type { ProcessInput } from './manifest/process-template.ts'
+export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './monitoring/metrics.ts'
+export type { Problem, Severity } from './monitoring/problems.ts'
+export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
+export { missing, type MissingFacts } from './state/missing-facts.ts'
 export {
-  addressesOf,
-  availabilityOf,
-  instancesByService,
-  instancesOf,
-  type PublishedService,
-  publishedServices,
-  rankOf,
-  SERVICES,
-  type ServiceInstance,
-  serviceAddresses
+  addressesOf, availabilityOf, instancesByService, instancesOf, type PublishedService, publishedServices, rankOf,
+  serviceAddresses, type ServiceInstance, SERVICES
 } from './state/services.ts'
+export {
+  type ChangedResource, type StateTracker, type TrackedResources, trackResources
+} from './state/state-tracker.ts'
 export type * from './state/state.ts'
-export type { StateTracker } from './state/state-tracker.ts'
-export { type ChangedResource, type TrackedResources, trackResources } from './state/tracked-resources.ts'

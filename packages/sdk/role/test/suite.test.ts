@@ -47,7 +47,7 @@ const FLAWS: ReadonlyArray<readonly [flaw: string, over: Over, check: RegExp]> =
   }, /works without a quorum only if/]
 ]
 for (const [flaw, over, check] of FLAWS) {
-  t.test(`it finds ${flaw}`, async t =>
+  t.test(`the conformance suite finds ${flaw}`, async t =>
     t.match(await failing({ ...over, samples: [{ state: { resources: [site('a')] } }] }), check)
   )
 }

@@ -1,25 +1,12 @@
 /** The context that a role's functions get. Everything in it ends with its signal. */
-import { HivemindError } from '@hivemind/base'
-import type { Role } from '../definition/definition.ts'
-import { errorOf } from '../errors.ts'
-import type { RunnerInput, RunnerNeeds } from '../runner/runner-needs.ts'
-import type { Cluster, ResourceRow, Self } from '../state/state.ts'
-import { makeProposeAll, type ProposeAll } from './batch-writes.ts'
-import { type Broadcast, makeBroadcast } from './broadcasts.ts'
-import { type ClusterBackup, makeClusterBackup } from './cluster-backup.ts'
-import { type ClusterProblems, PROBLEMS_REQUEST } from './cluster-problems.ts'
-import { type EventHistory, makeEventHistory } from './event-history.ts'
-import { type Membership, makeMembership } from './membership.ts'
-import { makeAddresses } from './own-addresses.ts'
-import { controlProgram, type ProcessControl } from './program-control.ts'
-import { makePublishing } from './publishing.ts'
-import { makeRefresh, type Refresh } from './refresh.ts'
-import { makeResources, type Resources } from './resources.ts'
-import { makeSecretWriter, type SecretWriter } from './secret-writes.ts'
-import { makeSecretReader, type SecretReader } from './secrets.ts'
-import type { InstanceInput } from './serve.ts'
-import { makeSilence, type Silence } from './silence.ts'
-import { makePropose, type Propose } from './writes.ts'
+import type { Cluster, Self } from '../state/state.ts'
+import type { Propose, ProposeAll } from './writes.ts'
+import type { Broadcast, InstanceInput } from './publishing.ts'
+import type { ClusterBackup, ClusterProblems, EventHistory, Refresh, Silence } from './queries.ts'
+import type { Membership } from './membership.ts'
+import type { ProcessControl } from './programs.ts'
+import type { Resources } from './resources.ts'
+import type { SecretReader, SecretWriter } from './secrets.ts'
 
 /** What a role works with in `reconcile`. */
 export interface Context<Config, View = unknown> extends SecretReader, SecretWriter {
@@ -90,8 +77,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
    */
   readonly refresh: Refresh
   /**
-   * How many milliseconds ago a node has called `refresh` last, at least, as the leader knows: what a node read before
-   * may be out of date. Null when the leader does not tell.
+   * A lower bound on the milliseconds since a node last called `refresh`, as the leader knows it. Use it to tell that
+   * what the node has read is out of date. Null if the leader does not answer or does not know.
    */
   readonly silentMs: Silence
   /** Read and write resources. */
@@ -151,64 +138,3 @@ export interface ActionContext<Config, View = unknown> extends Context<Config, V
   /** Number of the attempt, from 1. */
   readonly attempt: number
 }
-
-/** Half a lease: after each renewal at least so much is left. */
-const CONFIRM_MS_MAX = 1_500
-
-/** What the runner provides for one call of the role's code. */
-export interface Call {
-  readonly input: RunnerInput
-  readonly signal: AbortSignal
-  readonly views: Pick<Context<unknown>, 'view' | 'before' | 'stale'>
-  readonly again: (atMs: number) => void
-  /** The cause of its writes, unless they name another one. */
-  readonly cause?: string
-}
-
-export function makeContext (
-  role: Role, needs: RunnerNeeds, { input: { fence, index, degraded }, signal, views, again, cause = '' }: Call
-): Context<unknown> {
-  const { self, cluster, config, lease, emit } = needs
-  const propose = makePropose((fact, cause, reason) => needs.propose(fact, fence, cause, { reason }), signal, cause)
-  const request = async (name: string, input: unknown): Promise<unknown> => await needs.request(name, input, fence)
-  const context: Context<unknown> = {
-    self, cluster, config, fence, index, degraded, signal, propose,
-    proposeAll: makeProposeAll(request, signal, cause),
-    refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
-    ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
-    get view () { return views.view },
-    get before () { return views.before },
-    get stale () { return views.stale },
-    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
-    history: makeEventHistory(role.manifest, request),
-    addresses: makeAddresses(request),
-    problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,
-    backup: makeClusterBackup(request),
-    membership: makeMembership(role.manifest, signal, request),
-    broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
-      await request('broadcast', input)),
-    log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
-    report: text => { if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) }) },
-    confirm: async (ms = 0) => await confirmLease(lease, ms, signal),
-    again (at) {
-      const atMs = Number(at)
-      if (Number.isNaN(atMs)) throw new RangeError(`again(${String(at)}): expected a Date, or milliseconds since 1970`)
-      if (!signal.aborted) again(atMs)
-    },
-    process: process => controlProgram(role, process, context, {
-      request: async input => await request('process', input),
-      runs: (program, pid) => lease.guard(program, pid),
-      restarted: () => { if (!signal.aborted) again(Date.now()) }
-    }),
-    ...makePublishing(role, needs, fence, signal)
-  }
-  return context
-}
-
-async function confirmLease (lease: RunnerNeeds['lease'], ms: number, signal: AbortSignal): Promise<void> {
-  if (!(ms >= 0 && ms <= CONFIRM_MS_MAX)) throw new RangeError(`confirm(${ms}): expected 0 to ${CONFIRM_MS_MAX} ms`)
-  await lease.waitFor(ms, signal)
-  signal.throwIfAborted()
-}
-
-export const roleError = (...args: Parameters<typeof errorOf>): HivemindError => new HivemindError(errorOf(...args))

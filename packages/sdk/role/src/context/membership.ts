@@ -1,11 +1,11 @@
 /** `context.membership`: lets new nodes join the cluster, and removes those that are gone. */
 import { HivemindError, NAMES, type Tags } from '@hivemind/base'
 import * as z from 'zod'
-import type { Manifest } from '../definition/manifest.ts'
-import { named } from '../definition/named.ts'
-import type { NeedsOfRoles } from '../definition/node-needs.ts'
+import type { Manifest } from '../manifest/manifest.ts'
+import { named } from '../manifest/named.ts'
+import type { NeedsOfRoles } from '../manifest/node-needs.ts'
 import { errorFrom } from '../errors.ts'
-import type { MemberRow, RoleState } from '../state/state.ts'
+import type { MemberRow } from '../state/state.ts'
 import { causeText, type WriteOptions } from './writes.ts'
 
 export interface JoinTokenOptions extends WriteOptions {
@@ -24,7 +24,7 @@ export interface NewJoinToken {
   readonly expiresAt: number
 }
 
-/** A role that a node holds, and how it is there. */
+/** The status of a role on a node that holds it. */
 export interface RoleOnNode {
   readonly role: string
   /** As in `hivemind role show`: `ready`, `failing`, `waiting` and others; null when the node does not answer. */
@@ -51,7 +51,7 @@ export interface Membership {
    *   it `hasData`
    */
   readonly removeNode: (node: Pick<MemberRow, 'id'>, reason: string, options?: WriteOptions) => Promise<void>
-  /** Ask a node how its roles are: a new one is ready when all of them are. */
+  /** Ask a node for the status of its roles. A new node is ready when all of its roles are. */
   readonly rolesOf: (node: Pick<MemberRow, 'id'>) => Promise<readonly RoleOnNode[]>
   /**
    * The system packages and ports of the roles that a new node with these tags would get.
@@ -61,7 +61,6 @@ export interface Membership {
   readonly needsOf: (tags: Tags) => Promise<NeedsOfRoles>
 }
 
-/** Name of the request to the agent. */
 export const MEMBERSHIP_REQUEST = 'membership'
 export const NEEDS_REQUEST = 'node-needs'
 export const needsRequest = z.record(z.string(), z.string())
@@ -101,24 +100,4 @@ export function makeMembership (
     rolesOf: async ({ id }) => await send({ event: null, member: id }) as readonly RoleOnNode[],
     needsOf: async tags => await request(NEEDS_REQUEST, { ...tags }) as NeedsOfRoles
   }
-}
-
-/**
- * The answer of a test harness, and the members that are left. Its tokens are no real ones, and nodes have no roles.
- *
- * @throws {HivemindError} HIVE_MEMBER_REACHABLE as an agent does
- */
-export function answerMembership (
-  input: unknown, { self, members }: Pick<RoleState, 'self' | 'members'>
-): { readonly members: readonly MemberRow[], readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
-  const request = membershipRequest.parse(input)
-  if (request.event === null) return { members, answer: [] }
-  if (request.event === 'token-created') {
-    const peers = members.filter(({ id }) => id === self.id).flatMap(({ addresses }) => addresses)
-    return { members, answer: { token: 'hmj_test', peers, expiresAt: Date.now() + request.ttlMs } }
-  }
-  const found = members.find(({ id }) => id === request.member)
-  if (found?.reachable === true)
-    throw new HivemindError(errorFrom('HIVE_MEMBER_REACHABLE', `"${found.name}" is not unreachable`))
-  return { members: members.filter(member => member !== found), answer: null }
 }

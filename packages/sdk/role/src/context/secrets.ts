@@ -1,10 +1,11 @@
-/** Secrets as a role reads them, and a store of them for tests. */
+/**
+ * The members of `context` that read and write secrets. A role reads the secrets that it declares, and writes only
+ * those whose names begin with its own.
+ */
 import { HivemindError } from '@hivemind/base'
-import type { Manifest } from '../definition/manifest.ts'
+import type { Manifest } from '../manifest/manifest.ts'
 import { errorFrom } from '../errors.ts'
-import type { SecretWriteInput } from './secret-writes.ts'
 
-/** Name of the request to the agent. */
 export const SECRET_REQUEST = 'secret'
 
 export interface SecretReader {
@@ -49,30 +50,48 @@ export function makeSecretReader (
   }
 }
 
-/** The secrets of a test harness. */
-export class SecretsDouble {
-  readonly #values = new Map<string, Buffer>()
+export const SECRET_WRITE_REQUEST = 'secret-write'
 
-  constructor (values: Readonly<Record<string, string | Uint8Array>>) {
-    for (const [name, value] of Object.entries(values)) this.set(name, value)
+/** A null value removes the secret. */
+export interface SecretWriteInput {
+  readonly name: string
+  /** In base64. */
+  readonly value: string | null
+  /** Roles that may read it. */
+  readonly roles: readonly string[]
+}
+
+export interface SecretWriter {
+  /**
+   * Store a secret of the role: its name begins with that of the role and a dot, as `certificates.account`. The role
+   * does not reconcile again because of it.
+   *
+   * @param readers - other roles that may read it
+   * @throws {HivemindError} HIVE_SECRET_DENIED, HIVE_SECRET_LIMIT, HIVE_DEGRADED; HIVE_SECRET_NO_VOTER while no voter
+   *   can be reached
+   */
+  readonly writeSecret: (name: string, value: string | Uint8Array, readers?: readonly string[]) => Promise<void>
+  /** Remove a secret of the role. It may be gone already. */
+  readonly removeSecret: (name: string) => Promise<void>
+}
+
+/** Why a role may not write a secret; null when it may. */
+const secretNameProblem = (role: string, name: string): string | null =>
+  name.startsWith(`${role}.`) ? null : `role ${role} may only write secrets whose names begin with "${role}."`
+
+export function makeSecretWriter (
+  { name: role }: Pick<Manifest, 'name'>, signal: AbortSignal,
+  request: (name: string, input: SecretWriteInput) => Promise<unknown>
+): SecretWriter {
+  const write = async (input: SecretWriteInput): Promise<void> => {
+    signal.throwIfAborted()
+    const problem = secretNameProblem(role, input.name)
+    if (problem !== null) throw new HivemindError(errorFrom('HIVE_SECRET_DENIED', problem))
+    await request(SECRET_WRITE_REQUEST, input)
   }
-
-  set (name: string, value: string | Uint8Array | null): void {
-    if (value === null) this.#values.delete(name)
-    else this.#values.set(name, Buffer.from(value))
-  }
-
-  get names (): readonly string[] { return [...this.#values.keys()] }
-
-  write (input: unknown): void {
-    const { name, value } = input as SecretWriteInput
-    this.set(name, value === null ? null : Buffer.from(value, 'base64'))
-  }
-
-  read (input: unknown): { readonly value: string } {
-    const { name } = input as { readonly name: string }
-    const value = this.#values.get(name)
-    if (value !== undefined) return { value: value.toString('base64') }
-    throw new HivemindError(errorFrom('HIVE_SECRET_UNKNOWN', `there is no secret "${name}"`))
+  return {
+    writeSecret: async (name, value, readers = []) =>
+      await write({ name, value: Buffer.from(value).toString('base64'), roles: [...new Set([role, ...readers])] }),
+    removeSecret: async name => await write({ name, value: null, roles: [] })
   }
 }

@@ -1,6 +1,6 @@
-/** Writes of a role to the log, under its fence. */
+/** `context.propose` and `context.proposeAll`: the writes of a role to the log, under its fence. */
 import { HivemindError, LIMITS } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
+import { errorOf, type Refusal, refusalError } from '../errors.ts'
 import type { LogPosition, RoleFact } from '../state/state.ts'
 
 const CAUSE_BYTES_MAX = 128
@@ -13,8 +13,9 @@ export interface WriteOptions {
    */
   readonly cause?: number | LogPosition | { readonly removed: string } | undefined
   /**
-   * Why, in a few words for people; viewers read it. Without a cause it is the measurement at which `hivemind why`
-   * ends. The reason that the caller of an ask gave comes first. A long one is cut.
+   * Why, in a few words for people; viewers read it. If the write has no cause, `hivemind why` ends at this reason, so
+   * it should say what the role observed. A reason from the caller of an ask takes precedence. A long reason is
+   * truncated.
    */
   readonly reason?: string | undefined
 }
@@ -40,13 +41,19 @@ export function causeText (cause: WriteOptions['cause']): string | undefined {
   throw new RangeError(`cause: expected the index of a log entry, found ${String(index)}`)
 }
 
-/** The name may be from a definition or a tag, so one that no entry can have must not stop the write. */
+/**
+ * The name may come from user input. If it is too long for an entry, the cause is dropped, so that the write still
+ * succeeds.
+ */
 function removalText (resource: string): string | undefined {
   const text = `removed ${resource}`
   return Buffer.byteLength(text) > CAUSE_BYTES_MAX ? undefined : text.toWellFormed()
 }
 
-/** The reason as an entry can contain it. A character that is cut in two becomes one of three bytes. */
+/**
+ * Truncate a reason to the limit of an entry. Three bytes are reserved for the replacement of a character that is cut
+ * in two.
+ */
 export const reasonText = (reason: string | undefined): string | undefined =>
   reason ? Buffer.from(reason).toString('utf8', 0, LIMITS.reasonBytesMax - 3) : undefined
 
@@ -65,3 +72,69 @@ function unconfirmed (reason: unknown): unknown {
   const message = `${reason.message}, and it is unknown whether its write reached the log`
   return new HivemindError(errorOf('HIVE_ROLE_REVOKED', message, { changed: 'unknown' }))
 }
+
+/** The result of one write. */
+export type WriteResult =
+  | { readonly position: LogPosition, readonly error?: undefined }
+  | { readonly position?: undefined, readonly error: HivemindError }
+
+/** A fact may have a cause and a reason of its own, instead of those of the options. */
+export type ProposeAll =
+  (facts: ReadonlyArray<RoleFact & WriteOptions>, options?: WriteOptions) => Promise<readonly WriteResult[]>
+
+/** Name of the request to the agent, with the writes of one batch. */
+export const BATCH_REQUEST = 'propose-all'
+/** The same request, whose writes are only checked. */
+export const CHECK_REQUEST = 'check-all'
+type BatchFact = RoleFact & { readonly cause?: string | undefined, readonly reason?: string | undefined }
+/** `cause` is for the facts that name none. */
+export interface BatchInput { readonly facts: readonly BatchFact[], readonly cause: string }
+/** The answer of the agent: for each write its position, or the error. */
+export type BatchAnswer = ReadonlyArray<LogPosition | Refusal>
+
+/** Writes in one request, and their JSON: well below the longest line of a role. */
+export const BATCH_MAX = 500
+const BATCH_CHARACTERS_MAX = 800_000
+
+function * batchesOf (facts: readonly BatchFact[]): Generator<readonly BatchFact[], void, void> {
+  let [batch, characters]: [BatchFact[], number] = [[], 0]
+  for (const fact of facts) {
+    const size = JSON.stringify(fact).length
+    if (batch.length === BATCH_MAX || (batch.length > 0 && characters + size > BATCH_CHARACTERS_MAX)) {
+      yield batch
+      ;[batch, characters] = [[], 0]
+    }
+    batch.push(fact)
+    characters += size
+  }
+  if (batch.length > 0) yield batch
+}
+
+/**
+ * When a later batch fails, its error is the result of all facts that are left: the earlier ones are written.
+ *
+ * @param cause - for writes that name none
+ * @throws when the first batch fails, or the role lost its work
+ */
+export const makeProposeAll = (
+  request: (name: string, input: unknown) => Promise<unknown>, signal: AbortSignal, cause: string
+): ProposeAll => async (facts, options = {}) => {
+  const results: WriteResult[] = []
+  const explained = facts.map(fact =>
+    ({ ...fact, cause: causeText(fact.cause), reason: reasonText(fact.reason ?? options.reason) }))
+  for (const batch of batchesOf(explained)) {
+    signal.throwIfAborted()
+    const input: BatchInput = { facts: batch, cause: causeText(options.cause) ?? cause }
+    try {
+      results.push(...(await request(BATCH_REQUEST, input) as BatchAnswer).map(resultOf))
+    } catch (error) {
+      if (results.length === 0 || signal.aborted || !(error instanceof HivemindError)) throw error
+      return [...results, ...facts.slice(results.length).map(() => ({ error }))]
+    }
+  }
+  return results
+}
+
+const resultOf = (answer: BatchAnswer[number]): WriteResult => 'code' in answer
+  ? { error: refusalError(answer) }
+  : { position: answer }

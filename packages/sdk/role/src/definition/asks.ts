@@ -1,9 +1,13 @@
-/** Asks: the requests that a role answers, and the errors with which it ends them. */
-import { coversApp, EXIT, HivemindError, type TokenScope } from '@hivemind/base'
-import type { z } from 'zod'
+/**
+ * Asks: the requests that a role answers, and the errors with which it ends them. A handler of broadcasts also becomes
+ * an ask, which the agent sends when a broadcast arrives.
+ */
+import { coversApp, EXIT, HivemindError, NAMES, type TokenScope } from '@hivemind/base'
 import type { Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
-import type { PermissionOptions } from './permissions.ts'
+import type { PermissionOptions } from '../manifest/permissions.ts'
+import * as z from 'zod'
+import type { Self } from '../state/state.ts'
 
 export interface Caller {
   /** As the log names it, such as `person:ann@b`; empty for the agent itself. */
@@ -16,7 +20,7 @@ export interface Caller {
 
 /** What an ask works with. Its writes carry the caller's reason. */
 export interface AskContext<Config, View = unknown> extends Context<Config, View> {
-  /** For a right that depends on the state, and for a record of who ordered something. */
+  /** Who sent the ask. Use it for a permission check that depends on the state, or to record who ordered something. */
   readonly caller: Caller
   /** Whether the caller gave `--dry-run`. Writes are then checked and not made, and broadcasts are not sent. */
   readonly dryRun: boolean
@@ -91,3 +95,41 @@ export function requireApp ({ scope }: Pick<Caller, 'scope'>, app: string | unde
   const hint = 'Check the name, or use another token. hivemind auth whoami shows what this one covers.'
   throw new HivemindError(errorOf('HIVE_ROLE_FORBIDDEN', message, { hint }))
 }
+
+/** Handles a broadcast. `from` is the node that sent it, which has signed it. */
+export type Receive<Config, View> = (
+  value: unknown, from: Self, context: Context<Config, View>
+) => Promise<void> | void
+
+/** The prefix of the asks that deliver broadcasts. The names of a role's own asks cannot begin with a dot. */
+const PREFIX = '.receive-'
+export const receiveAsk = (topic: string): string => PREFIX + topic
+
+const delivered = z.object({ value: z.unknown(), from: z.object({ id: z.string(), name: z.string() }) })
+
+/** Adds what a role receives to its requests. @throws {HivemindError} HIVE_ROLE_MANIFEST when a topic is invalid */
+export function broadcastsOf<Config, View> (
+  broadcasts: readonly string[], receives: Readonly<Record<string, Receive<Config, View>>>,
+  asks: Readonly<Record<string, Ask>>
+): { readonly broadcasts: readonly string[], readonly asks: Readonly<Record<string, Ask>> } {
+  for (const [field, names] of Object.entries({ broadcasts, receives: Object.keys(receives) })) {
+    const invalid = names.find(name => !NAMES.word.pattern.test(name))
+    if (invalid === undefined) continue
+    throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `${field}: ${invalid} is no topic, ${NAMES.word.expected}`))
+  }
+  const received = Object.entries(receives).map(([topic, receive]): [string, Ask] => [receiveAsk(topic), {
+    input: delivered, reads: false,
+    async answer ({ value, from }: z.output<typeof delivered>, context: Context<unknown>) {
+      await receive(value, from, context as Context<Config, View>)
+    }
+  }])
+  return { broadcasts, asks: { ...asks, ...Object.fromEntries(received) } }
+}
+
+/** The names of the asks that a user can send, without those that receive broadcasts. */
+export const namedAsks = (asks: Readonly<Record<string, Ask>>): readonly string[] =>
+  Object.keys(asks).filter(name => !name.startsWith(PREFIX))
+
+/** The topics whose broadcasts these asks receive. */
+export const receivedTopics = (asks: Readonly<Record<string, Ask>>): string[] =>
+  Object.keys(asks).filter(name => name.startsWith(PREFIX)).map(name => name.slice(PREFIX.length))

@@ -1,29 +1,27 @@
-/** `defineRole`: types a role as its author writes it, and turns it into the form that the runner uses. */
+/** `defineRole`: types and checks a role as its author writes it, and turns it into the form that the runner uses. */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import type { z } from 'zod'
-import { broadcastsOf, type Receive } from '../context/broadcasts.ts'
+import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import type { ActionContext, Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
-import { LAST_RUN_KIND } from '../runner/last-runs.ts'
+import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
 import type { ResourceRow, RoleState, Self } from '../state/state.ts'
 import type { StateTracker } from '../state/state-tracker.ts'
-import { type Action, type AnyAction, manifestAction, runAction } from './actions.ts'
-import type { Ask } from './asks.ts'
+import {
+  type Action, type AnyAction, manifestAction, type Release, releaseOf, type ReleaseReason, type ResourceVerdict,
+  type ResourceWrite, runAction, type Sleep, sleepOf
+} from './hooks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
-import { checkDefinition } from './definition-check.ts'
-import { describeIssue, type Manifest, type ManifestInput, readManifest } from './manifest.ts'
-import type { Metric } from './metrics.ts'
-import type { RolePort } from './node-needs.ts'
-import type { Problem } from './problems.ts'
-import { limitsOf, type ProcessLimits } from './process-limits.ts'
-import type { ProcessInput } from './process-template.ts'
+import {
+  describeIssue, type Manifest, manifestError, type ManifestInput, type PublishedTopics, readManifest, topicsOf
+} from '../manifest/manifest.ts'
+import type { Metric } from '../monitoring/metrics.ts'
+import type { RolePort, SystemPackages } from '../manifest/node-needs.ts'
+import type { Problem } from '../monitoring/problems.ts'
+import { limitsOf, type ProcessLimits } from '../manifest/process-limits.ts'
+import type { ProcessInput } from '../manifest/process-template.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
-import { type PublishedTopics, topicsOf } from './published-topics.ts'
-import { type Release, type ReleaseReason, releaseOf } from './release.ts'
-import type { ResourceVerdict, ResourceWrite } from './resource-check.ts'
-import { type Sleep, sleepOf } from './sleep.ts'
-import type { SystemPackages } from './system-packages.ts'
-import { type Interval, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
+import { permissionProblem } from '../manifest/permissions.ts'
 
 /** Where settings are checked, and for what. */
 export interface ConfigCheck<Config> {
@@ -144,7 +142,7 @@ export interface RoleDefinition<
   readonly kinds?: Readonly<Record<string, KindSchema>>
   /** Debian's packages that it needs, each with a program or path that it installs: `{ nginx: '/usr/sbin/nginx' }`. */
   readonly systemPackages?: SystemPackages
-  /** Ports on which it listens. New machines of the role `fleet` open them, and are ready when they answer. */
+  /** Ports on which it listens. Machines that the cluster creates open them, and are ready when they answer. */
   readonly ports?: (config: z.output<Schema>) => readonly RolePort[]
   /** States for `hivemind role test`; by default an empty one. */
   readonly samples?: readonly Sample[]
@@ -182,7 +180,7 @@ export interface Role {
   readonly release?: Release
   /** Absent for roles of earlier versions of this package. */
   readonly limits?: ProcessLimits
-  /** Absent for roles that do nothing at times, and those of earlier versions of this package. */
+  /** Absent for roles without `every` or `schedules`, and those of earlier versions of this package. */
   readonly timedWork?: readonly TimedWork[]
   /** Absent for roles that keep their process. */
   readonly sleep?: Sleep
@@ -286,3 +284,28 @@ export function roleIn (module: object, where: string): Role | ErrorDetails {
 
 const isRole = (value: unknown): value is Role =>
   typeof value === 'object' && value !== null && (value as { readonly mark?: unknown }).mark === MARK
+
+interface Parts {
+  readonly config?: unknown
+  readonly select?: unknown
+  readonly track?: unknown
+  readonly reconcile?: unknown
+  readonly asks?: Readonly<Record<string, Parameters<typeof permissionProblem>[0]>>
+}
+
+/** @throws {HivemindError} HIVE_ROLE_MANIFEST with the field that is missing or of another type */
+function checkDefinition (definition: Parts | undefined): void {
+  const problem = problemOf(definition ?? {})
+  if (problem !== null) throw new HivemindError(manifestError(problem))
+}
+
+function problemOf ({ config, select, track, reconcile, asks = {} }: Parts): string | null {
+  if (typeof (config as { readonly safeParse?: unknown } | null | undefined)?.safeParse !== 'function')
+    return 'config: expected a zod schema; a role without settings has z.object({})'
+  if (typeof reconcile !== 'function') return 'reconcile: expected a function'
+  for (const [name, ask] of Object.entries(asks)) {
+    const problem = permissionProblem(ask)
+    if (problem !== null) return `asks.${name}.${problem}`
+  }
+  return typeof (track ?? select) === 'function' ? null : 'select: expected a function, or "track"'
+}

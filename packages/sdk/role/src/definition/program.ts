@@ -1,64 +1,14 @@
-/**
- * Programs that a role runs, such as nginx: how a role declares one, and the requests to the agent that control it.
- *
- * The agent is their parent, so a crash of the role's process does not stop them.
- */
-import { HivemindError, LIMITS } from '@hivemind/base'
+/** How a role declares a program that the agent runs for it, such as a web server. */
+import { HivemindError } from '@hivemind/base'
 import * as z from 'zod'
 import type { Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
-import { describeIssue, type ManifestInput } from './manifest.ts'
-import { type ProcessInput, processName } from './process-template.ts'
+import { describeIssue, type ManifestInput } from '../manifest/manifest.ts'
+import { type ProcessInput, processName } from '../manifest/process-template.ts'
+import { outlives, PROGRAMS_MAX, programSpec, type ProgramSpec, stop } from '../context/programs.ts'
 
-const text = z.string().max(4_096)
-const port = z.int().min(0).max(65_535)
-const STOP_MS_MAX = 20_000
-/** Programs of one role. */
-export const PROGRAMS_MAX = 16
-
-const stop = z.strictObject({
-  signal: z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP']).default('SIGTERM'),
-  ms: z.int().min(0).max(STOP_MS_MAX).default(10_000)
-}).prefault({})
-/** Reasons of a release that a program can outlive. */
-const outlives = z.array(z.enum(['updating', 'stopping', 'degraded'])).default([])
 /** What does not depend on the settings of the role. */
 const lifecycle = z.strictObject({ outlives, stop })
-
-/** What the agent needs to run a program. */
-export const programSpec = z.strictObject({
-  command: z.array(text).min(1).max(LIMITS.roleWordsMax),
-  environment: z.record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), text),
-  ports: z.record(processName, port.min(1)),
-  /** Port that accepts connections once it is ready; null for a program that is ready after running for a moment. */
-  readyPort: port.nullable(),
-  outlives,
-  stop
-})
-export type ProgramSpec = z.output<typeof programSpec>
-
-/** A request of a role about one of its programs. */
-export const programRequest = z.discriminatedUnion('action', [
-  z.strictObject({ action: z.literal('status'), name: processName }),
-  /** Resolves when it is ready. `declared`: names of all programs of this version; others are stopped first. */
-  z.strictObject({ action: z.literal('start'), name: processName, spec: programSpec, declared: z.array(processName) }),
-  z.strictObject({ action: z.enum(['restart', 'stop']), name: processName }),
-  z.strictObject({ action: z.literal('signal'), name: processName, signal: z.string().regex(/^SIG[A-Z0-9]{2,12}$/) }),
-  /** Resolves when another pid runs than that one, or after a while. */
-  z.strictObject({ action: z.literal('watch'), name: processName, pid: z.int().nullable() })
-])
-export type ProgramRequest = z.output<typeof programRequest>
-
-/** How a program is, as `context.process(name)` tells. */
-export interface ProcessStatus {
-  readonly state: 'STARTING' | 'ONLINE' | 'STOPPING' | 'OFFLINE' | 'FAILED'
-  readonly pid: number | null
-  readonly ports: Readonly<Record<string, number>>
-  /** Exits in a row, since it last ran for a minute. The agent starts it again after each, with backoff. */
-  readonly exits: number
-  /** Why it exited last, with its last line of output; empty if it never did. */
-  readonly lastExit: string
-}
 
 /** A program that a role runs while it works on a node. */
 export interface ProgramInput<Config> {

@@ -1,9 +1,12 @@
 /** Work of a role that runs at intervals (`every`) or at times of a cron expression (`schedules`). */
 import { type ErrorDetails, HivemindError, LIMITS } from '@hivemind/base'
 import type { Context } from '../context/context.ts'
-import { checkMs, manifestError } from './definition-check.ts'
+import { checkMs, manifestError } from '../manifest/manifest.ts'
 
-/** Runs while this node holds the role, first after `ms`. What would fall into a run is skipped. */
+/**
+ * Runs while this node holds the role, first after `ms`. A run that becomes due while the previous one still works is
+ * skipped.
+ */
 export interface Interval<Config, View = unknown> {
   /** From 100 ms to a day. */
   readonly ms: number
@@ -77,3 +80,6 @@ export async function scheduleProblem (work: readonly TimedWork[]): Promise<Erro
   }
   return null
 }
+
+/** Kind of the resources that remember the last runs of a role with a limited number of holders. */
+export const LAST_RUN_KIND = 'role-schedule'

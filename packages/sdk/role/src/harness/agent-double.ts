@@ -1,13 +1,16 @@
 /**
- * The agent in the test harness: answers requests of a role about its programs and services. It starts no programs, and
- * each is ready at once.
+ * The agent in the test harness: answers the requests of a role about programs, services, secrets, events and members.
+ * It starts no real programs, and each one is ready at once.
  */
 import { HivemindError } from '@hivemind/base'
-import { NEEDS_REQUEST } from '../context/membership.ts'
-import { type ServedInstance, serveRequest } from '../context/serve.ts'
+import { membershipRequest, NEEDS_REQUEST, type NewJoinToken, type RoleOnNode } from '../context/membership.ts'
+import { type ServedInstance, serveRequest } from '../context/publishing.ts'
 import type { Role } from '../definition/definition.ts'
-import { type ProcessStatus, type ProgramSpec, programRequest } from '../definition/program.ts'
-import { errorOf } from '../errors.ts'
+import { type ProcessStatus, programRequest, type ProgramSpec } from '../context/programs.ts'
+import { errorFrom, errorOf } from '../errors.ts'
+import type { SecretWriteInput } from '../context/secrets.ts'
+import type { MemberRow, RoleFact, RoleState } from '../state/state.ts'
+import { eventsRequest, type RoleEvent } from '../context/queries.ts'
 
 /** A program as the role has started it. */
 export interface SimulatedProcess extends ProcessStatus {
@@ -67,8 +70,64 @@ export const withoutReadiness = (role: Role): Role => role.programs === undefine
     [name, { ...program, isReady: null }]))
 }
 
-export interface Grounds { readonly cause?: string, readonly reason?: string }
+export interface CauseAndReason { readonly cause?: string, readonly reason?: string }
 
-/** Only those that a write has. */
-export const groundsOf = (cause: string, reason: string | undefined): Grounds =>
+/** The cause and reason of a write, without empty fields. */
+export const causeAndReason = (cause: string, reason: string | undefined): CauseAndReason =>
   ({ ...cause && { cause }, ...reason && { reason } })
+
+/** The secrets of a test harness. */
+export class SecretsDouble {
+  readonly #values = new Map<string, Buffer>()
+
+  constructor (values: Readonly<Record<string, string | Uint8Array>>) {
+    for (const [name, value] of Object.entries(values)) this.set(name, value)
+  }
+
+  set (name: string, value: string | Uint8Array | null): void {
+    if (value === null) this.#values.delete(name)
+    else this.#values.set(name, Buffer.from(value))
+  }
+
+  get names (): readonly string[] { return [...this.#values.keys()] }
+
+  write (input: unknown): void {
+    const { name, value } = input as SecretWriteInput
+    this.set(name, value === null ? null : Buffer.from(value, 'base64'))
+  }
+
+  read (input: unknown): { readonly value: string } {
+    const { name } = input as { readonly name: string }
+    const value = this.#values.get(name)
+    if (value !== undefined) return { value: value.toString('base64') }
+    throw new HivemindError(errorFrom('HIVE_SECRET_UNKNOWN', `there is no secret "${name}"`))
+  }
+}
+
+/** Answers `context.history` from what the role has written. */
+export function eventsIn (written: ReadonlyArray<{ readonly fact: RoleFact }>, input: unknown): readonly RoleEvent[] {
+  const { event, limit } = eventsRequest.parse(input)
+  return written.flatMap(({ fact }, at) => fact.type === 'event-appended' && fact.body.event === event
+    ? [{ index: at + 1, at: 0, payload: fact.body.payload }]
+    : []).slice(-limit)
+}
+
+/**
+ * The answer of a test harness, and the members that are left. Its tokens are no real ones, and nodes have no roles.
+ *
+ * @throws {HivemindError} HIVE_MEMBER_REACHABLE as an agent does
+ */
+export function answerMembership (
+  input: unknown, { self, members }: Pick<RoleState, 'self' | 'members'>
+): { readonly members: readonly MemberRow[], readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
+  const request = membershipRequest.parse(input)
+  if (request.event === null) return { members, answer: [] }
+  if (request.event === 'token-created') {
+    const peers = members.filter(({ id }) => id === self.id).flatMap(({ addresses }) => addresses)
+    return { members, answer: { token: 'hmj_test', peers, expiresAt: Date.now() + request.ttlMs } }
+  }
+  const found = members.find(({ id }) => id === request.member)
+  if (found?.reachable === true)
+    throw new HivemindError(errorFrom('HIVE_MEMBER_REACHABLE', `"${found.name}" is not unreachable`))
+  return { members: members.filter(member => member !== found), answer: null }
+}

@@ -6,8 +6,8 @@
 import { type ErrorDetails, HivemindError, NAMES, TAG_KEY, TAG_VALUE } from '@hivemind/base'
 import * as z from 'zod'
 import type { ResourceQuery } from '../context/resources.ts'
-import type { Manifest } from '../definition/manifest.ts'
-import { named } from '../definition/named.ts'
+import type { Manifest } from '../manifest/manifest.ts'
+import { named } from '../manifest/named.ts'
 import { errorFrom } from '../errors.ts'
 import type { ResourceRow, RoleFact } from '../state/state.ts'
 

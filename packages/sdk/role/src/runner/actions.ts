@@ -3,7 +3,7 @@ import { HivemindError, LIMITS } from '@hivemind/base'
 import type { ActionContext } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
-import type { Origin } from '../protocol.ts'
+import type { Origin } from '../protocol/messages.ts'
 import { programmingErrorMessage } from '../source-location.ts'
 
 /** One attempt of an action of a task. */
@@ -46,7 +46,7 @@ function checkResult (value: unknown): unknown {
 }
 
 /** Cut a text to the limit of the ledger, at a whole character. */
-export function truncateText (text: string): string {
+function truncateText (text: string): string {
   let short = text.slice(0, LIMITS.taskProblemBytesMax)
   while (Buffer.byteLength(short.toWellFormed()) > LIMITS.taskProblemBytesMax) short = short.slice(0, -1)
   return short.toWellFormed()

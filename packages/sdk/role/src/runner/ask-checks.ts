@@ -1,12 +1,14 @@
-/** Why an ask is refused: before the role's code sees it, or by that code. Pure. */
+/**
+ * Checks the permission and the input of an ask before the role's code runs, and classifies the errors that this code
+ * throws. Pure.
+ */
 import { HivemindError } from '@hivemind/base'
-import { namedAsks } from '../context/broadcasts.ts'
-import { roleError } from '../context/context.ts'
-import { type Ask, type Caller, requireApp } from '../definition/asks.ts'
+import { type Ask, type Caller, namedAsks, requireApp } from '../definition/asks.ts'
+import { roleError } from '../errors.ts'
 import type { Role } from '../definition/definition.ts'
-import { describeIssue } from '../definition/manifest.ts'
-import { type AskRight, missingRight, scopeRefusal } from '../definition/permissions.ts'
-import type { AskTerms } from '../protocol.ts'
+import { describeIssue } from '../manifest/manifest.ts'
+import { type AskRight, missingRight, scopeRefusal } from '../manifest/permissions.ts'
+import type { AskTerms } from '../protocol/messages.ts'
 import { programmingErrorMessage } from '../source-location.ts'
 
 /**

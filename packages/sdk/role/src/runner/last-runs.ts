@@ -2,17 +2,15 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Context } from '../context/context.ts'
-import type { Manifest } from '../definition/manifest.ts'
+import type { Manifest } from '../manifest/manifest.ts'
 import type { ResourceRow } from '../state/state.ts'
+import { LAST_RUN_KIND } from '../definition/timed-work.ts'
 
 export interface LastRuns {
   /** The time after which the schedule is due next; now when it is new. */
   readonly read: (schedule: string, context: Context<unknown>) => Promise<number>
   readonly write: (schedule: string, atMs: number, context: Context<unknown>) => Promise<void>
 }
-
-/** Kind of the resources that remember the last runs of a role with a limited number of holders. */
-export const LAST_RUN_KIND = 'role-schedule'
 
 /** @param directory - the role's own on this node, which is enough if every node holds the role */
 export const lastRunsOf = ({ name, holders }: Manifest, directory: string): LastRuns =>

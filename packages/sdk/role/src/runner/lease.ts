@@ -6,8 +6,8 @@
  * After a suspension of the machine the watchdog needs up to `POLL_MS`; `context.confirm()` notices at once.
  */
 import { Worker } from 'node:worker_threads'
-import { PROGRAMS_MAX } from '../definition/program.ts'
-import { bootMs } from './boot-clock.ts'
+import { PROGRAMS_MAX } from '../context/programs.ts'
+import { bootMs } from '../protocol/boot-clock.ts'
 
 const POLL_MS = 250
 

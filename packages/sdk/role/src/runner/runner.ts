@@ -6,33 +6,35 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { backoffMs } from '@hivemind/base'
-import { type Call, type Context, makeContext, roleError } from '../context/context.ts'
+import { type Call, makeContext } from './context-factory.ts'
+import type { Context } from '../context/context.ts'
+import { roleError } from '../errors.ts'
 import type { Role } from '../definition/definition.ts'
-import { type RoleMetrics, readMetrics } from '../definition/metrics.ts'
-import { type CheckedProblem, readProblems } from '../definition/problems.ts'
-import type { ReleaseReason } from '../definition/release.ts'
-import type { ResourceVerdict, ResourceWrite } from '../definition/resource-check.ts'
-import type { SleepConsent } from '../protocol.ts'
+import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
+import { type CheckedProblem, readProblems } from '../monitoring/problems.ts'
+import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
+import type { SleepConsent } from '../protocol/messages.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
 import { askError, callerOf, checkAsk } from './ask-checks.ts'
-import { type AskCaller, auditAsk, needsOfAsk, writingNeeds } from './ask-needs.ts'
-import type { RunnerInput, RunnerNeeds } from './runner-needs.ts'
-import { Alarm } from './timers.ts'
-import { Timetable } from './timetable.ts'
+import { type AskCaller, attributingHost, auditAsk, hostForAsk, type RunnerHost, type RunnerInput } from './host.ts'
+import { Alarm, Timetable } from './timetable.ts'
 
 const RETRY_MS = 100
 const RETRY_MS_MAX = 10_000
 const HEALTH_MS = 10_000
-/** So long after a grant, checks wait for the first `reconcile`: one that hangs must not slow down all writes. */
+/**
+ * For this long after a grant, resource checks wait for the first `reconcile`. The limit keeps a `reconcile` that hangs
+ * from slowing down all writes.
+ */
 const STARTING_MS = 10_000
 const POLL_MS = 5
 /** No holder has this fence: the first entry of a log creates the cluster. */
 const STANDBY: RunnerInput = { index: 0, fence: 1, degraded: false }
 
-/** A view, in an object of its own: the same view after another one is a new object. */
+/** A boxed view. The runner compares boxes, so a new box makes it reconcile the same value again. */
 interface View { readonly value: unknown }
 interface Work {
   readonly input: RunnerInput
@@ -40,12 +42,12 @@ interface Work {
 }
 interface CallOptions extends Pick<Call, 'cause'> {
   readonly view?: View | null
-  readonly needs?: RunnerNeeds
+  readonly host?: RunnerHost
 }
 
 export class Runner {
   readonly #role: Role
-  readonly #needs: RunnerNeeds
+  readonly #host: RunnerHost
   readonly #tracker: StateTracker<unknown>
   /** The last input; null while the role is not held. */
   #input: RunnerInput | null = null
@@ -54,7 +56,7 @@ export class Runner {
   #view: View | null = null
   /** The last view that was reconciled successfully under this fence. */
   #before: View | null = null
-  /** The same, or null when the present view must be reconciled again. */
+  /** Equal to `#before`, or null when the present view must be reconciled again. */
   #reconciled: View | null = null
   #reconciling: Promise<void> | null = null
   #reconcilingSince = 0
@@ -68,11 +70,11 @@ export class Runner {
   /** Reconciles the present view again. */
   readonly #alarm = new Alarm(() => this.again())
 
-  constructor (role: Role, needs: RunnerNeeds) {
+  constructor (role: Role, host: RunnerHost) {
     this.#role = role
-    this.#needs = needs
-    this.#timetable = new Timetable(role.timedWork ?? [], needs)
-    this.#tracker = role.track?.(needs.config) ?? new SelectingTracker(state => role.select(state, needs.config))
+    this.#host = host
+    this.#timetable = new Timetable(role.timedWork ?? [], host)
+    this.#tracker = role.track?.(host.config) ?? new SelectingTracker(state => role.select(state, host.config))
     this.#healthTimer = role.health === null ? null : setInterval(() => void this.#check(), HEALTH_MS).unref()
   }
 
@@ -91,7 +93,7 @@ export class Runner {
     const { signal } = this.#abortController
     if (isGranted) this.#timetable.start(() => this.#context(this.#input ?? input, signal), signal)
     try {
-      const value = this.#tracker.view({ self: this.#needs.self, degraded: input.degraded })
+      const value = this.#tracker.view({ self: this.#host.self, degraded: input.degraded })
       if (this.#view === null || this.#view.value !== value) this.#view = { value }
     } catch (error) {
       return this.#handleFailure(error)
@@ -115,7 +117,7 @@ export class Runner {
    */
   async revoke (reason: ReleaseReason | null = 'stopping', after?: number): Promise<void> {
     if (after !== undefined) this.#worked ??= {
-      input: { index: 0, fence: after, degraded: false }, view: { value: viewIfAny(this.#tracker, this.#needs.self) }
+      input: { index: 0, fence: after, degraded: false }, view: { value: viewIfAny(this.#tracker, this.#host.self) }
     }
     this.#abort()
     this.#input = null
@@ -146,7 +148,7 @@ export class Runner {
    */
   async checkResource (resource: ResourceRow, write?: ResourceWrite): Promise<ResourceVerdict | false> {
     const { checkResource } = this.#role
-    const { self, config } = this.#needs
+    const { self, config } = this.#host
     if (checkResource === undefined) return false
     while (this.#reconciled === null && this.#reconciling !== null && performance.now() < this.#startingUntil)
       await pause(POLL_MS)
@@ -165,11 +167,11 @@ export class Runner {
     const state = standby ? STANDBY : this.#input
     if (state === null)
       throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} does not work here now`)
-    const view = standby ? { value: this.#tracker.view({ self: this.#needs.self, degraded: false }) } : this.#view
+    const view = standby ? { value: this.#tracker.view({ self: this.#host.self, degraded: false }) } : this.#view
     const signal = AbortSignal.any([this.signal, caller.signal])
-    const context = this.#context(state, signal, { view, needs: needsOfAsk(this.#needs, caller) })
+    const context = this.#context(state, signal, { view, host: hostForAsk(this.#host, caller) })
     try {
-      auditAsk(this.#needs, name, ask, input, caller)
+      auditAsk(this.#host, name, ask, input, caller)
       return await ask.answer(input, Object.assign(context, { caller: callerOf(caller), dryRun, isHolder: !standby }))
     } catch (error) { throw askError(error) }
   }
@@ -184,7 +186,7 @@ export class Runner {
     const input = this.#input
     if (input === null) return interrupted('the role is not held here')
     const signal = AbortSignal.any([this.#abortController.signal, cancel])
-    const context = this.#context(input, signal, { cause: `task ${act.task}`, needs: writingNeeds(this.#needs, act) })
+    const context = this.#context(input, signal, { cause: `task ${act.task}`, host: attributingHost(this.#host, act) })
     const acting = runAction(this.#role, act, Object.assign(context, { task: act.task, attempt: act.attempt }))
     this.#actions.add(acting)
     return await acting.finally(() => this.#actions.delete(acting))
@@ -234,7 +236,7 @@ export class Runner {
       this.#reconciled = view
       this.#before = view
       this.#tries = 0
-      this.#needs.emit({ type: 'reconciled', index: input.index, ready })
+      this.#host.emit({ type: 'reconciled', index: input.index, ready })
     } catch (error) {
       if (!signal.aborted) this.#handleFailure(error)
     }
@@ -244,8 +246,8 @@ export class Runner {
     const message = (error instanceof Error ? error.message : String(error)).slice(0, 1_000)
     this.#tries++
     const at = sourceLocation(error)
-    this.#needs.emit({ type: 'failed', message, tries: this.#tries, ...at === null ? {} : { at } })
-    const { retryMs = RETRY_MS, retryMsMax = RETRY_MS_MAX } = this.#needs
+    this.#host.emit({ type: 'failed', message, tries: this.#tries, ...at === null ? {} : { at } })
+    const { retryMs = RETRY_MS, retryMsMax = RETRY_MS_MAX } = this.#host
     this.#scheduleRetry(backoffMs(this.#tries, retryMs, retryMsMax))
   }
 
@@ -254,7 +256,7 @@ export class Runner {
     this.#timer = ms === null ? null : setTimeout(() => { this.#timer = null; this.#reconcileIfNeeded() }, ms)
   }
 
-  /** Run something of `every` or `schedules` now. @throws what it throws */
+  /** Run an entry of `every` or `schedules` now. @throws what it throws */
   async run (name: string): Promise<void> {
     if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role does not work now')
     await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal))
@@ -291,16 +293,16 @@ export class Runner {
     if (this.#input === null || this.#role.health === null) return
     const { signal } = this.#abortController
     const problem = await this.#role.health(this.#context(this.#input, signal)).catch(locatedMessage)
-    if (!signal.aborted) this.#needs.emit({ type: 'health', problem })
+    if (!signal.aborted) this.#host.emit({ type: 'health', problem })
   }
 
   /** @param view - the one that the call is about; by default the present one */
   #context (
-    input: RunnerInput, signal: AbortSignal, { view = this.#view, needs = this.#needs, ...call }: CallOptions = {}
+    input: RunnerInput, signal: AbortSignal, { view = this.#view, host = this.#host, ...call }: CallOptions = {}
   ): Context<unknown> {
     const newest = (): View | null => this.#view ?? view
     const before = (): View | null => this.#before
-    return makeContext(this.#role, needs, {
+    return makeContext(this.#role, host, {
       ...call, input, signal, again: atMs => this.#alarm.set(atMs),
       views: {
         get view () { return newest()?.value },

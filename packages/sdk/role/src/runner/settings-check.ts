@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ErrorDetails } from '@hivemind/base'
 import { commandNameProblem } from '../definition/commands.ts'
 import type { ConfigCheck, Role } from '../definition/definition.ts'
-import { missingPackages } from '../definition/system-packages.ts'
+import { missingPackages } from '../manifest/node-needs.ts'
 import { errorOf } from '../errors.ts'
-import type { FromAgent } from '../protocol.ts'
+import type { FromAgent } from '../protocol/messages.ts'
 import { programmingErrorMessage } from '../source-location.ts'
 
 type Begin = Pick<FromAgent & { readonly type: 'begin' }, 'self' | 'config' | 'proposed' | 'lastGood'>
@@ -34,11 +34,14 @@ export async function chooseSettings (
     const before = await checkSettings(role, lastGood.config, { self, runsHere: true, present: null })
     if (before.problem === null) return { config: before.config, unusable: wanted.problem }
   }
-  // Without others, the role works with them as far as it can, and tries again after each failure.
+  // With no usable settings to fall back to, the role tries the new ones, and retries after each failure.
   return wanted.config === null ? { refusal: wanted.problem } : { config: wanted.config, unusable: null }
 }
 
-/** A role that is enabled again gets those that it has already, so that the same command changes nothing. */
+/**
+ * The settings from `initialConfig`. A role that is already enabled gets only the names that it has, so that repeating
+ * the command changes nothing.
+ */
 function initialSettings (role: Role, config: Settings, proposed: Begin['proposed']): Settings {
   if (proposed?.enabled === undefined || role.initialConfig === undefined) return {}
   const { enabled: { [role.manifest.name]: before }, isMixed } = proposed

@@ -1,10 +1,11 @@
-/** Runs what a role declares in `every` and `schedules`, at its times. */
+/** The timers of a role: its intervals (`every`), its `schedules`, and the alarm that `context.again` sets. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Context, roleError } from '../context/context.ts'
+import type { Context } from '../context/context.ts'
+import { roleError } from '../errors.ts'
 import { keyOf, type TimedWork } from '../definition/timed-work.ts'
 import { sourceLocation } from '../source-location.ts'
 import type { LastRuns } from './last-runs.ts'
-import type { RunnerEvent, RunnerNeeds } from './runner-needs.ts'
+import type { RunnerEvent, RunnerHost } from './host.ts'
 
 /** A timer waits at most that long, so that it follows when the clock is set. */
 const TIMER_MS_MAX = 60_000
@@ -16,13 +17,13 @@ const RETRY_MS = 10_000
 
 export class Timetable {
   readonly #work: readonly TimedWork[]
-  readonly #needs: Pick<RunnerNeeds, 'emit' | 'lastRuns'>
+  readonly #options: Pick<RunnerHost, 'emit' | 'lastRuns'>
   #ended = Promise.resolve()
   #timers: readonly Timer[] = []
 
-  constructor (work: readonly TimedWork[], needs: Pick<RunnerNeeds, 'emit' | 'lastRuns'>) {
+  constructor (work: readonly TimedWork[], options: Pick<RunnerHost, 'emit' | 'lastRuns'>) {
     this.#work = work
-    this.#needs = needs
+    this.#options = options
   }
 
   /**
@@ -31,11 +32,11 @@ export class Timetable {
    * @param context - makes the context of one run
    */
   start (context: () => Context<unknown>, signal: AbortSignal): void {
-    const { emit, lastRuns } = this.#needs
+    const { emit, lastRuns } = this.#options
     if (lastRuns === undefined) return
-    const needs = { context, signal, lastRuns, emit }
+    const options = { context, signal, lastRuns, emit }
     this.#ended = this.#ended.then(async () => {
-      this.#timers = this.#work.map(work => new Timer(work, needs))
+      this.#timers = this.#work.map(work => new Timer(work, options))
       await Promise.all(this.#timers.map(async timer => await timer.run()))
     })
   }
@@ -54,7 +55,7 @@ export class Timetable {
   }
 }
 
-interface TimerNeeds {
+interface TimerOptions {
   readonly context: () => Context<unknown>
   readonly signal: AbortSignal
   readonly lastRuns: LastRuns
@@ -63,13 +64,13 @@ interface TimerNeeds {
 
 class Timer {
   readonly #work: TimedWork
-  readonly #needs: TimerNeeds
+  readonly #options: TimerOptions
   #problem: string | null | undefined
   isRunning = false
 
-  constructor (work: TimedWork, needs: TimerNeeds) {
+  constructor (work: TimedWork, options: TimerOptions) {
     this.#work = work
-    this.#needs = needs
+    this.#options = options
   }
 
   async run (): Promise<void> {
@@ -89,7 +90,7 @@ class Timer {
   async #runScheduled (
     { cron, timeZone, catchUp }: Exclude<TimedWork['when'], { readonly ms: number }>
   ): Promise<void> {
-    const { context, lastRuns, signal } = this.#needs
+    const { context, lastRuns, signal } = this.#options
     const { parseSchedule } = await import('../cron/schedule.ts')
     const schedule = parseSchedule(cron, timeZone)
     const name = keyOf(this.#work.name)
@@ -110,11 +111,11 @@ class Timer {
 
   async #runOnce (): Promise<void> {
     this.isRunning = true
-    await this.#attempt(async () => await this.#work.run(this.#needs.context()))
+    await this.#attempt(async () => await this.#work.run(this.#options.context()))
     this.isRunning = false
   }
 
-  /** @returns whether it succeeded, or nobody wants to know */
+  /** @returns true if it succeeded, or if the role was revoked so that no retry is needed */
   async #attempt (run: () => Promise<void>): Promise<boolean> {
     try {
       await run()
@@ -122,21 +123,59 @@ class Timer {
       return true
     } catch (error) {
       this.#report((error instanceof Error ? error.message : String(error)).slice(0, 1_000), sourceLocation(error))
-      return this.#needs.signal.aborted
+      return this.#options.signal.aborted
     }
   }
 
-  /** A success is only news after a failure, maybe one of an earlier process. */
+  /**
+   * Report each failure, and the first success after one. The very first success is reported too, since an earlier
+   * process may have failed.
+   */
   #report (problem: string | null, at: string | null = null): void {
-    if (this.#needs.signal.aborted || (problem === null && this.#problem === null)) return
+    if (this.#options.signal.aborted || (problem === null && this.#problem === null)) return
     this.#problem = problem
-    this.#needs.emit({ type: 'ran', name: this.#work.name, problem, ...at === null ? {} : { at } })
+    this.#options.emit({ type: 'ran', name: this.#work.name, problem, ...at === null ? {} : { at } })
   }
 
   /** @returns false when the role was revoked */
   async #pause (ms: number): Promise<boolean> {
-    const { signal } = this.#needs
+    const { signal } = this.#options
     await sleep(Math.max(0, ms), undefined, { signal }).catch(() => {})
     return !signal.aborted
+  }
+}
+
+/** Calls a function at a time of the clock. */
+export class Alarm {
+  readonly #ring: () => void
+  #timer: NodeJS.Timeout | null = null
+  #atMs = Infinity
+
+  constructor (ring: () => void) { this.#ring = ring }
+
+  /** When it rings; `Infinity` if it is not set. */
+  get atMs (): number { return this.#atMs }
+
+  /** Ring at that time, or earlier if that was asked for. */
+  set (atMs: number): void {
+    if (atMs >= this.#atMs) return
+    this.#atMs = atMs
+    this.#wait()
+  }
+
+  clear (): void {
+    this.#atMs = Infinity
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#timer = null
+  }
+
+  #wait (): void {
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    const leftMs = this.#atMs - Date.now()
+    this.#timer = setTimeout(() => {
+      if (Date.now() < this.#atMs) return this.#wait()
+      this.clear()
+      this.#ring()
+    }, Math.max(0, Math.min(leftMs, TIMER_MS_MAX)))
   }
 }

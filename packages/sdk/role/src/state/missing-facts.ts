@@ -1,4 +1,7 @@
-/** Which nodes' facts a role lacks. Unknown is not zero: a role must not decide on the facts of half of the nodes. */
+/**
+ * Which nodes' facts a role lacks. Missing facts do not mean zero load, so a role must not decide on the facts of half
+ * of the nodes.
+ */
 import type { RoleState } from './state.ts'
 
 /** A node whose facts on a topic are missing or old. */

@@ -1,0 +1,107 @@
+/** Builds the `context` for one call of a role's code, from the runner's host and the role's fence. */
+import type { Role } from '../definition/definition.ts'
+import type { RunnerInput, RunnerHost } from './host.ts'
+import type { ResourceRow } from '../state/state.ts'
+import { makePropose, makeProposeAll } from '../context/writes.ts'
+import { factProblem, makeBroadcast, observationProblem, serveRequest } from '../context/publishing.ts'
+import {
+  type ClusterProblems, makeAddresses, makeClusterBackup, makeEventHistory, makeRefresh, makeSilence, PROBLEMS_REQUEST
+} from '../context/queries.ts'
+import { makeMembership } from '../context/membership.ts'
+import { controlProgram } from './program-control.ts'
+import { makeResources } from '../context/resources.ts'
+import { makeSecretReader, makeSecretWriter } from '../context/secrets.ts'
+import type { Context } from '../context/context.ts'
+import { HivemindError } from '@hivemind/base'
+import { describeIssue } from '../manifest/manifest.ts'
+import { errorOf } from '../errors.ts'
+import { SERVICES } from '../state/services.ts'
+
+/** Half a lease. After each renewal, at least this much of the lease is left. */
+const CONFIRM_MS_MAX = 1_500
+
+/** What the runner provides for one call of the role's code. */
+export interface Call {
+  readonly input: RunnerInput
+  readonly signal: AbortSignal
+  readonly views: Pick<Context<unknown>, 'view' | 'before' | 'stale'>
+  readonly again: (atMs: number) => void
+  /** The cause of its writes, unless they name another one. */
+  readonly cause?: string
+}
+
+export function makeContext (
+  role: Role, host: RunnerHost, { input: { fence, index, degraded }, signal, views, again, cause = '' }: Call
+): Context<unknown> {
+  const { self, cluster, config, lease, emit } = host
+  const propose = makePropose((fact, cause, reason) => host.propose(fact, fence, cause, { reason }), signal, cause)
+  const request = async (name: string, input: unknown): Promise<unknown> => await host.request(name, input, fence)
+  const context: Context<unknown> = {
+    self, cluster, config, fence, index, degraded, signal, propose,
+    proposeAll: makeProposeAll(request, signal, cause),
+    refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
+    ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
+    get view () { return views.view },
+    get before () { return views.before },
+    get stale () { return views.stale },
+    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
+    history: makeEventHistory(role.manifest, request),
+    addresses: makeAddresses(request),
+    problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,
+    backup: makeClusterBackup(request),
+    membership: makeMembership(role.manifest, signal, request),
+    broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
+      await request('broadcast', input)),
+    log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
+    report: text => { if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) }) },
+    confirm: async (ms = 0) => await confirmLease(lease, ms, signal),
+    again (at) {
+      const atMs = Number(at)
+      if (Number.isNaN(atMs)) throw new RangeError(`again(${String(at)}): expected a Date, or milliseconds since 1970`)
+      if (!signal.aborted) again(atMs)
+    },
+    process: process => controlProgram(role, process, context, {
+      request: async input => await request('process', input),
+      runs: (program, pid) => lease.guard(program, pid),
+      restarted: () => { if (!signal.aborted) again(Date.now()) }
+    }),
+    ...makePublishing(role, host, fence, signal)
+  }
+  return context
+}
+
+async function confirmLease (lease: RunnerHost['lease'], ms: number, signal: AbortSignal): Promise<void> {
+  if (!(ms >= 0 && ms <= CONFIRM_MS_MAX)) throw new RangeError(`confirm(${ms}): expected 0 to ${CONFIRM_MS_MAX} ms`)
+  await lease.waitFor(ms, signal)
+  signal.throwIfAborted()
+}
+
+/** After a role was revoked nothing is published: its facts were withdrawn already. */
+function makePublishing (
+  { manifest: { publishes, feedKiB, observes, name } }: Role, { publish, observe, request }: RunnerHost, fence: number,
+  signal: AbortSignal
+): Pick<Context<unknown>, 'publish' | 'observe' | 'serve'> {
+  const check = (problem: string | null): void => {
+    if (problem !== null) throw new HivemindError(errorOf('HIVE_ROLE_FACTS', problem))
+  }
+  const topicProblem = (topic: string): string | null =>
+    publishes.includes(topic) ? null : `${name} does not declare topic ${topic} in "publishes"`
+  return {
+    publish (topic, facts) {
+      if (signal.aborted) return
+      check(topicProblem(topic) ?? factProblem(facts, feedKiB?.[topic]))
+      publish(topic, facts)
+    },
+    observe (seen) {
+      if (signal.aborted) return
+      check(observes.length > 0 ? observationProblem(seen) : `${name} declares no kinds in "observes"`)
+      observe(seen)
+    },
+    async serve (service, instance) {
+      signal.throwIfAborted()
+      const { data, error } = serveRequest.safeParse({ service, instance })
+      check(topicProblem(SERVICES) ?? (error === undefined ? null : `service ${service}: ${describeIssue(error)}`))
+      await request('serve', data, fence)
+    }
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * The host of a runner is its link to the agent; main.ts and the test harness each implement one. For an ask the host
+ * is wrapped: writes carry the caller's name and reason, a dry run only checks them, and a standby process refuses
+ * them.
+ */
+import type { AskTerms, Origin } from '../protocol/messages.ts'
+import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
+import type { LastRuns } from './last-runs.ts'
+import type { Lease } from './lease.ts'
+import { HivemindError } from '@hivemind/base'
+import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/writes.ts'
+import {
+  ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST
+} from '../context/queries.ts'
+import { errorFrom, roleError } from '../errors.ts'
+import type { ResourceQuery } from '../context/resources.ts'
+import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from '../context/secrets.ts'
+import type { Ask } from '../definition/asks.ts'
+
+export type RunnerEvent =
+  | { readonly type: 'reconciled', readonly index: number, readonly ready: boolean }
+  /** `at`: the line of the role's code that threw. */
+  | { readonly type: 'failed', readonly message: string, readonly tries: number, readonly at?: string }
+  | { readonly type: 'health', readonly problem: string | null }
+  /** An interval or a schedule has failed, or has succeeded after a failure. */
+  | { readonly type: 'ran', readonly name: string, readonly problem: string | null, readonly at?: string }
+  /** An ask that changes something begins. */
+  | Origin & { readonly type: 'asked', readonly ask: string, readonly about: string }
+  | { readonly type: 'report', readonly text: string }
+  | {
+      readonly type: 'log'
+      readonly level: 'debug' | 'info' | 'warn' | 'error'
+      readonly message: string
+      readonly fields: Readonly<Record<string, unknown>>
+    }
+
+export interface RunnerHost {
+  readonly self: Self
+  readonly cluster: Cluster
+  readonly config: unknown
+  readonly lease: Pick<Lease, 'leftMs' | 'waitFor' | 'guard'>
+  /** Write to the log. @returns when `apply` and `update` were called with what was written */
+  readonly propose: (fact: RoleFact, fence: number, cause: string, origin?: Origin) => Promise<LogPosition>
+  readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
+  readonly observe: (seen: Readonly<Record<string, unknown>>) => void
+  /** Send a request to the agent. @throws {HivemindError} the error that it answers with */
+  readonly request: (name: string, input: unknown, fence: number, origin?: Origin) => Promise<unknown>
+  readonly emit: (event: RunnerEvent) => void
+  /** Absent in the test harness, where intervals and schedules run only on request. */
+  readonly lastRuns?: LastRuns
+  /** Backoff: the first retry comes after this time, each further one after twice as long, up to `retryMsMax`. */
+  readonly retryMs?: number
+  readonly retryMsMax?: number
+}
+
+/** Which state is complete, and the fence of the role. */
+export interface RunnerInput {
+  readonly index: number
+  readonly fence: number
+  readonly degraded: boolean
+}
+
+/** Who sends a request to the role. */
+export interface AskCaller extends AskTerms {
+  /** Aborted when the caller does not wait any more. */
+  readonly signal: AbortSignal
+  /** Gets the position of each write that the ask makes. */
+  readonly wrote?: (position: LogPosition) => void
+}
+
+const READS: ReadonlySet<string> =
+  new Set([ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
+const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
+
+export const hostForAsk = (host: RunnerHost, caller: AskCaller): RunnerHost =>
+  caller.standby === true ? standbyHost(host) : caller.dryRun === true ? dryRunHost(host) : attributingHost(host, caller)
+
+/** Wrap the host so that every write carries the caller's name and reason. */
+export const attributingHost = (
+  host: RunnerHost, { author, reason, wrote }: Origin & Pick<AskCaller, 'wrote'>
+): RunnerHost => ({
+  ...host,
+  async propose (fact, fence, cause, own) {
+    const position = await host.propose(fact, fence, cause, { author, reason: reason || own?.reason })
+    wrote?.(position)
+    return position
+  },
+  async request (name, input, fence) {
+    const answer = await host.request(name, input, fence, { author, reason })
+    const last = name === BATCH_REQUEST ? (answer as BatchAnswer).findLast(result => 'index' in result) : undefined
+    if (last !== undefined) wrote?.(last)
+    return answer
+  }
+})
+
+/** Tell the agent, for its audit log, that an ask begins. Nothing of the input is told unless the ask says what. */
+export function auditAsk (
+  { emit }: RunnerHost, name: string, { reads, audit }: Ask, input: never, { author, reason, dryRun }: AskCaller
+): void {
+  if (reads || audit === false || author === undefined || dryRun === true) return
+  emit({ type: 'asked', ask: name, about: String(audit?.(input) ?? '').slice(0, 256), author, reason })
+}
+
+/** A dry run reads the resources that it has written. The log has none of them, so only the first write is checked. */
+function dryRunHost (host: RunnerHost): RunnerHost {
+  /** By id; null for one that is removed. */
+  const pretended = new Map<string, ResourceRow | null>()
+  async function read (query: ResourceQuery, fence: number): Promise<ResourceRow | null> {
+    const own = [...pretended.values()].find(row => row?.kind === query.kind && row?.name === query.name)
+    const found = own ?? await host.request('resource', query, fence) as ResourceRow | null
+    const id = query.id ?? found?.id ?? ''
+    return pretended.has(id) ? pretended.get(id) ?? null : found
+  }
+  async function check (fact: RoleFact, fence: number, cause: string): Promise<LogPosition> {
+    if ('id' in fact.body && pretended.has(fact.body.id)) return { index: 0, term: 0, epoch: 0 }
+    const [result] = await host.request(CHECK_REQUEST, { facts: [fact], cause }, fence) as BatchAnswer
+    if (result !== undefined && 'index' in result) return result
+    throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
+  }
+  return {
+    ...host, publish () {}, observe () {},
+    async propose (fact, fence, cause) {
+      const position = await check(fact, fence, cause)
+      if (fact.type === 'resource-created') pretended.set(fact.body.id, { ...fact.body, version: 1 })
+      if (fact.type === 'resource-removed') pretended.set(fact.body.id, null)
+      if (fact.type !== 'resource-changed') return position
+      const { from, ...fields } = fact.body
+      const { kind = '' } = await read({ id: fields.id }, fence) ?? {}
+      pretended.set(fields.id, { ...fields, kind, version: from + 1 })
+      return position
+    },
+    async request (name, input, fence) {
+      if (name === 'resource') return await read(input as ResourceQuery, fence)
+      if (name === BATCH_REQUEST) return await host.request(CHECK_REQUEST, input, fence)
+      if (READS.has(name)) return await host.request(name, input, fence)
+      if (SKIPPED.has(name)) return null
+      throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)
+    }
+  }
+}
+
+function standbyHost (host: RunnerHost): RunnerHost {
+  const refuse = (): never => { throw roleError('HIVE_ROLE_ELSEWHERE', 'this node does not hold the role') }
+  return {
+    ...host, publish: refuse, observe: refuse, propose: refuse,
+    request: async (name, input, fence) =>
+      name === 'resource' || name === EVENTS_REQUEST ? await host.request(name, input, fence) : refuse()
+  }
+}
