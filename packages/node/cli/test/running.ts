@@ -8,7 +8,7 @@ export interface Ran {
   readonly out: string
   readonly err: string
 }
-interface Circumstances {
+interface RunOptions {
   readonly env?: Record<string, string>
   readonly stdin?: string
   /** What a user types on a terminal. */
@@ -18,12 +18,12 @@ interface Circumstances {
   readonly onOut?: (text: string) => void
 }
 
-export const ran = (argv: readonly string[], given: Circumstances = {}): Promise<Ran> =>
+export const ran = (argv: readonly string[], given: RunOptions = {}): Promise<Ran> =>
   capture(given, io => run(argv, io))
-export const ranLite = (argv: readonly string[], given: Circumstances = {}): Promise<Ran> =>
+export const ranLite = (argv: readonly string[], given: RunOptions = {}): Promise<Ran> =>
   capture(given, io => runLite(argv, io))
 
-async function capture (given: Circumstances, body: (io: CommandIo) => Promise<number>): Promise<Ran> {
+async function capture (given: RunOptions, body: (io: CommandIo) => Promise<number>): Promise<Ran> {
   let out = ''
   let err = ''
   const stdin = new PassThrough()

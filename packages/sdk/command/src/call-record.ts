@@ -1,6 +1,11 @@
-/** What a command has done through its client, so that it reports no more than it knows. */
+/**
+ * Records the API calls of a command, for two messages at its end. An error must not claim that nothing was changed if
+ * an earlier call has written. And a user who tests a token on the agent's socket is warned if the command has
+ * succeeded only through the rights of the local account.
+ */
 import type { Client, RouteName, RoutePermission } from '@hivemind/api'
 import type { ErrorDetails } from '@hivemind/base'
+import { omitsTokenPermission } from './compat.ts'
 
 type Access = Pick<typeof import('@hivemind/api'), 'permissionOf'>
 
@@ -15,7 +20,11 @@ export class CallRecord {
   #socket: { readonly account: string, readonly node: string, readonly votes: boolean, readonly rank: number } | null =
     null
 
-  /** The same client, whose calls are recorded. @param showsToken - on the socket of the agent */
+  /**
+   * Wrap a client, so that its calls are recorded.
+   *
+   * @param showsToken - whether the client sends a token over the agent's socket
+   */
   async watch (client: Client, { permissionOf }: Access, showsToken: boolean): Promise<Client> {
     if (showsToken) await this.#askAccess(client)
     const note = (route: RouteName): void => {
@@ -41,12 +50,12 @@ export class CallRecord {
     const reply = await client.call('access-show', {}, { deadlineMs: ACCESS_MS }).catch(() => null)
     if (reply === null) return
     const { actor: account, node, votes, token } = reply.item
-    if (token !== null && token.permission === undefined && !votes) return // Agents of 0.1.1 do not tell.
+    if (omitsTokenPermission(token) && !votes) return
     const permission = token?.permission ?? 'none'
     this.#socket = { account, node, votes, rank: RANKS.indexOf(permission === 'deployer' ? 'viewer' : permission) }
   }
 
-  /** For a command that succeeded although its token may not permit it; otherwise null. */
+  /** The warning for a command that has succeeded although its token may not permit it; otherwise null. */
   get tokenWarning (): string | null {
     if (this.#socket === null) return null
     const { account, node, votes, rank } = this.#socket
@@ -64,7 +73,7 @@ export class CallRecord {
 
 const ACCESS_MS = 2_000
 
-/** Dry runs and repeated writes have no entry of their own. */
+/** The index of the entry that a call has written. It is 0 for reads, dry runs and repeated writes. */
 function writtenBy (reply: unknown): number {
   const { kind, item } = Object(reply) as { readonly kind?: string, readonly item?: unknown }
   const { index, txid, unchanged } = Object(item) as { index?: number, txid?: string | null, unchanged?: boolean }

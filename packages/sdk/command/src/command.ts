@@ -71,7 +71,10 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly watches?: true
   /** Whether the command works on the data directory of this machine, and so not in a context. */
   readonly isLocal?: true
-  /** Whether it works without an agent, and so also runs where none can say that a team has a command of its name. */
+  /**
+   * Whether the command works without an agent. It then runs although no agent can confirm that no role of the team has
+   * a command of the same name.
+   */
   readonly needsNoAgent?: true
   readonly run: (given: Given<Table>, context: Context) => Promise<ExitCode>
 }

@@ -7,24 +7,19 @@ import { formatDuration } from './terminal/units.ts'
 
 export const globalOptions = {
   'data-dir': {
-    kind: 'text',
-    value: 'DIR',
+    kind: 'text', value: 'DIR',
     about: 'Data directory of the agent [HIVEMIND_DATA_DIR].'
   },
   addr: {
-    kind: 'text',
-    value: 'ADDR',
+    kind: 'text', value: 'ADDR',
     about: 'API address of the agent, such as unix:///run/hivemind/agent.sock [HIVEMIND_ADDR].'
   },
   context: {
-    kind: 'text',
-    value: 'NAME',
+    kind: 'text', value: 'NAME',
     about: 'The cluster elsewhere that "hivemind context add" named so [HIVEMIND_CONTEXT].'
   },
   output: {
-    kind: 'text',
-    short: 'o',
-    value: 'FORMAT',
+    kind: 'text', short: 'o', value: 'FORMAT',
     choices: ['table', 'wide', 'json', 'ndjson'],
     about: 'Output format: table, wide (more columns), json or ndjson [HIVEMIND_OUTPUT].'
   },
@@ -83,7 +78,10 @@ export function readOptions<Table extends OptionTable>(
   }
 }
 
-/** No option begins with three dashes, but a pasted key does. No argument of a program contains a NUL. */
+/**
+ * A pasted PEM key begins with dashes, so `parseArgs` would take it for an option. A NUL in front hides it from the
+ * parser. The mark is unambiguous, because no argument of a program can contain a NUL.
+ */
 const protect = (word: string): string => word.startsWith('---') ? `\0${word}` : word
 const restore = (word: string): string => word.startsWith('\0') ? word.slice(1) : word
 
@@ -121,7 +119,7 @@ function valueFor (name: string, row: OptionRow, given: readonly string[]): unkn
   return text
 }
 
-/** One of several words, in any case. @throws {HivemindError} HIVE_CLI_USAGE */
+/** Find the choice that a text names, ignoring case. @throws {HivemindError} HIVE_CLI_USAGE */
 export function chosen<Word extends string> (what: string, text: string, choices: readonly Word[]): Word {
   const word = text.trim().toLowerCase()
   const found = choices.find(choice => choice.toLowerCase() === word)
@@ -129,7 +127,7 @@ export function chosen<Word extends string> (what: string, text: string, choices
   throw usageError(`${what} must be ${alternatives(choices)}; found "${text}"${didYouMean(word, choices)}`)
 }
 
-/** @param parse - throws a SyntaxError that completes "must be" */
+/** Run a parser, and turn its SyntaxError into a usage error that reads "WHAT must be MESSAGE". */
 export function parsedBy<Value> (what: string, parse: () => Value): Value {
   try {
     return parse()

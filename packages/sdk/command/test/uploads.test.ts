@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { findOffered } from '../src/roles/uploads.ts'
 
-t.test('a role reads the files that were named, and those inside a directory that was', async t => {
+t.test('a role reads only the offered files, and the files inside an offered directory', async t => {
   const directory = realpathSync(t.testdir({
     one: 'one', 'layout-key': 'secret', layout: { blobs: { a: 'a' }, link: t.fixture('symlink', '../layout-key') }
   }))

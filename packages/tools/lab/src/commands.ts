@@ -28,9 +28,7 @@ export const labUp = defineCommand({
     members: { kind: 'count', value: 'N', default: '1', about: 'Number of other nodes.' },
     dir: { kind: 'text', value: 'DIR', about: 'Directory of the lab. The default is ~/.hivemind/lab.' },
     'base-port': {
-      kind: 'count',
-      value: 'PORT',
-      default: '0',
+      kind: 'count', value: 'PORT', default: '0',
       about: 'First port. The agents use consecutive ports; 0 selects free ones.'
     },
     fresh: { kind: 'flag', about: 'Delete the data of a stopped lab first.' },
@@ -222,10 +220,7 @@ export const labWeb = defineCommand({
   operands: [],
   options: {
     requests: {
-      kind: 'count',
-      value: 'N',
-      default: '120',
-      minimum: 1,
+      kind: 'count', value: 'N', default: '120', minimum: 1,
       about: 'Requests a second at the top of a wave.'
     },
     voters: { kind: 'count', value: 'N', default: '3', minimum: 1, about: 'Number of voters, each with nginx.' },

@@ -14,7 +14,7 @@ t.test('all clients of a wave have left before it ends, and another wave follows
   t.same(clientsAt(PLAN, 84_000), { arrived: 120, left: 60 })
 })
 
-t.test('the pool may have a machine for each client, and those that stay free', async t => {
+t.test('the pool has room for all clients, and for the connections that stay free', async t => {
   const { maximum, freeLow } = poolFor(PLAN)
   t.ok(Number(maximum) * PLAN.capacity >= PLAN.clients + Number(freeLow))
 })

@@ -3,7 +3,11 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { changeContexts, defaultDataDir, type Environment, readContexts, type SavedContext } from '@hivemind/command'
 
-/** @returns whether commands use it by default. A machine with an agent of its own goes on with that. */
+/**
+ * Save a context. It becomes the default if there is none, and this machine has no agent of its own.
+ *
+ * @returns whether it is the default
+ */
 export function saveContext (env: Environment, name: string, saved: SavedContext): boolean {
   const current = readContexts(env).current ?? (existsSync(join(defaultDataDir(env), 'agent.json')) ? null : name)
   changeContexts(env, ({ contexts }) => ({ current, contexts: { ...contexts, [name]: saved } }))

@@ -24,7 +24,11 @@ export const tokenPermissionOption = {
   about: `${permissionOption.about} deployer sees and changes only the applications of --apps.`
 } as const
 
-/** Revoke the tokens of a person; the caller's own last, since the others need it. @returns their names */
+/**
+ * Revoke all tokens of a person. The caller's own token goes last, because the other revocations need it.
+ *
+ * @returns their names
+ */
 export async function revokeTokensOf (client: Client, person: string, reason: string | undefined): Promise<string[]> {
   const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
   const tokens = items.filter(({ definition }) => definition['owner'] === person)

@@ -2,7 +2,7 @@
 import { type Client, newAccessToken, readLogin } from '@hivemind/api'
 import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
 
-export interface SignedIn {
+interface SignedIn {
   readonly token: string
   readonly name: string
   readonly person: string

@@ -12,15 +12,12 @@ const LOOPBACK = /^(127\.|\[::1\]:|localhost:)/
 /** Options for the addresses of a new agent. */
 export const addressOptions = {
   listen: {
-    kind: 'text',
-    value: 'ADDR',
-    repeats: ',',
+    kind: 'text', value: 'ADDR', repeats: ',',
     about: 'Listen addresses, as host[:port][,host[:port]]. The default is port 7400 at the address of the default route; ' +
       'the agent follows when that changes. 0.0.0.0:7400 listens on all IPv4 interfaces, [::]:7400 on all.'
   },
   advertise: {
-    kind: 'text',
-    value: 'ADDR',
+    kind: 'text', value: 'ADDR',
     about: 'Address at which other nodes reach this one, as host[:port], if it differs: behind NAT or in a container. ' +
       'A host name is allowed.'
   }
@@ -54,7 +51,7 @@ export function checkedAddresses (text: string, option: string, defaultPort = DE
 }
 
 /** Parse `--advertise`: a host without a port gets that of the first listen address. */
-export function advertisedAddresses (text: string, listen: readonly string[] | undefined): string[] {
+function advertisedAddresses (text: string, listen: readonly string[] | undefined): string[] {
   const port = listen?.[0] === undefined ? DEFAULT_PORT : parseHostPort(listen[0]).port
   const found = checkedAddresses(text, '--advertise', port)
   const wildcard = found.find(address => /^(0\.0\.0\.0|\[::\]):/.test(address))

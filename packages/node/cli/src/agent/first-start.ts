@@ -123,24 +123,20 @@ export const defaultName = (): string =>
 export const checkedName = (name: string): string =>
   parsedBy('the name of a node', () => parseName('label', name))
 
-
 /** Options that `init` and `join` share. */
 export const newAgentOptions = {
   name: {
-    kind: 'text',
-    value: 'NAME',
+    kind: 'text', value: 'NAME',
     about: 'Name of this node, a DNS label. The default is its host name.'
   },
   ...addressOptions,
   'log-level': {
-    kind: 'text',
-    value: 'LEVEL',
+    kind: 'text', value: 'LEVEL',
     choices: ['trace', 'debug', 'info', 'warn', 'error'],
     about: 'Log level of agent.log: trace, debug, info, warn or error.'
   },
   'retain-entries': {
-    kind: 'count',
-    value: 'N',
+    kind: 'count', value: 'N',
     about: 'Number of log entries to keep on disk before the latest snapshot. The agent chooses by default.'
   }
 } as const

@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatSize, HivemindError } from '@hivemind/base'
-import { check, type Check, type Row } from '@hivemind/command/health'
+import { check, type Check, type CheckRow } from '@hivemind/command/health'
 import { lastError, readSettings, runningPid } from '@hivemind/command/local-agent'
 
 const FREE_DISK_MIN = 512 * 1024 * 1024
@@ -30,7 +30,7 @@ export function localChecks (dataDir: string): Check[] {
     .map(row => check('local', row))
 }
 
-function directoryCheck (dataDir: string): Row[] {
+function directoryCheck (dataDir: string): CheckRow[] {
   const mode = statSync(dataDir).mode & 0o777
   try {
     accessSync(dataDir, constants.R_OK | constants.W_OK | constants.X_OK)
@@ -54,7 +54,7 @@ function directoryCheck (dataDir: string): Row[] {
   ]
 }
 
-function settingsCheck (dataDir: string): Row[] {
+function settingsCheck (dataDir: string): CheckRow[] {
   try {
     const { name, listen = ['port 7400 of the default address'], advertise } = readSettings(dataDir)
     const advertised = advertise === undefined ? '' : `, advertises ${advertise.join(', ')}`
@@ -65,7 +65,7 @@ function settingsCheck (dataDir: string): Row[] {
   }
 }
 
-function identityCheck (dataDir: string): Row[] {
+function identityCheck (dataDir: string): CheckRow[] {
   const path = join(dataDir, 'identity.key')
   if (!existsSync(path))
     return [
@@ -82,7 +82,7 @@ function identityCheck (dataDir: string): Row[] {
   ]
 }
 
-function diskCheck (dataDir: string): Row[] {
+function diskCheck (dataDir: string): CheckRow[] {
   const { bavail, bsize } = statfsSync(dataDir)
   const free = bavail * bsize
   return [
@@ -95,7 +95,7 @@ function diskCheck (dataDir: string): Row[] {
   ]
 }
 
-function processCheck (dataDir: string): Row[] {
+function processCheck (dataDir: string): CheckRow[] {
   const pid = runningPid(dataDir)
   return [
     [
@@ -107,7 +107,7 @@ function processCheck (dataDir: string): Row[] {
   ]
 }
 
-function socketCheck (dataDir: string): Row[] {
+function socketCheck (dataDir: string): CheckRow[] {
   const path = join(dataDir, 'agent.sock')
   if (!existsSync(path)) return []
   const mode = statSync(path).mode & 0o777
@@ -121,7 +121,7 @@ function socketCheck (dataDir: string): Row[] {
   ]
 }
 
-function lastErrorCheck (dataDir: string): Row[] {
+function lastErrorCheck (dataDir: string): CheckRow[] {
   const error = lastError(dataDir)
   return error === null ? [] : [['last end', 'failing', `${error.code}: ${error.message}`, error.hint]]
 }

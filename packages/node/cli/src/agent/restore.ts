@@ -1,7 +1,7 @@
 /** Creates the data directory of a new cluster from a file, for `backup restore` and `state import`. */
 import type { Context } from '@hivemind/command'
 import { readRecoveryKey } from '@hivemind/command/input'
-import { operator, runOffline, waitingPid } from '@hivemind/command/local-agent'
+import { localActor, runOffline, waitingPid } from '@hivemind/command/local-agent'
 import { dryRunOption, fields, reasonOption } from '@hivemind/command/output'
 import { addressOptions, addressSettings } from './address-options.ts'
 import { checkedName, defaultName, waitUntilAnswering, waitUntilLeading } from './first-start.ts'
@@ -69,7 +69,7 @@ export async function restore (
   return await runOffline<Restored>(context, {
     type, file, dataDir, name: checkedName(given.name ?? defaultName()),
     ...addressSettings(given), ...recoveryKey !== undefined && { recoveryKey },
-    paused: given.paused, dryRun: given['dry-run'], reason: given.reason ?? '', actor: operator()
+    paused: given.paused, dryRun: given['dry-run'], reason: given.reason ?? '', actor: localActor()
   })
 }
 

@@ -165,7 +165,7 @@ const SERVICE_POLL_MS = 50
 const SERVICE_START_MS = 60_000
 
 /** Whether this account can start a service that is enabled for the directory. */
-export async function hasService (dataDir: string): Promise<boolean> {
+async function hasService (dataDir: string): Promise<boolean> {
   if (process.getuid?.() !== 0 || !existsSync('/run/systemd/system')) return false
   const shown = await run('systemctl', ['show', '--property=ExecStart,UnitFileState', UNIT]).catch(() => null)
   return shown !== null && /^UnitFileState=enabled$/m.test(shown.stdout) &&
@@ -178,7 +178,7 @@ export async function hasService (dataDir: string): Promise<boolean> {
  * @returns the pid of the agent; null if it has already ended with an error
  * @throws {HivemindError} HIVE_CLI_WAIT_OVER
  */
-export async function startService (dataDir: string): Promise<number | null> {
+async function startService (dataDir: string): Promise<number | null> {
   await run('systemctl', ['start', '--no-block', UNIT])
   for (const endMs = performance.now() + SERVICE_START_MS; performance.now() < endMs; await setTimeout(SERVICE_POLL_MS)) {
     const hasFailed = lastError(dataDir) !== null // First, because an agent that runs may report an obstacle there.

@@ -6,7 +6,8 @@ import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
   if (!(error instanceof HivemindError)) return error
   const isUnreachable = error.code === 'HIVE_AGENT_UNREACHABLE'
-  // A machine without power refuses no connection. Only a timeout of the connection has a cause, not one of the agent.
+  // A machine that is off causes a timeout instead of a refused connection. Such a timeout has a `cause`, unlike one
+  // that the agent reports.
   const isSilent = error.code === 'HIVE_TIMEOUT' && error.details.changed === 'no' && error.cause !== undefined
   if (location.context !== undefined && (isUnreachable || isSilent)) {
     const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +

@@ -9,9 +9,9 @@ export function listNames (names: readonly string[]): string {
 }
 
 /**
- * Check it before anything is stopped. The agent refuses in the last step only.
+ * Refuse a node that has data. The agent would refuse it too, but only after its processes were stopped.
  *
- * @param command - that was typed, for the hint
+ * @param command - the command that was typed, for the hint
  * @throws {HivemindError} HIVE_MEMBER_DATA
  */
 export function checkNoData ({ name, data = [] }: MemberShown, command: string): void {

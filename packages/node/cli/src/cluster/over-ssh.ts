@@ -14,8 +14,8 @@ import { agrees, canAsk } from '@hivemind/command/input'
 import { type KnownCluster, type Reporter, Ssh } from '@hivemind/installer'
 import { PACKAGE_DIRECTORY, VERSION } from '../version.ts'
 
-export interface SetupRecord {
-  /** Random. It is written before the cluster is created, so that a run after an interruption recognises that. */
+interface SetupRecord {
+  /** A random ID, saved before the cluster is created, by which a repeated `setup` recognises its own cluster. */
   readonly id: string
   /** Whether the recovery key has yet to be shown. */
   readonly owesKey: boolean

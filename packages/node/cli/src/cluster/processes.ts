@@ -7,6 +7,7 @@ import {
   ageText, dryRunOption, emptyText, type Envelope, fields, formatDuration, logPositionText, type Paint, paint,
   printable, reasonOf, reasonOption, renderTable, resultOf, type Style
 } from '@hivemind/command/output'
+import { SEVERAL_SETTINGS } from '../compat.ts'
 
 export const waitOptions = {
   wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait.' },
@@ -27,11 +28,9 @@ export const processOperand = { name: 'NAME', about: 'Name or ID of a process.' 
 
 const POLL_MS = 150
 
-/** Release 0.1.1 took `instances=4,level=debug` for two settings, so that form stays. Other commas are text. */
-const SEVERAL = /^[^=,]+=[^=,]*(,\s*([^=,]+=[^,]*)?)+$/
-
 export const settingsOf = (given: readonly string[] = []): Record<string, string> =>
-  parsePairs('--set', given.flatMap(text => text === '' || SEVERAL.test(text) ? splitWords(text) : [text.trimStart()]))
+  parsePairs('--set', given.flatMap(text =>
+    text === '' || SEVERAL_SETTINGS.test(text) ? splitWords(text) : [text.trimStart()]))
 
 /** `index 812  term 3 ...`, or a note about the dry run. */
 export const processPositionText = (style: Style, location: Written | null): string =>

@@ -22,9 +22,9 @@ export const taskOptions = {
   }
 } as const
 
-type Wanted = CallArguments<'cron-add'>[0]['body']['task']
+type TaskRequest = CallArguments<'cron-add'>[0]['body']['task']
 
-export function taskOf (role: string, action: string, options: Values<typeof taskOptions>): Wanted {
+export function taskOf (role: string, action: string, options: Values<typeof taskOptions>): TaskRequest {
   const { input, on = '', selector = '', any, queue = '', hold: holds, tries } = options
   const members = on.split(',').map(name => name.trim()).filter(name => name !== '')
   const given = input === undefined ? {} : { input: parseJsonObject(input) }
@@ -91,7 +91,7 @@ const COLOURS: Readonly<Record<TargetState | Task['state'], Paint | null>> = {
 }
 
 /** `12/20 done, 1 failed`. */
-export function countsText ({ targets }: Pick<Task, 'targets'>): string {
+function countsText ({ targets }: Pick<Task, 'targets'>): string {
   const all = Object.values(targets).reduce((sum, count) => sum + count, 0)
   const others = (['begun', 'failed', 'gone', 'cancelled'] as const).filter(state => targets[state] > 0)
     .map(state => `${targets[state]} ${state}`)
@@ -99,7 +99,7 @@ export function countsText ({ targets }: Pick<Task, 'targets'>): string {
 }
 
 /** The exit code for the result of a task. */
-export function exitOf ({ state, targets }: Pick<Task, 'state' | 'targets'>): ExitCode {
+function exitOf ({ state, targets }: Pick<Task, 'state' | 'targets'>): ExitCode {
   if (state === 'done' || state === 'open') return EXIT.ok
   return targets.done > 0 ? EXIT.partial : EXIT.failure
 }

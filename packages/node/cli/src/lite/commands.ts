@@ -23,9 +23,7 @@ export const liteOptions = {
   context: { kind: 'text', value: 'NAME', about: 'A cluster elsewhere, by "hivemind context add" [HIVEMIND_CONTEXT].' },
   peer: { kind: 'text', value: 'ADDR', about: 'Same as --addr.' },
   output: {
-    kind: 'text',
-    short: 'o',
-    value: 'FORMAT',
+    kind: 'text', short: 'o', value: 'FORMAT',
     choices: ['table', 'json', 'ndjson'],
     about: 'Output format: table, json or ndjson [HIVEMIND_OUTPUT].'
   },

@@ -2,13 +2,13 @@
 import type { Meta } from '@hivemind/api'
 import type { LiteSummary } from '@hivemind/api/health'
 
-export const LEVELS = ['ok', 'warning', 'critical', 'unknown'] as const
-export type Level = (typeof LEVELS)[number]
+const LEVELS = ['ok', 'warning', 'critical', 'unknown'] as const
+type Level = (typeof LEVELS)[number]
 
 /** Exit code of a level. Source: Monitoring Plugins guidelines, return codes. */
 export const exitOf = (level: Level): 0 | 1 | 2 | 3 => LEVELS.indexOf(level) as 0 | 1 | 2 | 3
 
-export interface LiteHealth { readonly level: Level, readonly reasons: readonly string[], readonly line: string }
+interface LiteHealth { readonly level: Level, readonly reasons: readonly string[], readonly line: string }
 
 /** One line about the cluster. */
 export function healthLine (status: LiteSummary['status'], meta: Meta): LiteHealth {

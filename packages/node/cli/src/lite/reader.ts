@@ -109,7 +109,7 @@ function answerIn (text: string): object | null {
 }
 
 /** @returns the socket for every account; null if this account has an agent of its own, or has chosen another one */
-export function liteSocketFor (location: AgentLocation, env: Environment): string | null {
+function liteSocketFor (location: AgentLocation, env: Environment): string | null {
   const { dataDir, from } = location
   if (!isLocal(location) || mayWrite(join(dataDir, 'agent.sock')) || mayWrite(join(dataDir, 'agent.json'))) return null
   const meansSystem = from === 'default' || dataDir === SYSTEM_DATA_DIRECTORY
@@ -125,7 +125,7 @@ function mayWrite (path: string): boolean {
 }
 
 /** @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_API_FORBIDDEN */
-export async function readSummary (path: string, deadlineMs: number): Promise<LiteSummary> {
+async function readSummary (path: string, deadlineMs: number): Promise<LiteSummary> {
   let summary: LiteSummary | null
   try {
     const chunks = await connect({ path, signal: AbortSignal.timeout(Math.ceil(deadlineMs)) }).toArray()

@@ -16,7 +16,7 @@ import { liteError, type Reader } from './reader.ts'
 export interface LiteResult {
   readonly shown: Result
   readonly exit: number
-  /** For stderr, where a script reads the text itself. */
+  /** A remark that goes to stderr, because scripts read this command's stdout. */
   readonly note?: (style: Style) => string
 }
 
@@ -98,26 +98,19 @@ const nodesResult = (items: LiteSummary['nodes'], meta: Meta): LiteResult =>
   ({ shown: { kind: 'MemberList', items, meta, text: withAge(meta, style => nodes(items, style)) }, exit: EXIT.ok })
 
 const nodes = (members: LiteSummary['nodes'], style: Style): string =>
-  renderTable(
-    {
-      columns: [
-        { title: 'NAME' },
-        { title: 'STATE' },
-        { title: 'SINCE', right: true },
-        { title: 'VOTER' },
-        { title: 'ADDRESS' }
-      ],
-      rows: members.map(member => [
-        member.name,
-        conditionWord(member.condition, member.stopped),
-        member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
-        member.raft === 'voter' ? 'yes' : 'no',
-        member.addresses.join(',')
-      ]),
-      empty: 'no nodes'
-    },
-    style
-  )
+  renderTable({
+    columns: [
+      { title: 'NAME' }, { title: 'STATE' }, { title: 'SINCE', right: true }, { title: 'VOTER' }, { title: 'ADDRESS' }
+    ],
+    rows: members.map(member => [
+      member.name,
+      conditionWord(member.condition, member.stopped),
+      member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
+      member.raft === 'voter' ? 'yes' : 'no',
+      member.addresses.join(',')
+    ]),
+    empty: 'no nodes'
+  }, style)
 
 async function showLog (reader: Reader, number: number): Promise<LiteResult> {
   const { kind, items, meta } = await reader.read('log-read', {

@@ -28,7 +28,7 @@ const load = async (entries: readonly Entry[]): Promise<AnyCommand[]> =>
 /** Every command, in the order of the help. */
 export const loadAll = async (): Promise<AnyCommand[]> => await load(ENTRIES)
 
-/** The command that does the job of a superseded one. A team's command of the same name has none. */
+/** The command that replaces a superseded one. A team's own command of the same name is never superseded. */
 export const successorOf = ({ name, role }: AnyCommand): string | undefined =>
   SHIPPED_ROLES.some(shipped => shipped.name === role) ? SUPERSEDED[name] : undefined
 

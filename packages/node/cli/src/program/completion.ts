@@ -29,7 +29,7 @@ export const completion = defineCommand({
   }
 })
 
-export type Shell = 'bash' | 'zsh' | 'fish'
+type Shell = 'bash' | 'zsh' | 'fish'
 
 const flagsOf = (table: OptionTable): string[] =>
   Object.entries(table).flatMap(([name, row]) => [`--${name}`, ...(row.short === undefined ? [] : [`-${row.short}`])])

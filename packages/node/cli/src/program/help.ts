@@ -50,7 +50,7 @@ export const EXIT_CODES: Readonly<Record<number, string>> = {
 }
 
 /** Help of one command. */
-export function commandHelp (command: AnyCommand): string {
+function commandHelp (command: AnyCommand): string {
   const parts = [
     `${usageOf(command)}\n\n${wrap(command.about, WIDTH).join('\n')}`,
     ...(command.details === undefined ? [] : [wrap(command.details, WIDTH).join('\n')]),
@@ -84,7 +84,7 @@ function globalOptionsOf (command: AnyCommand): OptionTable {
 
 /** Help of a noun without a verb. */
 function groupHelp (word: string, commands: readonly AnyCommand[]): string {
-  // Ours has another first word where a team's command has its name.
+  // A shipped command is listed as `hive:NOUN VERB` if a command of the team has taken its name.
   const rows = commands.map(({ name, about }) =>
     [name.startsWith(`${word} `) ? name.slice(word.length + 1) : name, about] as const)
   return [
@@ -125,7 +125,7 @@ async function overview (ofTeam: readonly AnyCommand[]): Promise<string> {
 }
 
 /** Every command, with the global options and the exit codes. */
-export async function fullHelp (io: CommandIo, location: Location): Promise<string> {
+async function fullHelp (io: CommandIo, location: Location): Promise<string> {
   const rowsOf = (commands: readonly AnyCommand[]): Array<readonly [string, string]> =>
     commands.map(({ name, about }) => [name, about])
   const listed = (await loadAll()).filter(isListed)

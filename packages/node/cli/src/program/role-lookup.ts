@@ -1,6 +1,10 @@
 /**
- * Finds a command whose first word is not reserved: one of a team's role, of a shipped role, or one that runs in the
- * client. A team's command comes first, so that a new release takes no word away; `hive:WORD` always means ours.
+ * Finds a command whose first word is not reserved. It may belong to a role that the user's team has written, to a
+ * shipped role, or to the client.
+ *
+ * A new release must not take a word away from a team, so the team's command wins. `hive:WORD` always means the shipped
+ * command. Only the agent knows the team's commands; while a role of the team does not answer, it is in doubt which
+ * command the user means.
  */
 import { BUILT_IN_COMMANDS, didYouMean, HivemindError } from '@hivemind/base'
 import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
@@ -25,7 +29,8 @@ export async function findRoleCommand (
   const shipped = word.includes(' ') ? undefined : await firstCommandOf(namesFor(word, second?.word))
   const known = await withEnabledRoles(location, io, async (enabled, client) => {
     const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
-    // The commands of a team have two words, so none can be meant by one of ours that is a single word.
+    // The team's roles need not be asked if they cannot have this command. For example, their commands always have two
+    // words.
     const isSettled = hasPrefix || (shipped !== undefined && second === undefined) ||
       (OLD_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
     const isEnough = ({ commands, silent }: TeamCommands): boolean => second === undefined ||
@@ -69,7 +74,7 @@ const namesFor = (word: string, verb = ''): string[] => [`${word} ${verb}`, `${w
 const matchIn = (commands: readonly AnyCommand[], word: string, verb = ''): AnyCommand | undefined =>
   namesFor(word, verb).flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
 
-/** Why a team may have a command of this name that nobody can find now; undefined if none can. */
+/** The error that makes it unknown whether the team has a command of this name; undefined if there is no doubt. */
 function doubtAbout (
   word: string, verb: string | undefined, shipped: AnyCommand | undefined,
   known: { readonly team: TeamCommands } | HivemindError
@@ -85,7 +90,10 @@ function doubtAbout (
     shipped === undefined ? {} : { hint: `For the command that hivemind ships, type: hivemind ${SHIPPED_PREFIX}${shipped.name}` }))
 }
 
-/** Our command, which says so when its role is off. While it is in doubt whether ours is meant, it only reads. */
+/**
+ * Wrap a shipped command with two checks. If its role is not enabled, the error says how to enable it. If the user may
+ * mean a command of the team, the shipped one runs only if it changes nothing.
+ */
 function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: HivemindError | undefined): AnyCommand {
   const { name, role = '', watches: onlyReads = false } = command
   if (command.needsNoAgent === true && enabled === null) return command
@@ -105,7 +113,7 @@ function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: Hi
   return { ...command, run }
 }
 
-/** The options that say where the agent is, among those of a command that is not known yet. */
+/** Pick out the options that locate the agent. The parser cannot be used yet, because the command is unknown. */
 function locationIn (words: readonly string[], env: Environment): Location {
   const argv = words.includes('--') ? words.slice(0, words.indexOf('--')) : words // The rest may be another program's.
   const valueAfter = (name: keyof Location): string | undefined => {

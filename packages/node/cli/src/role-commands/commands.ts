@@ -13,7 +13,7 @@ import {
 import { withExplanation } from './explanation.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 
-export type RoleCommand = RoleCommands['commands'][number]
+type RoleCommand = RoleCommands['commands'][number]
 
 /** The two words of a command. */
 export const commandName = (role: string, { name }: RoleCommand): string =>

@@ -15,7 +15,7 @@ type Given = Readonly<Record<string, unknown>>
 /** Where warnings go. */
 type Warnings = Pick<Sink, 'write'>
 
-/** The last word of a field's name, what it measures, and how much one of it is. */
+/** A unit at the end of a field's name, as in `idleSeconds`. `one` is its size in milliseconds or bytes. */
 interface Unit { readonly word: string, readonly sign: string, readonly value: 'TIME' | 'SIZE', readonly one: number }
 const UNITS: readonly Unit[] = ([
   ['ms', 'ms', 'TIME', 1], ['seconds', 's', 'TIME', 1e3], ['minutes', 'm', 'TIME', 6e4], ['hours', 'h', 'TIME', 36e5],
@@ -30,7 +30,7 @@ const unitOf = ({ name, kind }: Pick<Field, 'name' | 'kind'>): Unit | undefined 
   kind === 'number' ? UNITS.find(({ word }) => kebabCase(name).split('-').at(-1) === word) : undefined
 
 /** A field with the names of its option; the help lists the first. */
-export interface FieldOption { readonly field: Field, readonly names: readonly [string, ...string[]] }
+interface FieldOption { readonly field: Field, readonly names: readonly [string, ...string[]] }
 
 export function nameOptions (fields: readonly Field[]): readonly FieldOption[] {
   const taken = new Set(['on', ...Object.keys(globalOptions), ...fields.map(({ name }) => name)])
@@ -69,7 +69,7 @@ function rowOf (field: Field): OptionRow {
   }
 }
 
-/** As a user would type it; undefined for an empty one. */
+/** The default of a field as a user would type it; undefined if the default is empty. */
 const defaultOf = (field: Field): string | undefined => ['', '[]', '{}', 'null'].includes(field.default ?? '')
   ? undefined
   : `${field.default}${unitOf(field)?.sign ?? ''}`
@@ -142,7 +142,7 @@ function readValue (field: Field, what: string, words: readonly string[], warnin
   }
 }
 
-/** All that a request may have. */
+/** The size limit of a request to a role. */
 const FILE_BYTES_MAX = 4 * 1_048_576
 
 function readFileText (path: string): string {
@@ -161,7 +161,7 @@ const pairsIn = (json: string, what: string): string[] =>
 export const amountOf = (name: string, text: string): number =>
   numberOf(text, unitOf({ name, kind: 'number' }), name, process.stderr)
 
-/** A plain number needs a name that tells its unit. */
+/** Parse an amount into the unit of its field. A bare number is accepted if it is 0, or the option names the unit. */
 function numberOf (text: string, unit: Unit | undefined, name: string, warnings: Warnings): number {
   const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
   if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text)))
@@ -171,7 +171,7 @@ function numberOf (text: string, unit: Unit | undefined, name: string, warnings:
     return Number(text)
   if (isPlain) throw new SyntaxError(`a number with a unit, such as ${text}${unit.sign}`)
   if (unit.value === 'TIME') return parseDuration(text) / unit.one
-  // 10MB is no whole number of MiB, and means about the same as the next one. 100KiB does not.
+  // A size is rounded up to a whole unit, such as 10MB to 10 MiB. Less than one unit is probably a mistake.
   const exact = parseSize(text) / unit.one
   const whole = Math.ceil(exact)
   if (exact > 0 && exact < 1)

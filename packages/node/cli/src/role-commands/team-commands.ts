@@ -4,6 +4,7 @@ import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type AnyCommand, type CommandIo, credentialsFor, dial, findAgent, type GlobalValues } from '@hivemind/command'
+import { lacksRoute } from '../compat.ts'
 import { commandOf } from './commands.ts'
 
 /** An agent on this node connects at once, or there is none. */
@@ -44,7 +45,7 @@ export async function withEnabledRoles<Result> (
   } finally { client?.close() }
 }
 
-/** Completion scripts contain these names as they are. */
+/** Whether a command's name and options are safe for completion scripts, which contain them without quoting. */
 const isPlain = ({ name, options }: AnyCommand): boolean =>
   [name, ...Object.keys(options)].every(word => /^[A-Za-z][\w -]*$/.test(word))
 
@@ -57,14 +58,14 @@ async function commandsOf (client: Client, role: string): Promise<TeamCommands> 
     }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    // Agents of 0.1.0 know no commands of roles.
-    return error.code === 'HIVE_API_NO_ROUTE'
-      ? NO_COMMANDS
-      : { commands: [], silent: [{ role, problem: error.message }] }
+    return lacksRoute(error) ? NO_COMMANDS : { commands: [], silent: [{ role, problem: error.message }] }
   }
 }
 
-/** @param isEnough - while it says no, wait for roles that start or move to another node */
+/**
+ * Ask the roles for their commands. A role may be starting or moving to another node, so silent roles are asked again
+ * for some seconds, until `isEnough` accepts the result.
+ */
 export async function listTeamCommands (
   client: Client, roles: readonly string[], isEnough: (found: TeamCommands) => boolean = () => true
 ): Promise<TeamCommands> {
@@ -77,7 +78,7 @@ export async function listTeamCommands (
   }
 }
 
-/** For the help and for completion; none without an agent. */
+/** All commands of the team's roles, for help and completion. The list is empty if no agent answers. */
 export async function allTeamCommands (location: Location, io: CommandIo): Promise<readonly AnyCommand[]> {
   const found = await withEnabledRoles(location, io, async ({ team }, client) => await listTeamCommands(client, team))
   return found instanceof HivemindError ? [] : found.commands

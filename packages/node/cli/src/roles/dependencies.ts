@@ -9,7 +9,7 @@ import { dirname, join, posix } from 'node:path'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 
-export interface Manifest {
+interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>
   readonly peerDependencies?: Readonly<Record<string, string>>
@@ -18,9 +18,12 @@ export interface Manifest {
 
 export interface PackedPackage {
   readonly directory: string
-  /** Its directory in the archive. A linked one is outside of `node_modules`, where Node would run no TypeScript. */
+  /**
+   * Its directory in the archive. A linked package stays outside of `node_modules`, because Node runs no TypeScript
+   * there.
+   */
   readonly at: string
-  /** That link; null for a package that is in `node_modules` itself. */
+  /** The link in `node_modules` that leads to that directory; null if the package is in `node_modules` itself. */
   readonly link: string | null
 }
 

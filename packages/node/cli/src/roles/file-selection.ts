@@ -3,7 +3,7 @@ import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { manifestIn } from './dependencies.ts'
 
-export interface Selection {
+interface Selection {
   /** Paths below the directory. */
   readonly files: readonly string[]
   readonly leftOut: readonly string[]

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
+import { lacksCodeDistribution, lacksRoute } from '../compat.ts'
 import type { PackedRole } from './pack-role.ts'
 
 export type RoleSource = Role['source']
@@ -22,8 +23,6 @@ export interface SourceOptions { readonly 'in-place': boolean, readonly 'ignore-
 /** Bytes of a request, which are a third more in Base64. */
 const PART_BYTES = 2 * 1024 * 1024
 const WAIT_MS = 1_000
-/** An agent of 0.1.0 has no such route; with a newer one, the cluster may still have older members. */
-const TOO_OLD = new Set(['HIVE_API_NO_ROUTE', 'HIVE_UPGRADE_PENDING'])
 
 /**
  * Find the source that SOURCE means, and distribute the code of a directory.
@@ -48,8 +47,8 @@ export async function distributeSource (
     for (const note of packed.notes) context.progress.hint(note)
     return { type: 'archive', at: packed.sha256, packedFrom: path }
   } catch (error) {
-    if (!(error instanceof HivemindError) || !TOO_OLD.has(error.code)) throw error
-    const reason = error.code === 'HIVE_API_NO_ROUTE' ? 'the agent is of an older release' : error.message
+    if (!lacksCodeDistribution(error)) throw error
+    const reason = lacksRoute(error) ? 'the agent is of an older release' : error.message
     context.progress.hint(`The code is not distributed, and must be at ${path} on every node: ${reason}.`)
     return inPlaceSource
   } finally { context.progress.clear() }

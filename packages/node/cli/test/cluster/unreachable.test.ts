@@ -4,7 +4,7 @@ import type { AgentLocation } from '@hivemind/command'
 import t from 'tap'
 import { explainUnreachable } from '../../src/agent/unreachable.ts'
 
-t.test('a context whose node is silent is named, unless a write may have arrived', async t => {
+t.test('the hint after a timeout names the context, unless a write may have arrived', async t => {
   const hintFor = async (changed: 'no' | 'unknown', cause?: Error): Promise<string> => {
     const error = new HivemindError(errorFactory(sharedErrors)('HIVE_TIMEOUT', 'no response', { changed }), { cause })
     const explained = await explainUnreachable(error, { context: { name: 'shop' } } as AgentLocation)

@@ -18,13 +18,13 @@ const updated = (asked: readonly Asked[]): readonly unknown[] =>
     .filter(({ route, body }) => route === 'role-update' && !('dryRun' in Object(body)))
     .map(({ params }) => params['name'])
 
-t.test('it updates shipped roles that have changed, and no role of a team that has such a name', async t => {
+t.test('upgrade finish updates changed shipped roles, but not the role of a team with the same name', async t => {
   const { exit, asked } = await withAgent(t, cluster, ['upgrade', 'finish'])
   t.equal(exit, 0)
   t.same(updated(asked), ['nginx', 'fleet'])
 })
 
-t.test('a dry run only names them', async t => {
+t.test('a dry run only names the outdated roles', async t => {
   const { out, asked } = await withAgent(t, cluster, ['upgrade', 'finish', '--dry-run'])
   t.match(out, /would update nginx, fleet/)
   t.same(updated(asked), [])

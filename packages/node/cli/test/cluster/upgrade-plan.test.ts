@@ -36,7 +36,7 @@ t.test('the next node is one that may stop', async t => {
   }
 })
 
-t.test('voters wait for one that is catching up, and for a quorum', async t => {
+t.test('no voter is upgraded while another one catches up, or without a quorum', async t => {
   const nodes = cluster('a=0.1.0 b=0.1.0 c=0.1.1')
   t.match(planUpgrade(LEADER, nodes, [peer('c', { lag: 5_000 }) as ControlPlanePeer]).wait, /^c must catch up/)
   t.equal(planUpgrade(LEADER, nodes, [peer('c', { lag: 5 }) as ControlPlanePeer]).next?.name, 'b')

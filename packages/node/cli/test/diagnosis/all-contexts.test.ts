@@ -70,7 +70,7 @@ t.test('a cluster that hangs holds up no other, and gets only its own token', as
   t.match(await running, { exit: 130 })
 })
 
-t.test('the option needs a cluster, and goes with none that names one', async t => {
+t.test('--all-contexts needs a known cluster, and excludes the options that select one', async t => {
   t.match(await ran(WORDS, { env: laptop(t, {}) }), { exit: 2, err: /there is no context/ })
   t.match(await ran([...WORDS, '--context', 'eu'], { env: laptop(t, { eu: GONE }) }), {
     exit: 2,

@@ -145,7 +145,7 @@ t.test('signing out ends that session with its streams, and no other', async t =
   t.same(seen.map(({ line }) => line), ['GET /v1/changes', 'GET /v1/status'], 'the token of the command stays')
 })
 
-t.test('the page hears why the agent does not serve it, and keeps its session', async t => {
+t.test('an error of the agent reaches the page, and does not end its session', async t => {
   const { send, signIn, stopAgent } = await start(t)
   const { session } = await signIn()
   const errorOf = async (path: string): Promise<unknown> => JSON.parse(await text(await send(`GET ${path}`, session)))

@@ -6,7 +6,7 @@ import { withAgent } from '../with-agent.ts'
 const step = (text: string, index: number) => ({ text, index, at: '2030-01-01T12:00:00.000Z' })
 const noRoles = { 'role-list': () => ({ items: [] }) }
 
-t.test('it prints each object with its stories, and text of users stays text', async t => {
+t.test('why prints the history of each object, and escapes text that users wrote', async t => {
   const origin = { type: 'person', name: 'person:ann' }
   const stories = [{ steps: [step('It went.', 9), step('ann said \u001b[2J.', 7)], origin }]
   const items = [

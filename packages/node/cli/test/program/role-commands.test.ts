@@ -147,7 +147,7 @@ const DELETE = {
 const ldap = role('ldap', { source: { type: 'path', at: '/opt/ldap' } })
 const answered = { 'role-ask': () => ({ item: { role: 'ldap', ask: 'drop', answer: {} } }) }
 
-t.test('a command of the team comes before an alias of ours', async t => {
+t.test('a command of the team wins over the alias of a shipped command', async t => {
   const answers = {
     ...teamRole('ldap', [DELETE]),
     ...answered,
@@ -179,7 +179,7 @@ t.test('a command of one word asks no role of the team', async t => {
   }
 })
 
-t.test('while the commands of a team are unknown, a new word of ours changes nothing', async t => {
+t.test('a newly shipped command does not write while the commands of the team are unknown', async t => {
   const answers: Answers = {
     ...answered, 'role-list': () => ({ items: [role('fleet'), ldap] }),
     'command-list': () => ({ problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it works on no node' }) }),

@@ -18,7 +18,7 @@ t.test('the catalogue tells the types of a shipped role', async t => {
     { zones: ['a.test'], listen: '[::]:53', transfer: { allow: ['::1', '10.0.0.0/8'] } })
 })
 
-t.test('what would lose a value is refused', async t => {
+t.test('a change of settings that would lose a value is refused', async t => {
   t.throws(() => set('ports.0=81'), { message: /has no setting "0"/ })
   t.throws(() => set('title=a', 'title=b'), { message: /two values/ })
   t.throws(() => set('limits={open}'), { message: /valid JSON/ })

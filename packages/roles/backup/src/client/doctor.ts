@@ -5,7 +5,7 @@
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { DoctorExtension } from '@hivemind/command/clients'
-import type { Row } from '@hivemind/command/health'
+import type { CheckRow } from '@hivemind/command/health'
 import { BACKUP_ROLE, DEPLOYER } from '@hivemind/contracts'
 
 const NAMES_SHOWN = 8
@@ -30,7 +30,7 @@ async function listOf<Item> (client: Client, name: string, ask: string): Promise
 }
 
 /** A preview cannot have backups, and neither can the copy that `backup verify` is still removing. */
-async function volumesRow (client: Client, roles: readonly string[]): Promise<Row> {
+async function volumesRow (client: Client, roles: readonly string[]): Promise<CheckRow> {
   try {
     const applications = roles.includes(DEPLOYER) ? await listOf<Application>(client, DEPLOYER, 'app-list') : []
     const exempt = applications.filter(({ expires, state }) => expires !== '' || state === 'removing')

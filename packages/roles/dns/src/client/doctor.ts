@@ -1,13 +1,13 @@
 /** A check of `hivemind doctor`: whether the name servers answer everybody, as they did by default in 0.1.0. */
 import type { Role } from '@hivemind/api'
 import type { DoctorExtension } from '@hivemind/command/clients'
-import type { Row } from '@hivemind/command/health'
+import type { CheckRow } from '@hivemind/command/health'
 
 /** All addresses of a node: `0.0.0.0:53`, `[::]:53`. */
 const ANY = /^(?:0\.0\.0\.0|\[::\]):\d+$/
 
 /** @returns no row for a cluster without name servers */
-function nameServerRows (roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>): readonly Row[] {
+function nameServerRows (roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>): readonly CheckRow[] {
   const config = roles.find(({ name }) => name === 'dns')?.config as Readonly<Record<string, unknown>> | undefined
   if (config === undefined) return []
   const { listen, clients } = config

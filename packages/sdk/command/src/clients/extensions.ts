@@ -7,7 +7,7 @@ import type { ExitCode } from '@hivemind/base'
 import type { LogLine } from '@hivemind/contracts'
 import type { RoleSection } from '../configuration/section.ts'
 import type { Context } from '../context.ts'
-import type { Row } from '../health/checks.ts'
+import type { CheckRow } from '../health/checks.ts'
 import type { Warning } from '../roles/role-queries.ts'
 import type { Style } from '../terminal/style.ts'
 
@@ -34,9 +34,9 @@ export interface Extensions {
 
 /** Each function gets the roles that are enabled. */
 export interface DoctorExtension {
-  readonly checks?: (roles: readonly Role[]) => readonly Row[]
+  readonly checks?: (roles: readonly Role[]) => readonly CheckRow[]
   /** Advice that only `--production` shows, because a cluster that ignores it is still healthy. */
-  readonly productionChecks?: (roles: readonly Role[], client: Client) => Promise<readonly Row[]>
+  readonly productionChecks?: (roles: readonly Role[], client: Client) => Promise<readonly CheckRow[]>
   /** A warning is left out if the cluster already reports a problem with the same object. */
   readonly warnings?: (roles: readonly Role[], client: Client) => Promise<readonly Warning[]>
 }

@@ -15,20 +15,20 @@ import type { Credentials } from '../discovery/credentials.ts'
 import { Sessions } from './sessions.ts'
 import { Upstream } from './upstream.ts'
 
-/** With any port, since a tunnel may have another one. */
+/** The allowed `Host` headers. Any port is accepted, because the browser may come through a tunnel. */
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/
 const FILE = /^\/(ui(\/([\w-]+\.\w+)?)?)?$/
 const LOGIN_BYTES_MAX = 1_024
 const CONNECTIONS_MAX = 512
 
-export interface ProxyChoices {
+export interface ProxyOptions {
   readonly addr: string
   readonly credentials: Credentials
   /** Whether the page gets all rights of the command, and not those of a viewer. */
   readonly writes: boolean
   /** A port of 127.0.0.1, where 0 chooses a free one; or a socket that listens there. */
   readonly listen: number | Listener
-  /** With `writes`, a link works once. This gets the next one. */
+  /** With `writes`, a link works only once. This function then receives the next link. */
   readonly onLink?: (link: string) => void
 }
 
@@ -36,10 +36,10 @@ export class ConsoleProxy {
   readonly #sessions = new Sessions()
   readonly #upstream: Upstream
   readonly #writes: boolean
-  readonly #onLink: ProxyChoices['onLink']
+  readonly #onLink: ProxyOptions['onLink']
   readonly #server: Server
 
-  private constructor ({ addr, credentials, writes, onLink }: ProxyChoices) {
+  private constructor ({ addr, credentials, writes, onLink }: ProxyOptions) {
     this.#upstream = new Upstream(addr, credentials)
     this.#writes = writes
     this.#onLink = onLink
@@ -51,7 +51,7 @@ export class ConsoleProxy {
   }
 
   /** @throws {HivemindError} HIVE_API_LISTEN, HIVE_API_ADDRESS */
-  static async open (choices: ProxyChoices): Promise<ConsoleProxy> {
+  static async open (choices: ProxyOptions): Promise<ConsoleProxy> {
     const proxy = new ConsoleProxy(choices)
     const { listen } = choices
     proxy.#server.listen(typeof listen === 'number' ? { host: '127.0.0.1', port: listen } : listen)
@@ -62,7 +62,7 @@ export class ConsoleProxy {
     return proxy
   }
 
-  /** Its secret comes after the `#`, which a browser sends to nobody. */
+  /** The link to the console. Its secret is in the fragment, which a browser never sends. */
   get link (): string {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/#${this.#sessions.login}`
   }
@@ -103,7 +103,8 @@ export class ConsoleProxy {
     const isWhole = typeof login === 'string' && typeof hash === 'string' && /^[0-9a-f]{64}$/.test(hash)
     if (!isWhole || !this.#sessions.begin(login, hash))
       throw unauthenticated('the link was used, or is not that of this console')
-    // A link stays in the history of the browser; and one that was clicked, in its arguments, which all accounts read.
+    // A link that allows writes works only once. It stays in the history of the browser, and after a click it is also
+    // in the browser's arguments, which every account can read.
     if (this.#writes) {
       this.#sessions.renewLogin()
       this.#onLink?.(this.link)
@@ -112,7 +113,7 @@ export class ConsoleProxy {
   }
 }
 
-/** Another port of this host is another site too. Programs send neither header. */
+/** Whether a page of another origin, even another local port, has sent the request. Only browsers say so. */
 function isFromOtherSite ({ headers: { host, origin, 'sec-fetch-site': site } }: IncomingMessage): boolean {
   return (origin !== undefined && origin !== `http://${host}`) || site === 'cross-site' || site === 'same-site'
 }

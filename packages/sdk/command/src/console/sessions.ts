@@ -6,21 +6,21 @@ import { setMaxListeners } from 'node:events'
 import { newLogin, readAccessToken, readLogin } from '@hivemind/api'
 
 const SESSION_MS = 12 * 3_600_000
-/** Beyond, the oldest session ends. */
+/** A new session beyond this number ends the oldest one. */
 const SESSIONS_MAX = 64
 
 export class Sessions {
   #login = newLogin('ui')
-  /** By the hash of the token, the oldest first. Comparing hashes tells nothing about a secret. */
+  /** The sessions by the hash of their token, the oldest first. The time of a lookup then reveals no secret. */
   readonly #sessions = new Map<string, AbortController>()
 
   /** The secret of the link. */
   get login (): string { return this.#login.text }
 
-  /** The link ends, and the sessions go on. */
+  /** Make the current link invalid. Sessions that have begun with it continue. */
   renewLogin (): void { this.#login = newLogin('ui') }
 
-  /** @param hash - of the token that the page has made. @returns whether the login is right */
+  /** Begin a session for the token that the page has made. @returns false if the login is wrong */
   begin (login: string, hash: string): boolean {
     if (readLogin(login)?.hash !== this.#login.hash) return false
     if (this.#sessions.has(hash)) return true

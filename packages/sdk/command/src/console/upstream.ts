@@ -6,13 +6,16 @@ import { type Endpoint, endpointOf } from '@hivemind/api/endpoint'
 import { HivemindError } from '@hivemind/base'
 import type { Credentials } from '../discovery/credentials.ts'
 
-/** Nothing else reaches the agent: no cookie of another program on this host, no upgrade, not the page's token. */
+/** The only headers that are forwarded. Cookies, upgrades and the token of the page never reach the agent. */
 const REQUEST_HEADERS = [
   'accept', 'accept-encoding', 'content-length', 'content-type', 'if-none-match', 'last-event-id', DEADLINE_HEADER
 ]
-/** Those of one connection (RFC 9110, 7.6.1), and cookies, which would be sent to every port of this host. */
+/**
+ * A response loses its hop-by-hop headers (RFC 9110, 7.6.1), and its cookies, which the browser would send to every
+ * port of this host.
+ */
 const UNSENT_HEADERS: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'transfer-encoding', 'set-cookie'])
-/** Shorter than the agent keeps an idle connection, so that no request meets its end. */
+/** Idle connections are closed earlier than the agent would close them, so that no request races with that. */
 const IDLE_MS = 30_000
 
 /** `files` has no token, `read` the rights of a viewer, and `write` all rights of the command. */

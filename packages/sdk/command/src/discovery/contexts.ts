@@ -1,4 +1,7 @@
-/** Contexts: clusters elsewhere that commands can reach, in a file that only its owner can read. */
+/**
+ * A saved context names a remote cluster with its address and credentials, as in kubectl. Contexts are stored in a file
+ * that only its owner can read. They have nothing to do with the `Context` of a running command.
+ */
 import { didYouMean, HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { readPrivate, writePrivate } from './private-file.ts'

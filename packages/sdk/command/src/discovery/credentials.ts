@@ -1,4 +1,7 @@
-/** Access tokens of `hivemind auth login`: those of a context with it, others by the address of the agent. */
+/**
+ * Stores the access tokens of `hivemind auth login`. The token for a context is saved with that context, and any other
+ * token under the address of its agent.
+ */
 import { type Contexts, changeContexts } from './contexts.ts'
 import type { AgentLocation, Environment } from './discovery.ts'
 import { readPrivate, writePrivate } from './private-file.ts'

@@ -15,7 +15,7 @@ export interface AgentLocation {
   readonly addr: string
   /** How the agent was found. */
   readonly from: 'flag' | 'environment' | 'context' | 'default' | 'lab'
-  /** Set for a cluster elsewhere. */
+  /** The saved context, if the cluster is a remote one. */
   readonly context?: NamedContext
 }
 

@@ -12,8 +12,8 @@ export interface Check {
   readonly remedy: string
 }
 
-export type Row = readonly [name: string, verdict: Verdict, found: string, remedy?: string]
-export const check = (scope: Check['scope'], [name, verdict, found, remedy = '']: Row): Check => ({
+export type CheckRow = readonly [name: string, verdict: Verdict, found: string, remedy?: string]
+export const check = (scope: Check['scope'], [name, verdict, found, remedy = '']: CheckRow): Check => ({
   scope,
   name,
   verdict,

@@ -34,7 +34,7 @@ export function explanationText (explanation: Answer, style: Style): string {
   return paint(style, 'bold', printable(object)) + absence + paragraphs.join('\n')
 }
 
-/** A line for each, then how the object depends on the first, and the remedy for that. */
+/** A line for each cause, then how the object depends on the first cause, and the remedy for that cause. */
 function causeLines (causes: readonly Cause[], logged: readonly LogLine[], style: Style): readonly string[] {
   const [first] = causes
   if (first === undefined) return []

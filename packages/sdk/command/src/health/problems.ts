@@ -56,7 +56,7 @@ const remedyLine = (remedy: string, style: Style): string => `${INDENT}${sign(st
 export const reasonText = (reason: Reason, style: Style): string =>
   `${severityText(reason, style)}  ${printable(reason.text)}\n${remedyLine(reason.remedy, style)}`
 
-/** @param known - a time whose date need not be said again */
+/** A time in the local zone. Its date is left out if it is the same as that of `known`. */
 export function clockText (time: string, known: string | number = Date.now()): string {
   // Swedish writes times as ISO 8601 does.
   return new Date(time).toLocaleString('sv-SE').replace(`${new Date(known).toLocaleDateString('sv-SE')} `, '')
@@ -68,7 +68,7 @@ export function endedLine (problem: EndedProblem, style: Style): string {
   return `${severityText(problem, style)}  ${span}  ${printable(`${object}: ${cause}`)}`
 }
 
-/** In the order in which they began, which puts a cause before its effects. */
+/** List ended problems in the order in which they began, which puts a cause before its effects. */
 export const endedText = (problems: readonly EndedProblem[], since: string, style: Style): string => [
   problems.length === 0 ? `No problem has ended since ${clockText(since)}.` : `Ended since ${clockText(since)}:`,
   ...problems.toSorted((one, other) => one.since.localeCompare(other.since)).map(one => endedLine(one, style))

@@ -48,10 +48,10 @@ export const STATE_PAINTS: Readonly<Record<Verdict['state'], Paint>> = {
 export const stateText = ({ state }: Pick<Verdict, 'state'>, style: Style): string =>
   paint(style, STATE_PAINTS[state], state.toUpperCase())
 
-/** Types of the agents' own problems that the status has fields for, which are set without a delay. */
+/** Problems that the status also reports in fields of its own. Those fields change at once, and problems later. */
 const IN_STATUS: ReadonlySet<string> = new Set(['no-quorum', 'capability-missing'])
 
-/** Whether only the list of problems tells about it. */
+/** Whether a problem needs a line of its own, because no field of the status reports it. */
 export const isOnlyListed = ({ role, type }: ClusterProblem): boolean => role !== '' || !IN_STATUS.has(type)
 
 /** The exit code of `status`: 7 without a quorum, 1 when this agent cannot work, and 0 also with problems. */

@@ -12,7 +12,7 @@ export const openPrompt = (options: ReadLineOptions): Interface =>
 export const canAsk = ({ io, output }: Context): boolean =>
   io.stdin.isTTY === true && io.stderr.isTTY === true && output.form === 'table'
 
-/** As `confirm`, for commands that scripts run without `--yes`. */
+/** Like `confirm`, but it asks only on a terminal, so that scripts can run the command without `--yes`. */
 export const confirmOnTerminal = async (context: Context, yes: boolean, name: string, action: string): Promise<void> =>
   await confirm(context, yes || !canAsk(context), name, action)
 

@@ -3,7 +3,7 @@ import type { CallArguments } from '@hivemind/api'
 import { usageError } from '../options.ts'
 import { parseJsonObject } from './text.ts'
 
-type Wanted = NonNullable<CallArguments<'resource-change'>[0]['body']>
+type ResourceFields = NonNullable<CallArguments<'resource-change'>[0]['body']>
 
 export const selectorOption = {
   kind: 'text', short: 'l', value: 'SELECTOR', repeats: ',',
@@ -25,7 +25,7 @@ export const resourceOptions = {
 /** The fields that were given. */
 export function resourceFieldsOf (
   options: { readonly [Name in keyof typeof resourceOptions]?: string | undefined }
-): Pick<Wanted, 'definition' | 'tags' | 'keys' | 'parent'> {
+): Pick<ResourceFields, 'definition' | 'tags' | 'keys' | 'parent'> {
   const { definition, tags, keys, parent } = options
   return {
     ...definition === undefined ? {} : { definition: parseJsonObject(definition) },

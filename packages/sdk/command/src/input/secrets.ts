@@ -30,7 +30,7 @@ export async function readSecretValue (context: Terminal, file: string | undefin
   return value
 }
 
-/** It may have the label with which it was printed. @throws {HivemindError} HIVE_CLI_USAGE */
+/** Read a recovery key, with or without the label that was printed before it. @throws {HivemindError} HIVE_CLI_USAGE */
 export async function readRecoveryKey (context: Terminal, file: string | undefined): Promise<string> {
   const text = file === undefined && context.io.stdin.isTTY === true
     ? await askHidden(context, 'Recovery key (it is not shown): ')

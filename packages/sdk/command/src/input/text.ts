@@ -73,7 +73,7 @@ export async function * textLines (stream: AsyncIterable<string | Uint8Array>): 
   if (bytes > 0) yield * take(Buffer.alloc(0))
 }
 
-/** The chunks of a stream. UTF-16 is converted when it is complete, because it comes from files. */
+/** The chunks of a stream as UTF-8. UTF-16 only comes from files, so it is read to its end and converted at once. */
 async function * utf8Chunks (stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<Buffer> {
   let start = Buffer.alloc(0)
   let isUtf8 = false

@@ -117,7 +117,7 @@ export const waitingPid = (dataDir: string): number | null =>
 /** Whether the agent has ever been a member of a cluster. */
 const wasMember = (dataDir: string): boolean => existsSync(file(dataDir, 'member.json'))
 
-/** Several commands may write at the same time. */
+/** Replace a file. The temporary name has the pid in it, because several commands may write at the same time. */
 const writePrivately = (path: string, text: string): void =>
   replaceFileSync(path, text, { temporary: `${path}.${process.pid}.new` })
 

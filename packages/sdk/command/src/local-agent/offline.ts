@@ -43,7 +43,7 @@ export async function runOffline<Answer> (context: Pick<Context, 'progress' | 'i
 }
 
 /** The current user, as the actor of an offline write. */
-export function operator (): string {
+export function localActor (): string {
   try {
     return `account:${userInfo().username}`
   } catch {

@@ -56,7 +56,7 @@ export function showWritten (
 
 export const checkOption = { kind: 'flag', about: 'Check the command without changing anything.' } as const
 
-/** Only when it is set, since agents of 0.1.0 refuse the field. */
+/** The field `dryRun` of a request. It is left out when it is false, because agents of 0.1.0 refuse it. */
 export const dryRunOf = (dryRun: boolean): { readonly dryRun?: true } => dryRun ? { dryRun } : {}
 
 /** The error in a problem document. */
@@ -92,8 +92,7 @@ export function ageText (style: Style, at: string | null, now = Date.now()): str
 }
 
 export const reasonOption = {
-  kind: 'text',
-  value: 'TEXT',
+  kind: 'text', value: 'TEXT',
   about: 'Reason, recorded in the log.'
 } as const
 export const yesOption = { kind: 'flag', short: 'y', about: 'Skip confirmation.' } as const

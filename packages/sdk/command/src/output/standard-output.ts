@@ -11,7 +11,11 @@ export const STDOUT = '-'
 /** Resolves when the content has been taken. */
 export type WriteContent = (content: Uint8Array | string) => Promise<void>
 
-/** Call it before the work begins. @throws {HivemindError} HIVE_CLI_USAGE for binary content and a terminal */
+/**
+ * Prepare stdout for the content of a file. Call this before the work begins, so that a refusal comes early.
+ *
+ * @throws {HivemindError} HIVE_CLI_USAGE for binary content and a terminal
+ */
 export function standardOutput ({ io }: Context, form: 'binary' | 'text'): WriteContent {
   const isTerminal = io.stdout.isTTY === true
   if (form === 'binary' && isTerminal)

@@ -20,7 +20,7 @@ export interface AnswerText {
   readonly isJson?: true
 }
 
-/** Rows by node; null for the only one, whose name is not shown. */
+/** The rows with which one node has answered. `node` is null if only one node was asked. */
 export interface NodeList { readonly node: string | null, readonly rows: readonly unknown[] }
 
 export const jsonText: AnswerText = {

@@ -13,7 +13,10 @@ export const onOption = {
 /** How the role was asked. */
 type Asked = Pick<RoleRequest, 'on' | 'reason' | 'dryRun'>
 
-/** A list is in `items`, and also in `item`, where release 0.1.1 had it. A row gains the position of its write. */
+/**
+ * The answer of a role as a result. A list is in `items`, and also in `item`, where release 0.1.1 had it. An object
+ * gains the log position of its write, but its own fields take precedence.
+ */
 export const answerResult = (
   { kind, item: { answer, written, fromLog }, meta }: Reply<'role-ask'>, text: AnswerText
 ): Result => ({
@@ -53,7 +56,7 @@ function showOutcome (
   else output.write(`${line}\n`)
 }
 
-/** Rows as they come, except as one JSON document. */
+/** Print the rows of a streamed answer as they arrive. With `-o json`, collect them into one document. */
 async function showRows (
   context: Context, rows: AsyncIterable<RoleAnswerRow>, asked: Asked, text: AnswerText
 ): Promise<ExitCode> {

@@ -12,7 +12,7 @@ import { TerminalModes } from '../terminal/modes.ts'
 import type { Sink } from '../terminal/style.ts'
 import { isRow } from './answer-text.ts'
 import { type Sent, sendCommand } from './requests.ts'
-import { exitCodeIn, followSize, opened, sizeOf, valueIn } from './session.ts'
+import { exitCodeIn, followSize, readSessionStart, sizeOf, valueIn } from './session.ts'
 
 /** Bytes in one request. */
 const PART_BYTES = 262_144
@@ -29,7 +29,7 @@ export async function runPipe (
   const signal = AbortSignal.any([io.stop, ended.signal])
   const terminal = sizeOf(io)
   const reply = await sendCommand(context, role, command, input, { on, signal, more: { terminal } })
-  const { rows, node, id } = await opened(reply, role)
+  const { rows, node, id } = await readSessionStart(reply, role)
   const client = await context.client()
   const ask = { role: command.next?.role ?? role, ask: command.pipe.input, on: node, signal }
   const send: Send = async input => {
@@ -55,7 +55,7 @@ export async function runPipe (
   }
 }
 
-/** @returns a function that gives it back as it was */
+/** Put the terminal into raw mode, and report changes of its size. @returns a function that restores the terminal */
 function takeTerminal (io: CommandIo, modes: TerminalModes, send: Send): () => void {
   const unfollow = followSize(io, send)
   io.stdin.setRawMode?.(true)
@@ -70,7 +70,8 @@ async function copyInput ({ stdin }: CommandIo, send: Send): Promise<void> {
   for await (const chunk of stdin) {
     const bytes = Buffer.from(chunk as string)
     for (let at = 0; at < bytes.length;) {
-      // The role waits a while for room before it says that there is none.
+      // A part is sent again if the program's buffer is full. This loop does not spin, because the role first waits for
+      // free space.
       const answer = await send({ data: bytes.subarray(at, at + PART_BYTES).toString('base64') })
       if (!isRow(answer) || answer['full'] !== true) at += PART_BYTES
     }
@@ -96,7 +97,7 @@ async function copyOutput (
   return undefined
 }
 
-/** Only a real stream takes bytes that are no text. */
+/** Write bytes unchanged to a real stream. Other sinks, such as those of tests, only take text. */
 async function write (sink: Sink, bytes: Buffer): Promise<void> {
   if (!(sink instanceof Writable)) sink.write(bytes.toString())
   else if (!(sink as Writable).write(bytes)) await once(sink, 'drain')

@@ -2,6 +2,7 @@
 import type { Client, Role, RoleNode } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
+import { answersOnlyLocally, revisionOn } from '../compat.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 
 const POLL_MS = 150
@@ -10,16 +11,16 @@ const SETTLE_MS = 5_000
 
 const installLine = (packages: readonly string[]): string => `apt-get install ${packages.join(' ')}`
 
-export interface Verdict {
+export interface Readiness {
   /** `absent`: it waits for what a later command brings: a node, another role, a secret or a resource. */
   readonly state: 'ready' | 'starting' | 'failing' | 'absent'
-  /** Whether waiting cannot change it. */
+  /** Whether further waiting cannot change the state. */
   readonly isFinal: boolean
   readonly lines: readonly string[]
 }
 
-/** Pure. @param nodes - its holders; those that do not answer have a `problem` */
-export function judge (role: Role, nodes: readonly RoleNode[]): Verdict {
+/** Decide whether a role is ready. Pure. @param nodes - its holders; those that do not answer have a `problem` */
+export function readinessOf (role: Role, nodes: readonly RoleNode[]): Readiness {
   const { name, holders, holdingCount, bootstrapRequires, unmet, revision, source } = role
   const awaited = bootstrapRequires.filter(capability => unmet.includes(capability))
   if (awaited.length > 0)
@@ -33,20 +34,18 @@ export function judge (role: Role, nodes: readonly RoleNode[]): Verdict {
       lines: [`no node can run ${name} yet; it starts when one matches`, ...needs]
     }
   }
-  // Agents of 0.1.0 answer only their own callers.
   const lost = new Set(role.holding.flatMap(holder => (holder.reachable ? [] : [holder.name])))
   const asked = nodes.filter(
-    ({ node, problem }) => !lost.has(node) && !/ is unreachable$|on its own node$/.test(problem ?? '')
+    row => !lost.has(row.node) && !row.problem?.endsWith(' is unreachable') && !answersOnlyLocally(row)
   )
-  // Agents of 0.1.1 name no revision.
-  const current = asked.map(row => ({ ...row, here: (row.here?.revision ?? revision) < revision ? null : row.here }))
+  const current = asked.map(row => ({ ...row, here: revisionOn(row, revision) < revision ? null : row.here }))
   const unready = current.filter(({ here }) => here?.state !== 'ready')
   if (unready.length === 0 && nodes.length > 0)
     return { state: 'ready', isFinal: true, lines: asked.length === 0 ? [] : [`${name} is ready on ${namesOf(asked)}`] }
   return judgeUnready(name, unready)
 }
 
-function judgeUnready (name: string, unready: readonly RoleNode[]): Verdict {
+function judgeUnready (name: string, unready: readonly RoleNode[]): Readiness {
   const [secret] = unready.map(secretAwaitedOn)
   if (secret !== undefined && unready.every(row => secretAwaitedOn(row) !== undefined))
     return {
@@ -55,7 +54,7 @@ function judgeUnready (name: string, unready: readonly RoleNode[]): Verdict {
       lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --add-roles ${name}`]
     }
   const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
-  // Only a change of its view makes a role reconcile again that has done all it can.
+  // A role that has finished reconciling and is still not ready waits for a change in the cluster.
   const isIdle = unready.length > 0 &&
     unready.every(({ here }) => here?.state === 'working' && here.reconciledIndex > 0 && here.reconcilingMs === 0)
   return {
@@ -80,15 +79,17 @@ const secretAwaitedOn = (row: RoleNode): string | undefined =>
 const namesOf = (nodes: readonly RoleNode[]): string =>
   nodes.length > 5 ? `${nodes.length} nodes` : nodes.map(({ node }) => node).join(', ')
 
-/** `nodes` is null for an agent of 0.1.0, which cannot ask them. */
-export async function look (client: Client, name: string): Promise<{ role: Role, nodes: readonly RoleNode[] | null }> {
+/** Read a role and its state on each holder. `nodes` is null for an agent of 0.1.0, which cannot ask holders. */
+export async function readRoleNodes (
+  client: Client, name: string
+): Promise<{ role: Role, nodes: readonly RoleNode[] | null }> {
   const { item: role } = await client.call('role-show', { params: { name } })
   try {
     return { role, nodes: (await client.call('role-nodes', { params: { name } })).items }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     if (error.code === 'HIVE_API_NO_ROUTE') return { role, nodes: null }
-    // It has no holder yet, or more than can be asked at once: then one stands for all.
+    // The role has no holder yet, or too many to ask them all. In the second case, one holder stands for all.
     const on = role.holding.find(({ reachable }) => reachable)?.name
     if (on === undefined || error.code === 'HIVE_ROLE_ELSEWHERE') return { role, nodes: [] }
     if (error.code !== 'HIVE_ROLE_ASK') throw error
@@ -109,11 +110,11 @@ export async function awaitReady (
   const client = await context.client()
   const beganMs = performance.now()
   for (let [state, sinceMs] = ['', beganMs]; ;) {
-    const { role = null, nodes = [] } = await look(client, name).catch(unlessFinal) ?? {}
+    const { role = null, nodes = [] } = await readRoleNodes(client, name).catch(ignoreTemporary) ?? {}
     if (nodes === null) return EXIT.ok
-    const verdict: Verdict = role === null || role.revision < revision
+    const verdict: Readiness = role === null || role.revision < revision
       ? { state: 'starting', isFinal: false, lines: [`the agent does not tell how ${name} is`] }
-      : judge(role, nodes)
+      : readinessOf(role, nodes)
     const nowMs = performance.now()
     if (verdict.state !== state) [state, sinceMs] = [verdict.state, nowMs]
     if (verdict.isFinal || (state !== 'starting' && nowMs - sinceMs > SETTLE_MS) || nowMs - beganMs > waitMs)
@@ -124,8 +125,8 @@ export async function awaitReady (
   }
 }
 
-/** The agent may have no answer for a moment, such as during an election. */
-function unlessFinal (error: unknown): null {
+/** Ignore a temporary error, such as one during an election, and rethrow any other. */
+function ignoreTemporary (error: unknown): null {
   if (error instanceof HivemindError && error.details.retry !== 'no') return null
   throw error
 }
@@ -137,7 +138,7 @@ function installHints (nodes: readonly RoleNode[], unneeded: readonly string[]):
     .map(([line, rows]) => `system packages are missing on ${namesOf(rows)}; run there: ${line}`)
 }
 
-function report ({ progress }: Context, name: string, { state, lines }: Verdict, hints: readonly string[]): ExitCode {
+function report ({ progress }: Context, name: string, { state, lines }: Readiness, hints: readonly string[]): ExitCode {
   const isFine = state === 'ready' || state === 'absent'
   for (const line of lines) progress[state === 'ready' ? 'done' : isFine ? 'hint' : 'failed'](line)
   for (const hint of hints) progress.hint(hint)

@@ -6,8 +6,8 @@ import { errorOf } from '../errors.ts'
 import { errorFromProblem } from '../output/reply.ts'
 import { isRow } from './answer-text.ts'
 
-/** The stream begins with the id that belongs to its input. */
-export async function opened (reply: RoleReply, role: string) {
+/** Read the first value of a session's stream. It has the ID that every request with input must carry. */
+export async function readSessionStart (reply: RoleReply, role: string) {
   const first = reply.type === 'stream' ? (await reply.rows.next()).value : undefined
   const value = first === undefined ? null : valueIn(first)
   const { id, title = role, resizes } = isRow(value) ? value : {}
@@ -21,11 +21,11 @@ export function valueIn ({ value, problem }: RoleAnswerRow): unknown {
   return value
 }
 
-/** The code is that of somebody else's program, so it may be none of ours. */
+/** The exit code of the remote program, if the value has one. It can be any number, not only one of `EXIT`. */
 export const exitCodeIn = (value: unknown): ExitCode | undefined =>
   isRow(value) && Number.isInteger(value['exit']) ? value['exit'] as ExitCode : undefined
 
-/** Undefined unless a user types and reads there. A terminal that does not know its size says 0. */
+/** The size of the terminal; undefined unless both stdin and stdout are one. An unknown size counts as 80 by 24. */
 export const sizeOf = ({ stdin, stdout }: CommandIo): { readonly rows: number, readonly columns: number } | undefined =>
   stdin.isTTY === true && stdout.isTTY === true ? { rows: stdout.rows || 24, columns: stdout.columns || 80 } : undefined
 

@@ -11,13 +11,13 @@ import { EXIT, type ExitCode } from '@hivemind/base'
 import type { CommandIo, Context } from '../context.ts'
 import { TerminalModes } from '../terminal/modes.ts'
 import { sendCommand } from './requests.ts'
-import { exitCodeIn, followSize, opened, sizeOf, valueIn } from './session.ts'
+import { exitCodeIn, followSize, readSessionStart, sizeOf, valueIn } from './session.ts'
 
 /** Ctrl-], as for `virsh console` and telnet. */
 const LEAVE = 0x1D
 /** Bytes in one request. */
 const TYPED_MAX = 16_384
-/** Input from a pipe waits when so much is not sent yet. */
+/** Reading from a pipe pauses while more than this number of bytes is unsent. */
 const UNSENT_MAX = 4 * TYPED_MAX
 /** Time to send what was typed before Ctrl-]. */
 const LAST_KEYS_MS = 1_000
@@ -32,7 +32,7 @@ export async function runTerminal (
   const leave = new AbortController()
   const signal = AbortSignal.any([io.stop, leave.signal])
   const reply = await sendCommand(context, role, command, input, { on, signal })
-  const { rows, node, id, title, resizes } = await opened(reply, role)
+  const { rows, node, id, title, resizes } = await readSessionStart(reply, role)
   const client = await context.client()
   const ask = { role: command.next?.role ?? role, ask: command.terminal.input, on: node, signal }
   const send = async (input: object): Promise<unknown> => await client.askRole({ ...ask, input: { id, ...input } })

@@ -63,7 +63,10 @@ function progressText (role: Role | null): string {
   return `${role.name} ${version}: ${done} of ${done + left} nodes done${turn === null ? '' : `, updating ${turn}`}`
 }
 
-/** New defaults of settings apply without an update. One role at a time, since each needs a process. */
+/**
+ * The shipped roles whose installed code differs from their entry in the log. New defaults of settings do not count,
+ * because they apply without an update. Roles are checked one at a time, because each check starts a process.
+ */
 export async function outdatedRoles (client: Client): Promise<readonly Role[]> {
   const { items } = await client.call('role-list')
   const outdated: Role[] = []

@@ -13,18 +13,18 @@ import { isRow } from './answer-text.ts'
 /** Paths by the names under which a role reads them. It reads in a directory with `NAME/PATH`, and nothing else. */
 export type OfferedFiles = Readonly<Record<string, string>>
 
-interface Wanted { readonly id: string, readonly file: string, readonly start: number, readonly bytes: number }
+interface ReadRequest { readonly id: string, readonly file: string, readonly start: number, readonly bytes: number }
 
 const PART_BYTES_MAX = 1_048_576
-/** A slow line sends several parts at a time. */
+/** The deadline for one part. It is long, because several parts may share a slow connection. */
 const PART_MS = 110_000
 
-/** @returns the answer, without what the role has asked for */
+/** Ask a role, and serve its requests to read the files. @returns its answer, without those requests */
 export async function askWithFiles (context: Context, request: RoleRequest, files: OfferedFiles): Promise<RoleReply> {
   const client = await context.client()
   const failed = new AbortController()
   const signal = AbortSignal.any([request.signal ?? context.io.stop, failed.signal])
-  const send = async (on: string, wanted: Wanted): Promise<void> => {
+  const send = async (on: string, wanted: ReadRequest): Promise<void> => {
     const bytes = await readPart(files, wanted)
     const content = bytes === null ? null : (await promisify(zstdCompress)(bytes)).toString('base64')
     const input = { id: wanted.id, content }
@@ -43,14 +43,14 @@ export async function askWithFiles (context: Context, request: RoleRequest, file
   return reply.type === 'stream' ? { ...reply, rows: serve(reply.rows) } : reply
 }
 
-function wantedIn (value: unknown): Wanted | null {
+function wantedIn (value: unknown): ReadRequest | null {
   if (!isRow(value) || !isRow(value['read'])) return null
   const { id, file, start, bytes } = value['read']
   return { id: String(id), file: String(file), start: Number(start), bytes: Math.min(Number(bytes), PART_BYTES_MAX) }
 }
 
 /** @returns null if there is no such file */
-async function readPart (files: OfferedFiles, { file: name, start, bytes }: Wanted): Promise<Buffer | null> {
+async function readPart (files: OfferedFiles, { file: name, start, bytes }: ReadRequest): Promise<Buffer | null> {
   const path = await findOffered(files, name)
   if (path === null) return null
   const file = await open(path)
@@ -60,7 +60,10 @@ async function readPart (files: OfferedFiles, { file: name, start, bytes }: Want
   } finally { await file.close() }
 }
 
-/** A node that was broken into must not read other files of a laptop. */
+/**
+ * Resolve a name that a role wants to read. A compromised node must not read other files of this machine, so the result
+ * is null for any path or link that leads out of the offered files.
+ */
 export async function findOffered (files: OfferedFiles, name: string): Promise<string | null> {
   const [first = '', ...below] = name.split('/')
   const offered = Object.hasOwn(files, first) ? files[first] : undefined

@@ -15,7 +15,7 @@ export class TerminalModes {
   readonly #changed = new Set<string>()
   #last = ''
 
-  /** The program has written something. */
+  /** Note the changes of mode in a piece of the program's output. */
   follow (text: string): void {
     const all = this.#last + text
     for (const [, numbers = '', letter] of all.matchAll(MODES)) {
@@ -27,7 +27,7 @@ export class TerminalModes {
     this.#last = all.slice(-SEQUENCE_MAX)
   }
 
-  /** What makes the terminal as it was. */
+  /** The escape sequences that restore the terminal. */
   get undo (): string {
     return PLAIN_TEXT + [...this.#changed].map(mode => `\u001b[?${mode}${ON.has(mode) ? 'h' : 'l'}`).join('')
   }

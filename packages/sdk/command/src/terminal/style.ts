@@ -75,11 +75,11 @@ export function bar (style: Style, share: number): string {
   return (style.ascii ? '#' : '▰').repeat(full) + (style.ascii ? '.' : '▱').repeat(10 - full)
 }
 
-/** Text from users, other nodes or programs as part of a line. */
+/** Escape the control characters in untrusted text, so that it can be printed as part of a line. */
 export const printable = (text: string): string => escapeControls(text)
 
 const COLORS = new RegExp(`(\\u001b\\[(?:0|${Object.values(CODES).join('|')})m)`)
 
-/** Lines as a whole, in our colors: whatever else in them controls a terminal is escaped. JSON keeps its meaning. */
+/** Escape all control characters except line ends, tabs and our own colors. JSON keeps its meaning. */
 export const terminalText = (lines: string): string =>
   lines.split(COLORS).map((part, at) => at % 2 === 1 ? part : escapeControls(part, '\n\t')).join('')

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 const PORT = 80
 const PERIOD_MS = 20
-/** The system sends a lost request again after a second; a new one finds out sooner. */
+/** The kernel repeats a lost SYN only after a second, so a new connection notices the end of a pause sooner. */
 const TIMEOUT_MS = 100
 
 export class GuestClient {

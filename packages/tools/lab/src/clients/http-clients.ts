@@ -3,7 +3,7 @@
 // An import of node:http would load its WebSocket client at the start of every command, which takes 20 ms.
 const { Agent, request } = process.getBuiltinModule('node:http')
 
-export interface RequestFigures {
+interface RequestFigures {
   readonly sent: number
   readonly answered: number
   /** Without an answer, or with an error. */

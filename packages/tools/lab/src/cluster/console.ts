@@ -9,7 +9,7 @@ import { isOwnNetwork } from './own-network.ts'
 const OPEN_PORT = `const server = require('node:net').createServer()
 server.listen(0, '127.0.0.1', () => process.send('', server, () => process.exit()))`
 
-/** Open it, and print its address. @returns that line, for screens that are redrawn; empty for output as JSON */
+/** Open the console and print its link. @returns that line, for screens that are redrawn; empty for JSON output */
 export async function openLabConsole (context: Context, dataDir: string): Promise<string> {
   if (context.output.form !== 'table') return ''
   const line = await open(context, dataDir)

@@ -13,11 +13,11 @@ export interface DemoNetwork {
   readonly isolation: 'namespaces' | 'processes'
   /** Address of the voters. */
   readonly host: string
-  /** Why machines are only processes; empty if they are more, or if nobody wants that. */
+  /** Why the machines cannot have namespaces; empty if they have them, or if the user has asked for processes. */
   readonly problem: string
 }
 
-/** From a range for tests (RFC 2544). A machine has another 127.0.0.1 than the voters. */
+/** The address of the voters, from the range for tests (RFC 2544). Machines cannot reach the voters' 127.0.0.1. */
 const VOTERS = '198.19.255.1'
 const NAMESPACES = ['--net', '--mount', '--uts', '--propagation', 'slave']
 const SET_UP = 'ip link set lo up && ip address add "$0/32" dev lo && exec "$@"'

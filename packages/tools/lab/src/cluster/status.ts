@@ -14,26 +14,20 @@ export async function showLab (context: Context, dir: string, lab: Lab): Promise
   const status = await firstStatus(context, lab)
   const text = (style: Style): string =>
     [
-      renderTable(
-        {
-          columns: [
-            { title: 'AGENT' },
-            { title: 'MEMBERSHIP' },
-            { title: 'PROCESS' },
-            { title: 'ADDRESS' },
-            { title: 'DATA DIRECTORY' }
-          ],
-          rows: agents.map(({ name, part, pid, listen, dataDir }) => [
-            name,
-            part,
-            pid === null ? { text: 'stopped', paint: 'red' } : { text: `pid ${pid}`, paint: 'green' },
-            listen,
-            dataDir
-          ]),
-          empty: 'no agents'
-        },
-        style
-      ),
+      renderTable({
+        columns: [
+          { title: 'AGENT' }, { title: 'MEMBERSHIP' }, { title: 'PROCESS' }, { title: 'ADDRESS' },
+          { title: 'DATA DIRECTORY' }
+        ],
+        rows: agents.map(({ name, part, pid, listen, dataDir }) => [
+          name,
+          part,
+          pid === null ? { text: 'stopped', paint: 'red' } : { text: `pid ${pid}`, paint: 'green' },
+          listen,
+          dataDir
+        ]),
+        empty: 'no agents'
+      }, style),
       '',
       status === null ? 'no agent answers' : status.shown.text(style)
     ].join('\n')

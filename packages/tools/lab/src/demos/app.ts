@@ -18,7 +18,7 @@ const PROGRAMS: readonly Program[] = [
   ['/usr/sbin/dnsmasq', 'dnsmasq-base'], [BUSYBOX, 'busybox-static']
 ]
 const REQUESTS_PER_SECOND = 40
-/** The old version has requests for so long, with which the next one is compared. */
+/** How long a version serves before the next one comes. The deployer needs these requests for its comparison. */
 const BETWEEN_MS = 3_000
 const POLL_MS = 50
 const WAIT = '5m'

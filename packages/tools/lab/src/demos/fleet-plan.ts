@@ -40,7 +40,7 @@ export function clientsAt (
   }
 }
 
-/** The definition of the pool. So many connections stay free that all who come while a machine starts find one. */
+/** The definition of the pool. It keeps enough connections free for the clients that arrive while a machine starts. */
 export function poolFor ({ clients, capacity, waveMs, spares = 0, hasFaults = false }: DemoPlan): LocalPool {
   const perMs = clients / (waveMs * ARRIVED)
   const readyMs = MACHINE_READY_MS + (hasFaults ? FAULTS_MS : 0)

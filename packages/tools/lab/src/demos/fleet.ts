@@ -85,21 +85,21 @@ function showFigures (
   return figures.refused + figures.cut === 0 && (orphans ?? 0) === 0 ? EXIT.ok : EXIT.failure
 }
 
-export function clientsText ({ arrived, connected, refused, cut, longestWaitMs }: ClientFigures, style: Style): string {
+function clientsText ({ arrived, connected, refused, cut, longestWaitMs }: ClientFigures, style: Style): string {
   const bad = paint(style, refused + cut > 0 ? 'red' : 'green', `${refused} refused, ${cut} cut`)
   return `ssh clients: ${arrived} came, ${connected} connected, ${bad}; longest wait ${formatDuration(longestWaitMs)}`
 }
 
-export const POOL = 'px'
+const POOL = 'px'
 const LOGIN = 'ada'
 /** A pool of the provider `local` has the size `process`. */
 const FAULTS = { soldOut: ['process'], failEvery: 3 }
 /** What the demo needs besides hivemind, and the Debian packages with them. */
-export const PROGRAMS: readonly Program[] = [
+const PROGRAMS: readonly Program[] = [
   ['/usr/sbin/sshd', 'openssh-server'], ['/usr/bin/ssh', 'openssh-client']
 ]
 
-export interface DemoCluster {
+interface DemoCluster {
   /** Data directory of the first voter. */
   readonly dataDir: string
   readonly dnsServers: readonly string[]
@@ -108,7 +108,7 @@ export interface DemoCluster {
 }
 
 /** Start the voters, and enable everything with the commands that a user would type. */
-export async function startDemoCluster (
+async function startDemoCluster (
   context: Context, dir: string, voters: number, plan: DemoPlan, { isolation, host }: DemoNetwork
 ): Promise<DemoCluster> {
   const [sshPort = 0, ...ports] = await choosePorts(0, 1 + 2 * voters)

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { listFiles, writeLayout } from '@hivemind/role-deployer/lab-client'
 import { run } from '@hivemind/system'
 
-export const APP = 'shop'
+const APP = 'shop'
 export const HOST = 'shop.example.com'
 export const IMAGE = 'busybox'
 export const BUSYBOX = '/bin/busybox'

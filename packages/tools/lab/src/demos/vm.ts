@@ -13,7 +13,7 @@ import { startHosts } from '../harness/hosts.ts'
 import { type Program, requirePrograms } from '../harness/programs.ts'
 
 const SHOW_MS = 500
-/** Without `--for`, a guest moves so often. */
+/** The time between two migrations, if `--for` is not given. */
 const MOVE_EVERY_MS = 30_000
 /** An emulated guest takes a while. */
 const BOOT_MS = 300_000
@@ -159,30 +159,23 @@ const moveText = ({ guest, from, to, seconds, pauseMs }: Move): string =>
   `${guest} moved from ${from} to ${to} in ${seconds} s, without an answer for ${formatDuration(pauseMs)}`
 
 const guestsText = (guests: readonly Guest[], style: Style): string =>
-  renderTable(
-    {
-      columns: [
-        { title: 'GUEST' },
-        { title: 'STATE' },
-        { title: 'NODE' },
-        { title: 'ADDRESS' },
-        { title: 'PROBLEM', cut: true }
-      ],
-      rows: guests.map(({ name, state, node, address, problem }) => [
-        name,
-        { text: state, paint: state === 'running' ? 'green' : 'yellow' },
-        node,
-        address,
-        problem
-      ]),
-      empty: 'none'
-    },
-    style
-  )
+  renderTable({
+    columns: [
+      { title: 'GUEST' }, { title: 'STATE' }, { title: 'NODE' }, { title: 'ADDRESS' }, { title: 'PROBLEM', cut: true }
+    ],
+    rows: guests.map(({ name, state, node, address, problem }) => [
+      name,
+      { text: state, paint: state === 'running' ? 'green' : 'yellow' },
+      node,
+      address,
+      problem
+    ]),
+    empty: 'none'
+  }, style)
 
-export const GUESTS = ['web-1', 'web-2'] as const
+const GUESTS = ['web-1', 'web-2'] as const
 /** What the demo needs besides hivemind, and the Debian packages with them. */
-export const PROGRAMS: readonly Program[] = [
+const PROGRAMS: readonly Program[] = [
   ['/usr/bin/qemu-system-x86_64', 'qemu-system-x86'], ['/usr/bin/qemu-img', 'qemu-utils'],
   ['/usr/bin/genisoimage', 'genisoimage'], ['/usr/sbin/nft', 'nftables']
 ]
@@ -193,7 +186,7 @@ export const PROGRAMS: readonly Program[] = [
  * @param host - address of the voter
  * @returns its data directory
  */
-export async function startVmCluster (context: Context, dir: string, host: string): Promise<string> {
+async function startVmCluster (context: Context, dir: string, host: string): Promise<string> {
   const dataDir = await startHosts(context, dir, host)
   const run = async (...words: readonly string[]): Promise<unknown> =>
     await runCommand(context, [...words, '--data-dir', dataDir])

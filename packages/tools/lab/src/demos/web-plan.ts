@@ -17,7 +17,7 @@ export const SLOTS = 4
 export const HANDLING_MS = 50
 const PER_MACHINE = SLOTS * 1_000 / HANDLING_MS
 
-/** Part of the most requests that always comes. */
+/** The base load, as a share of the peak. */
 const LEAST = 0.3
 /** Times in a wave, as shares of its length. */
 const TOP = 0.4

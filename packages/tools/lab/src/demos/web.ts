@@ -15,7 +15,7 @@ import { HANDLING_MS, type LoadPlan, poolFor, requestsAt, SLOTS } from './web-pl
 
 const REQUESTS_MAX = 1_000
 const WAVE_MS = 120_000
-/** Time for the last answers. */
+/** How long the demo waits at its end for the requests that are still open. */
 const ANSWER_MS = 60_000
 const POLL_MS = 50
 
@@ -88,18 +88,18 @@ function showFigures (
   return failed === 0 && requests.answered === sent ? EXIT.ok : EXIT.failure
 }
 
-export const HOST = 'shop.example.com'
+const HOST = 'shop.example.com'
 const POOL = 'web'
 
-export interface WebCluster {
+interface WebCluster {
   /** Data directory of the first voter. */
   readonly dataDir: string
-  /** Of nginx on each voter. */
+  /** The URL of nginx on each voter. */
   readonly urls: readonly string[]
 }
 
 /** Start the voters, and enable everything with the commands that a user would type. */
-export async function startWebCluster (
+async function startWebCluster (
   context: Context, dir: string, voters: number, plan: LoadPlan
 ): Promise<WebCluster> {
   const [webPort = 0, shopPort = 0, ...ports] = await choosePorts(0, 2 + voters)

@@ -45,14 +45,14 @@ export const machinesOf = (dir: string): string => join(dir, 'machines')
 /** Where the files of an application are. */
 export const projectOf = (dir: string): string => join(dir, 'project')
 
-/** Has the pid of the command. Only a directory with this file is cleaned up. */
+/** The file with the pid of the demo. Only a directory that has this file is ever cleaned up. */
 const pidFileOf = (dir: string, demo: string): string => join(dir, `lab-${demo}.pid`)
 
 /**
  * @param demo - the word after `hivemind lab`
  * @throws {HivemindError} HIVE_CLI_LAB_RUNS, HIVE_CLI_TAKEN when the directory contains something else
  */
-export function claimDirectory (dir: string, demo: string): void {
+function claimDirectory (dir: string, demo: string): void {
   mkdirSync(dir, { recursive: true, mode: 0o700 })
   if (existsSync(pidFileOf(dir, demo))) {
     const pid = Number(readFileSync(pidFileOf(dir, demo), 'utf8'))
@@ -65,7 +65,7 @@ export function claimDirectory (dir: string, demo: string): void {
   writeFileSync(pidFileOf(dir, demo), String(process.pid))
 }
 
-export function releaseDirectory (dir: string, demo: string): void {
+function releaseDirectory (dir: string, demo: string): void {
   rmSync(pidFileOf(dir, demo), { force: true })
   rmdirSync(dir)
 }
@@ -73,7 +73,7 @@ export function releaseDirectory (dir: string, demo: string): void {
 const isDemo = (pid: number, demo: string): boolean =>
   commandLineOf(pid).some((word, at, words) => word === 'lab' && words[at + 1] === demo)
 
-export async function stopDemo (context: Context, dir: string, demo: string): Promise<void> {
+async function stopDemo (context: Context, dir: string, demo: string): Promise<void> {
   const lab = readLab(dir)
   const networks = WITH_GUESTS.includes(demo) ? networksOf(commandsBelow(dir)) : new Set<string>()
   // First the voters, because they create machines.
@@ -119,11 +119,11 @@ function networkOf (pid: number): string {
 }
 
 /** The network namespaces of processes, except that of this computer. */
-export const networksOf = (pids: readonly number[]): ReadonlySet<string> =>
+const networksOf = (pids: readonly number[]): ReadonlySet<string> =>
   new Set(pids.map(networkOf).filter(network => network !== '' && network !== networkOf(1)))
 
 /** @param networks - of the nodes that were below `dir`, and have ended */
-export async function endGuests (dir: string, networks: ReadonlySet<string>): Promise<void> {
+async function endGuests (dir: string, networks: ReadonlySet<string>): Promise<void> {
   if (networks.size === 0) return
   for (const pid of processIds()) {
     const [program = '', ...words] = commandLineOf(pid)
@@ -140,7 +140,7 @@ export async function endGuests (dir: string, networks: ReadonlySet<string>): Pr
   for (const point of mountsBelow(dir)) await run('umount', ['--lazy', point]).catch(() => {})
 }
 
-/** The latest first. See proc_pid_mountinfo(5). */
+/** The mount points below a directory, the newest first. See proc_pid_mountinfo(5). */
 const mountsBelow = (dir: string): readonly string[] => (readIfAny('/proc/self/mountinfo') ?? '').split('\n')
   .map(line => line.split(' ')[4] ?? '')
   .map(point => point.replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8))))

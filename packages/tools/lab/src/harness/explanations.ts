@@ -6,7 +6,7 @@ import type { Style } from '@hivemind/command/output'
 const ENTRIES_MAX = 10_000
 const OBJECTS_MAX = 100
 
-/** The latest last. The figures of a demo matter more, so what the agent does not tell is left out. */
+/** Explain each machine and guest, the newest last. Errors are ignored, so that the demo still shows its figures. */
 export async function explainCreated (client: Client): Promise<readonly Explanation[]> {
   const nothing = () => ({ items: [] })
   const { items } = await client.call('log-read', { query: { tail: ENTRIES_MAX, consistency: 'stale' } }).catch(nothing)
@@ -18,6 +18,6 @@ export async function explainCreated (client: Client): Promise<readonly Explanat
   return found
 }
 
-/** Lines with the last one. */
+/** The newest explanation as lines of text. */
 export const lastExplained = (explanations: readonly Explanation[], style: Style): readonly string[] =>
   explanations.slice(-1).flatMap(one => ['', `hivemind why ${explanationText(one, style)}`])

@@ -6,7 +6,7 @@ import { HivemindError } from '@hivemind/base'
 import { bar, paint, printable, renderTable, type Style } from '@hivemind/command/output'
 import type { DefinitionOf, MACHINE } from '@hivemind/contracts'
 
-export interface Decision {
+interface Decision {
   readonly at: string
   readonly machine: string
   readonly state: string
@@ -75,7 +75,7 @@ export interface Machine {
   readonly state: string
   /** Connections or open requests; null when there is no current report. */
   readonly connections: number | null
-  /** Null when there is none. */
+  /** How many connections fit on the machine; null if it has no fixed capacity. */
   readonly capacity: number | null
   readonly since: string
   readonly reason: string
@@ -84,7 +84,7 @@ export interface Machine {
 const DECISIONS = 10
 /** The provider of a demo may fail on purpose. */
 const ATTEMPTS = 5
-/** Decisions that are made again. */
+/** The number of recorded decisions to replay. */
 const HISTORY = 100
 const PAINTS = { ready: 'green', draining: 'yellow', deleting: 'yellow', failed: 'red' } as const
 const paintOf = (state: string): typeof PAINTS[keyof typeof PAINTS] | null =>

@@ -19,7 +19,7 @@ export interface DemoFigures {
   readonly why: readonly Explanation[]
 }
 
-export interface Demo {
+interface Demo {
   /** Kind of the output. */
   readonly kind: string
   /** Title of the load of a machine. */
@@ -28,10 +28,10 @@ export interface Demo {
   readonly wanted: number
   /** Whether clients can use the machines. */
   readonly isReady: () => Promise<boolean>
-  /** Have clients come and go, at so many milliseconds after the first. */
+  /** Let clients arrive and leave as planned for `ms` milliseconds after the start. */
   readonly move: (ms: number) => void
   readonly clientsText: (style: Style) => string
-  /** Wait for what the last clients still get. */
+  /** Wait until the last requests are answered. */
   readonly settle?: () => Promise<void>
   /** Show the figures after the end. */
   readonly finish: (figures: DemoFigures, client: Client) => Promise<ExitCode>

@@ -1,9 +1,9 @@
-/** Programs that a demo needs besides hivemind. */
+/** Checks that the programs that a demo needs are installed. */
 import { existsSync } from 'node:fs'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 
-/** A file, and the Debian package with it. */
+/** The path of a program, and the Debian package that provides it. */
 export type Program = readonly [path: string, name: string]
 
 /** @throws {HivemindError} HIVE_CLI_PROGRAM */

@@ -43,11 +43,7 @@ export const accessTokenCreate = defineCommand({
       about: 'Where it is valid, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
     },
     ttl: {
-      kind: 'duration',
-      value: 'TIME',
-      plain: 's',
-      default: '90d',
-      minimum: 1_000,
+      kind: 'duration', value: 'TIME', plain: 's', default: '90d', minimum: 1_000,
       about: 'Time until it expires.'
     },
     reason: reasonOption

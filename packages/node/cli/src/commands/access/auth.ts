@@ -9,6 +9,7 @@ import { readSecretValue } from '@hivemind/command/input'
 import { ageText, fields, reasonOf, reasonOption, showReply, showWritten } from '@hivemind/command/output'
 import { scopeText } from '../../access/permissions.ts'
 import { signIn, signOn } from '../../access/sign-in.ts'
+import { lacksField } from '../../compat.ts'
 
 export const authLogin = defineCommand({
   name: 'auth login',
@@ -45,7 +46,7 @@ async function readToken (context: Context, file: string | undefined): Promise<s
   throw usageError('this is no access token: it starts with hma_', 'Copy the whole token again.')
 }
 
-/** The agent is the one that the command is about: a link only brings the login. */
+/** Exchange the login in a link for a token. The address in the link is ignored in favour of the current agent. */
 async function tokenFor (context: Context, link: string): Promise<string> {
   const login = readLogin(link) === null ? parseLoginLink(link).login : link.trim()
   return (await signIn(await context.client(), login)).token
@@ -90,7 +91,7 @@ export const authCan = defineCommand({
     const client: Client = await context.client()
     const reply = await client.call('access-show', { query }).catch(async (error: unknown) => {
       // Agents of 0.1.1 know no permissions of asks, and let operators send all.
-      if (!('needs' in query) || (error as HivemindError).code !== 'HIVE_API_BAD_REQUEST') throw error
+      if (!('needs' in query) || !lacksField(error)) throw error
       return await client.call('access-show', { query: { route: query.route } })
     })
     const decision = (command && scopedDecision(command, reply.item)) ?? reply.item.decision
@@ -114,7 +115,7 @@ function scopedDecision ({ name, permission }: AnyCommand, { actor, scope }: Cal
     : { allowed: false, reason: `${actor} lacks the grant ${grant}` }
 }
 
-/** The command of these words, if a role answers it. That of a team comes first, as when it is run. */
+/** Find the command with these words, if a role answers it. A team's command wins, as it does when it is run. */
 async function roleCommand (verb: string, object: string, context: Context): Promise<AnyCommand | undefined> {
   return (await context.program.commandsUnder(object, context))
     .find(({ name, role, permission }) => name === `${object} ${verb}` && (role ?? permission) !== undefined)
@@ -143,7 +144,7 @@ const OF_RESOURCES: ReadonlyArray<readonly [route: RouteName, verbs: readonly st
 ]
 
 /** @throws {HivemindError} HIVE_CLI_USAGE for a verb that the object does not have */
-export function routeOf (verb: string, object: string): { readonly route: RouteName, readonly kind?: string } {
+function routeOf (verb: string, object: string): { readonly route: RouteName, readonly kind?: string } {
   const noun = NOUNS[object] ?? object
   const names = [verb, ...VERBS[verb] ?? []].map(one => `${noun}-${one}`)
   const route = names.find(name => Object.hasOwn(PATHS, name))

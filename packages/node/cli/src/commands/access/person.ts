@@ -11,19 +11,19 @@ import { permissionIn, permissionOption, revokeTokensOf } from '../../access/per
 
 const VALID_MS = 10 * 60_000
 
-export const tokenTtlOption = {
+const tokenTtlOption = {
   kind: 'duration', value: 'TIME', plain: 's', default: '90d', minimum: 1_000,
   about: 'How long the person stays signed in.'
 } as const
 
-export interface Login {
+interface Login {
   /** With the address of the agent, or only the login when its HTTPS port is off. */
   readonly link: string
   readonly linkExpiresAt: string
 }
 
 /** @param tokenMs - how long the token will be valid that the person gets */
-export async function createLogin (
+async function createLogin (
   client: Client, person: string, permission: string, tokenMs: number
 ): Promise<Login> {
   await removeExpired(client, person)
@@ -39,7 +39,7 @@ export async function createLogin (
   return { link, linkExpiresAt: new Date(expiresAt).toISOString() }
 }
 
-/** Links that nobody used. */
+/** Remove the login links of a person that have expired unused. */
 async function removeExpired (client: Client, person: string): Promise<void> {
   const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
   const old = items.filter(({ definition: { login, owner, expiresAt } }) =>
@@ -52,7 +52,7 @@ async function removeExpired (client: Client, person: string): Promise<void> {
 }
 
 /** Say what to do with the link, which is the last line of the output. */
-export function explainLogin ({ progress, output }: Pick<Context, 'progress' | 'output'>, { link }: Login): void {
+function explainLogin ({ progress, output }: Pick<Context, 'progress' | 'output'>, { link }: Login): void {
   if (output.form !== 'table') return
   progress.hint(link.startsWith('https://')
     ? `valid for 10 minutes, and once: hivemind context add NAME '${link.split('#')[0]}#...'`

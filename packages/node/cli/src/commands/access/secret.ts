@@ -2,13 +2,14 @@
  * `hivemind secret`: manages the secrets that roles read, and the key that encrypts them. No command prints a value.
  */
 import { type Client, newRecoveryKey, type Secret } from '@hivemind/api'
-import { EXIT, HivemindError, isOlder, LIMITS } from '@hivemind/base'
+import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { confirmOnTerminal, readRecoveryKey, readSecretValue } from '@hivemind/command/input'
 import {
   ageText, fields, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten, yesOption
 } from '@hivemind/command/output'
 import { showRecoveryKey } from '../../access/recovery-key.ts'
+import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
 export const secretSet = defineCommand({
@@ -150,7 +151,7 @@ export const secretRotate = defineCommand({
   options: { reason: reasonOption },
   async run ({ options: { reason } }, context) {
     const client = await context.client()
-    const own = await takesKey(client) ? newRecoveryKey() : null
+    const own = await acceptsRecoveryKey(client) ? newRecoveryKey() : null
     showRecoveryKey(context, own, 'new') // First, since the answer may be lost.
     const body = { ...own !== null && { recoveryKey: own }, ...reasonOf(reason) }
     const reply = await client.call('secret-rotate', { body }).catch(error => { throw withKeyAdvice(error, own, context) })
@@ -165,10 +166,6 @@ export const secretRotate = defineCommand({
     return EXIT.ok
   }
 })
-
-/** Whether this agent and all voters use the key of the caller. Older ones make their own. */
-const takesKey = async (client: Client): Promise<boolean> => (await client.members())
-  .every(({ raft, condition, version }) => (raft !== 'voter' && condition !== 'self') || !isOlder(version, '0.1.2'))
 
 /** Say which key to keep after a failure. */
 function withKeyAdvice (error: unknown, key: string | null, { output }: Context): unknown {
@@ -201,11 +198,11 @@ export const secretUnlock = defineCommand({
   }
 })
 
-export const readableText = ({ readable, needsOldKey }: Pick<Secret, 'readable' | 'needsOldKey'>): string =>
+const readableText = ({ readable, needsOldKey }: Pick<Secret, 'readable' | 'needsOldKey'>): string =>
   readable === null ? 'unknown' : !readable ? 'no: its key is lost' : needsOldKey ? 'yes, with an older key' : 'yes'
 
 /** `fleet,web`; an empty text means no role. @throws {HivemindError} HIVE_CLI_USAGE */
-export function parseRoles (text: string): string[] {
+function parseRoles (text: string): string[] {
   const roles = text.split(',').map(role => role.trim()).filter(role => role !== '')
   const wrong = roles.find(role => !/^[a-z][a-z0-9-]{0,62}$/.test(role))
   if (wrong !== undefined) throw usageError(`--roles has "${wrong}", expected names of roles such as fleet,web`)

@@ -290,7 +290,7 @@ async function showPort (context: Context, pem: boolean): Promise<ExitCode> {
   return EXIT.ok
 }
 
-/** Without names the agent uses its own certificate again. */
+/** The certificate files for the request. Two empty names make the agent use its own certificate again. */
 const filesOf = (certificate: string, key: string) =>
   certificate === '' && key === '' ? null : { certificateFile: resolve(certificate), keyFile: resolve(key) }
 

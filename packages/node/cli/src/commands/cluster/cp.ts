@@ -27,30 +27,22 @@ export const cpPeers = defineCommand({
 })
 
 const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
-  renderTable(
-    {
-      columns: [
-        { title: 'NAME' },
-        { title: 'RAFT ROLE' },
-        { title: 'MEMBERSHIP' },
-        { title: 'CONDITION' },
-        { title: 'MATCH', right: true },
-        { title: 'LAG', right: true },
-        { title: 'ID' }
-      ],
-      rows: peers.map(peer => [
-        peer.name,
-        peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
-        membershipText(peer),
-        conditionWord(peer.condition),
-        peer.match ?? '-',
-        peer.lag === null ? '-' : formatCount(peer.lag),
-        peer.id
-      ]),
-      empty: 'no voters known'
-    },
-    style
-  )
+  renderTable({
+    columns: [
+      { title: 'NAME' }, { title: 'RAFT ROLE' }, { title: 'MEMBERSHIP' }, { title: 'CONDITION' },
+      { title: 'MATCH', right: true }, { title: 'LAG', right: true }, { title: 'ID' }
+    ],
+    rows: peers.map(peer => [
+      peer.name,
+      peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
+      membershipText(peer),
+      conditionWord(peer.condition),
+      peer.match ?? '-',
+      peer.lag === null ? '-' : formatCount(peer.lag),
+      peer.id
+    ]),
+    empty: 'no voters known'
+  }, style)
 
 export const cpAdd = defineCommand({
   name: 'cp add',

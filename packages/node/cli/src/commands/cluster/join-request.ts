@@ -9,7 +9,7 @@ import {
 } from '@hivemind/command/output'
 import { listNames } from '../../cluster/node-data.ts'
 
-export const requestOperand = {
+const requestOperand = {
   name: 'ID', about: 'ID of a request from hivemind join-request list, or the name of a node that waits.'
 } as const
 
@@ -18,7 +18,7 @@ export const requestOperand = {
  *
  * @returns the word itself if no waiting node has that name
  */
-export async function requestIdOf (word: string, client: Client): Promise<string> {
+async function requestIdOf (word: string, client: Client): Promise<string> {
   if (word.startsWith('J-')) return word // Names of nodes have no capitals.
   const { items } = await client.call('join-request-list', { query: { status: 'waiting' } })
   const ids = items.filter(({ claim }) => claim.name === word.toLowerCase()).map(({ id }) => id)
@@ -27,8 +27,8 @@ export async function requestIdOf (word: string, client: Client): Promise<string
     'Find the one whose node ID your machine has printed: hivemind join-request show ID')
 }
 
-/** It follows "this will". */
-export const replacementText = ({ id, name, data }: NonNullable<JoinRequest['replaces']>): string =>
+/** What the approval of `join --replace` does to the old node. The text completes "this will ...". */
+const replacementText = ({ id, name, data }: NonNullable<JoinRequest['replaces']>): string =>
   `remove the present ${name} (${id}) for good, and give its name and roles to the new node` +
   (data.length === 0 ? '' : `; the data of ${listNames(data)} stays on the disks of the old one`)
 
@@ -39,8 +39,7 @@ export const joinRequestList = defineCommand({
   operands: [],
   options: {
     status: {
-      kind: 'text',
-      value: 'S',
+      kind: 'text', value: 'S',
       choices: ['waiting', 'approved', 'denied'],
       about: 'Filter by status: waiting, approved or denied.'
     }
@@ -52,37 +51,27 @@ export const joinRequestList = defineCommand({
       const reply = await client.call('join-request-list', {
         query: status === undefined ? {} : { status: status as 'waiting' | 'approved' | 'denied' }
       })
-      return resultOf(reply, style =>
-        renderTable(
+      return resultOf(reply, style => renderTable({
+        columns: [
+          { title: 'ID' }, { title: 'STATUS' }, { title: 'NAME' }, { title: 'ADDRESS' }, { title: 'VOTER' },
+          { title: 'REQUESTED' }, { title: 'DECISION', cut: true }
+        ],
+        rows: reply.items.map(request => [
+          request.id,
           {
-            columns: [
-              { title: 'ID' },
-              { title: 'STATUS' },
-              { title: 'NAME' },
-              { title: 'ADDRESS' },
-              { title: 'VOTER' },
-              { title: 'REQUESTED' },
-              { title: 'DECISION', cut: true }
-            ],
-            rows: reply.items.map(request => [
-              request.id,
-              {
-                text: request.status,
-                paint: request.status === 'waiting' ? 'yellow' : request.status === 'denied' ? 'red' : 'green'
-              },
-              request.replaces === undefined
-                ? request.claim.name
-                : { text: `${request.claim.name} (replaces the present one)`, paint: 'red' },
-              request.claim.addresses.join(','),
-              request.voter ? 'yes' : 'no',
-              ageText(style, request.requestedAt),
-              request.message || request.decidedBy || '-'
-            ]),
-            empty: emptyText('no join requests', { status })
+            text: request.status,
+            paint: request.status === 'waiting' ? 'yellow' : request.status === 'denied' ? 'red' : 'green'
           },
-          style
-        )
-      )
+          request.replaces === undefined
+            ? request.claim.name
+            : { text: `${request.claim.name} (replaces the present one)`, paint: 'red' },
+          request.claim.addresses.join(','),
+          request.voter ? 'yes' : 'no',
+          ageText(style, request.requestedAt),
+          request.message || request.decidedBy || '-'
+        ]),
+        empty: emptyText('no join requests', { status })
+      }, style))
     })
   }
 })
@@ -102,25 +91,23 @@ export const joinRequestShow = defineCommand({
     return await showOrWatch(context, async () => {
       const reply = await client.call('join-request-show', { params: { id } })
       const request = reply.item
-      return resultOf(reply, style =>
-        fields(style, [
-          ['request', request.id],
-          ['status', request.status],
-          ['node', request.claim.id],
-          ['name', printable(request.claim.name)],
-          ['addresses', printable(request.claim.addresses.join(', '))],
-          ['version', printable(request.claim.version)],
-          ['voter', request.voter ? 'yes' : 'no'],
-          ...request.replaces === undefined
-            ? []
-            : [['replaces', `an approval will ${replacementText(request.replaces)}`] as const],
-          ['token', request.token ?? 'none'],
-          ['via', request.via],
-          ['requested', `${ageText(style, request.requestedAt)}, index ${request.requestedIndex}`],
-          ['decided', request.status === 'waiting' ? '-' : `by ${request.decidedBy}, index ${request.decidedIndex}`],
-          ...(request.code === '' ? [] : [['reason', printable(`${request.code}: ${request.message}`)] as const])
-        ])
-      )
+      return resultOf(reply, style => fields(style, [
+        ['request', request.id],
+        ['status', request.status],
+        ['node', request.claim.id],
+        ['name', printable(request.claim.name)],
+        ['addresses', printable(request.claim.addresses.join(', '))],
+        ['version', printable(request.claim.version)],
+        ['voter', request.voter ? 'yes' : 'no'],
+        ...request.replaces === undefined
+          ? []
+          : [['replaces', `an approval will ${replacementText(request.replaces)}`] as const],
+        ['token', request.token ?? 'none'],
+        ['via', request.via],
+        ['requested', `${ageText(style, request.requestedAt)}, index ${request.requestedIndex}`],
+        ['decided', request.status === 'waiting' ? '-' : `by ${request.decidedBy}, index ${request.decidedIndex}`],
+        ...(request.code === '' ? [] : [['reason', printable(`${request.code}: ${request.message}`)] as const])
+      ]))
     })
   }
 })

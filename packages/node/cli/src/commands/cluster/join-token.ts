@@ -24,11 +24,7 @@ export const joinTokenCreate = defineCommand({
     role: { kind: 'text', value: 'R', about: 'Role for the nodes that join with it.' },
     uses: { kind: 'count', value: 'N', default: '1', minimum: 1, about: 'Number of nodes that can join with it.' },
     ttl: {
-      kind: 'duration',
-      value: 'TIME',
-      plain: 's',
-      default: '1h',
-      minimum: 1_000,
+      kind: 'duration', value: 'TIME', plain: 's', default: '1h', minimum: 1_000,
       about: 'Time until it expires.'
     },
     voter: { kind: 'flag', about: 'Allow nodes to join as voters.' },
@@ -75,30 +71,21 @@ export const joinTokenList = defineCommand({
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('join-token-list')
-      return resultOf(reply, style =>
-        renderTable(
-          {
-            columns: [
-              { title: 'ID' },
-              { title: 'STATUS' },
-              { title: 'USES LEFT', right: true },
-              { title: 'EXPIRES' },
-              { title: 'VOTER' },
-              { title: 'ROLE' }
-            ],
-            rows: reply.items.map(token => [
-              token.id,
-              { text: token.status, paint: token.status === 'usable' ? 'green' : 'dim' },
-              `${token.usesLeft} of ${token.uses}`,
-              ageText(style, token.expiresAt),
-              token.voter ? 'yes' : 'no',
-              token.role || '-'
-            ]),
-            empty: 'no join tokens; create one with: hivemind join-token create'
-          },
-          style
-        )
-      )
+      return resultOf(reply, style => renderTable({
+        columns: [
+          { title: 'ID' }, { title: 'STATUS' }, { title: 'USES LEFT', right: true }, { title: 'EXPIRES' },
+          { title: 'VOTER' }, { title: 'ROLE' }
+        ],
+        rows: reply.items.map(token => [
+          token.id,
+          { text: token.status, paint: token.status === 'usable' ? 'green' : 'dim' },
+          `${token.usesLeft} of ${token.uses}`,
+          ageText(style, token.expiresAt),
+          token.voter ? 'yes' : 'no',
+          token.role || '-'
+        ]),
+        empty: 'no join tokens; create one with: hivemind join-token create'
+      }, style))
     })
   }
 })

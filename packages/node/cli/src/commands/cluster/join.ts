@@ -6,7 +6,7 @@
 import type { Client, Joining, JoinTokenText, Status } from '@hivemind/api'
 import { areCompatible, type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
-import { capabilities, type Check, check, checksText, missingText, type Row } from '@hivemind/command/health'
+import { capabilities, type Check, check, checksText, missingText, type CheckRow } from '@hivemind/command/health'
 import { readText } from '@hivemind/command/input'
 import { removeSettings, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import { bar, errorFromProblem, formatCount, formatDuration, type Progress } from '@hivemind/command/output'
@@ -88,7 +88,7 @@ export const join = defineCommand({
   }
 })
 
-/** What whoever answers at a mistyped address can do. */
+/** Warn if a stranger at a mistyped address could take over this node, or reuse its token. */
 function warnOfUnverifiedPeer (context: Context, token: JoinTokenText | null, cluster: string | undefined): void {
   if (token !== null && cluster !== undefined && cluster !== token.cluster)
     throw usageError(`--cluster ${cluster} conflicts with the token, which is for cluster ${token.cluster}`)
@@ -353,7 +353,7 @@ export interface PeerProbe {
   readonly trouble: ErrorDetails | null
 }
 
-export interface JoinRequestOptions {
+interface JoinRequestOptions {
   readonly token: JoinTokenText | null
   readonly voter: boolean
 }
@@ -363,11 +363,11 @@ export function peerChecks (probe: PeerProbe, asked: JoinRequestOptions): Check[
   return probeRows(probe, asked).map(row => ({ ...check('peer', row), peer: probe.address }))
 }
 
-function probeRows (probe: PeerProbe, asked: JoinRequestOptions): Row[] {
+function probeRows (probe: PeerProbe, asked: JoinRequestOptions): CheckRow[] {
   const { address, resolved, connectMs, id, roundTripMs, shown, trouble } = probe
-  const ends = (name: string): Row =>
+  const ends = (name: string): CheckRow =>
     [name, 'failing', trouble === null ? 'no response' : `${trouble.code}: ${trouble.message}`, trouble?.hint ?? '']
-  const rows: Row[] = []
+  const rows: CheckRow[] = []
   if (resolved === null) return [ends('name')]
   rows.push(['name', 'ok', `${address} resolves to ${resolved.join(', ')}`])
   if (connectMs === null) return [...rows, ends('connection')]
@@ -384,7 +384,7 @@ function probeRows (probe: PeerProbe, asked: JoinRequestOptions): Row[] {
   ]
 }
 
-function clusterRows ({ clusterName, cluster, epoch, degraded, version }: NonNullable<PeerProbe['shown']>): Row[] {
+function clusterRows ({ clusterName, cluster, epoch, degraded, version }: NonNullable<PeerProbe['shown']>): CheckRow[] {
   const named = `"${clusterName}" (${cluster}), epoch ${epoch}`
   return [
     degraded === ''
@@ -400,7 +400,7 @@ function clusterRows ({ clusterName, cluster, epoch, degraded, version }: NonNul
   ]
 }
 
-function clockRow ({ clockAheadMs, roundTripMs }: PeerProbe): Row {
+function clockRow ({ clockAheadMs, roundTripMs }: PeerProbe): CheckRow {
   const ahead = clockAheadMs ?? 0
   const within = `± ${millis((roundTripMs ?? 0) / 2)}`
   const side = ahead < 0 ? 'behind' : 'ahead of'
@@ -412,7 +412,7 @@ function clockRow ({ clockAheadMs, roundTripMs }: PeerProbe): Row {
 }
 
 /** Whether others will reach this node. A peer of an early release does not say. */
-function addressRows ({ shown, listenError }: PeerProbe): Row[] {
+function addressRows ({ shown, listenError }: PeerProbe): CheckRow[] {
   if (listenError !== null) return [['address', 'warning', listenError.message, listenError.hint]]
   if (shown?.address === undefined) return []
   const { result, reason } = shown.address
@@ -422,7 +422,7 @@ function addressRows ({ shown, listenError }: PeerProbe): Row[] {
     'Open the port in the firewall of this node, or choose the address with --advertise.']]
 }
 
-function tokenRows ({ cluster }: NonNullable<PeerProbe['shown']>, { token }: JoinRequestOptions): Row[] {
+function tokenRows ({ cluster }: NonNullable<PeerProbe['shown']>, { token }: JoinRequestOptions): CheckRow[] {
   if (token === null) return []
   return [[
     'token', token.cluster === cluster ? 'ok' : 'failing', `${token.id}, for cluster ${token.cluster}`,
@@ -430,7 +430,7 @@ function tokenRows ({ cluster }: NonNullable<PeerProbe['shown']>, { token }: Joi
   ]]
 }
 
-function admissionRow ({ error }: NonNullable<PeerProbe['shown']>, { token, voter }: JoinRequestOptions): Row {
+function admissionRow ({ error }: NonNullable<PeerProbe['shown']>, { token, voter }: JoinRequestOptions): CheckRow {
   if (error !== null) return ['join', 'failing', `${error.code}: ${error.message}`, error.hint]
   const as = voter ? 'as a voter' : 'as a member'
   if (token !== null) return ['join', 'ok', `would be accepted immediately, ${as}`]

@@ -20,28 +20,20 @@ export const memberList = defineCommand({
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('member-list', { query: { selector } })
-      return resultOf(reply, style =>
-        renderTable(
-          {
-            columns: [
-              { title: 'NAME' },
-              { title: 'CONDITION' },
-              { title: 'SINCE', right: true },
-              { title: 'RTT', right: true },
-              { title: 'CONNECTION' }
-            ],
-            rows: reply.items.map(member => [
-              member.name,
-              conditionWord(member.condition, member.stopped),
-              member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
-              member.rttMs === null ? '-' : `${member.rttMs.toFixed(1)} ms`,
-              member.connected ? member.remoteAddress : '-'
-            ]),
-            empty: emptyText('no nodes', { selector })
-          },
-          style
-        )
-      )
+      return resultOf(reply, style => renderTable({
+        columns: [
+          { title: 'NAME' }, { title: 'CONDITION' }, { title: 'SINCE', right: true }, { title: 'RTT', right: true },
+          { title: 'CONNECTION' }
+        ],
+        rows: reply.items.map(member => [
+          member.name,
+          conditionWord(member.condition, member.stopped),
+          member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
+          member.rttMs === null ? '-' : `${member.rttMs.toFixed(1)} ms`,
+          member.connected ? member.remoteAddress : '-'
+        ]),
+        empty: emptyText('no nodes', { selector })
+      }, style))
     })
   }
 })

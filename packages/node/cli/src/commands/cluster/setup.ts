@@ -7,8 +7,8 @@ import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { chosen, type Context, defineCommand, parsedBy } from '@hivemind/command'
 import { checkOption, yesOption } from '@hivemind/command/output'
 import { performSetup, prepareSetup, type SetupKeeper, setupPlanText } from '@hivemind/installer'
-import { showRecoveryKey } from '../../access/recovery-key.ts'
 import { contextUseText, saveContext } from '../../access/new-context.ts'
+import { showRecoveryKey } from '../../access/recovery-key.ts'
 import {
   askCluster, changeRecord, confirmPlan, findCheckout, findTarget, locateContext, overSsh, type Target
 } from '../../cluster/over-ssh.ts'
@@ -40,9 +40,7 @@ export const setup = defineCommand({
       about: 'The Debian package. The default is that of the cluster, or else one that is built in this checkout.'
     },
     roles: {
-      kind: 'text',
-      value: 'ROLES',
-      repeats: ',',
+      kind: 'text', value: 'ROLES', repeats: ',',
       about: 'Also install all system packages of these shipped roles.'
     },
     'dry-run': checkOption,
@@ -108,7 +106,7 @@ class Keeper implements SetupKeeper {
     this.#target = target
   }
 
-  /** JSON has the key only in the result, so there it counts as shown at the end. */
+  /** Show the recovery key. With JSON output the key is only part of the final result, so it is still owed here. */
   recoveryKey (key: string, which: 'first' | 'new'): void {
     const { io, output, progress } = this.#context
     this.key = key
@@ -130,7 +128,7 @@ class Keeper implements SetupKeeper {
   }
 }
 
-/** The cluster is complete either way, so this is only a warning. */
+/** Try the new context. A failure is only a warning, because the cluster itself is complete. */
 async function checkContext (context: Context, name: string, destination: string): Promise<void> {
   await askCluster(context, locateContext(context.io.env, name)).catch(({ message }: Error) => {
     context.progress.print(`warning: the context does not work from here: ${message}. Open its port in your provider's ` +

@@ -6,7 +6,9 @@ import { hasNoQuorum, INCOMPLETE, type Reason, underCauses, type Verdict, verdic
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, isLocal } from '@hivemind/command'
-import { causeText, type Check, check, checksText, isOnlyListed, placeText, type Row } from '@hivemind/command/health'
+import {
+  causeText, type Check, check, type CheckRow, checksText, isOnlyListed, placeText
+} from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
 import { localChecks } from '../../agent/local-checks.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -44,7 +46,7 @@ function rightsCheck (settings: readonly Setting[]): Check {
 }
 
 /** Problems are warnings, so that the exit code stays about the agent and the quorum. */
-async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly Row[]> {
+async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly CheckRow[]> {
   if (problems === undefined || phase !== 'member') return []
   const { items, complete } = await client.call('problem-list')
   const rows = underCauses(items).flatMap(({ problem, effects }) => [problem, ...effects]).filter(isOnlyListed)
@@ -53,7 +55,7 @@ async function problemRows (client: Client, { problems, phase }: Status): Promis
   return items.length === 0 && complete ? [['problems', 'ok', 'none']] : rows
 }
 
-function problemRow (problem: ClusterProblem): Row {
+function problemRow (problem: ClusterProblem): CheckRow {
   const { object, severity, remedy, nodeCount, causedBy } = problem
   const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}` +
     `${nodeCount === 0 ? '' : ` (${placeText(problem)})`}${causedBy ? `; this follows from ${causedBy.object}` : ''}`
@@ -61,14 +63,14 @@ function problemRow (problem: ClusterProblem): Row {
 }
 
 /** The last row has the word that `status` shows. Warnings above a healthy verdict are advice. */
-const verdictRow = ({ state, reasons: [worst] }: Verdict): Row => worst === undefined
+const verdictRow = ({ state, reasons: [worst] }: Verdict): CheckRow => worst === undefined
   ? ['health', 'ok', state.toUpperCase()]
   : ['health', 'warning', `${state.toUpperCase()}: ${worst.text}`, worst.remedy]
 
 /** The checks that the clients of roles add. A warning about an object that has a problem would only repeat it. */
 async function roleRows (
-  client: Client, roles: readonly Role[], isProduction: boolean, problems: readonly Row[]
-): Promise<readonly Row[]> {
+  client: Client, roles: readonly Role[], isProduction: boolean, problems: readonly CheckRow[]
+): Promise<readonly CheckRow[]> {
   const extensions = await ROLE_CLIENTS.extensionsOf('doctor')
   const warnings = await Promise.all(extensions.map(async one => await one.warnings?.(roles, client) ?? []))
   const production = isProduction
@@ -78,7 +80,7 @@ async function roleRows (
     ...extensions.flatMap(one => one.checks?.(roles) ?? []),
     ...production.flat(),
     ...warnings.flat().filter(({ object }) => !problems.some(([name]) => name === object))
-      .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
+      .map(({ object, cause, remedy }): CheckRow => [object, 'warning', cause, remedy])
   ]
 }
 
@@ -112,7 +114,7 @@ async function checkCluster (context: Context, isProduction: boolean): Promise<{
   }
 }
 
-export function openDirectoryRows (dataDir: string): readonly Row[] {
+function openDirectoryRows (dataDir: string): readonly CheckRow[] {
   if (!existsSync(dataDir)) return []
   return openPlaces(dirname(resolve(dataDir)), statSync(dataDir).uid).map(({ path, remedy }) =>
     ['directory above', 'warning', `other accounts can change ${path}, and so replace ${dataDir}`, `Run: ${remedy}`])
@@ -122,13 +124,13 @@ const LOOP_DELAY_MAX_MS = 200
 const LAG_MAX = 1_000
 
 /** Check the status of an agent and its cluster. */
-export function clusterChecks (status: Status, meta: Meta, now: number): Check[] {
+function clusterChecks (status: Status, meta: Meta, now: number): Check[] {
   return [...quorumChecks(status, meta), ...memberChecks(status, meta), ...agentChecks(status, now)]
     .map(row => check('cluster', row))
 }
 
 /** Membership, leader and quorum. */
-function quorumChecks (status: Status, meta: Meta): Row[] {
+function quorumChecks (status: Status, meta: Meta): CheckRow[] {
   const isJoining = status.phase === 'joining' && status.joining?.step !== 'refused'
   const isWaiting = status.phase === 'joining' ? 'warning' : 'failing'
   return [
@@ -156,12 +158,12 @@ function quorumChecks (status: Status, meta: Meta): Row[] {
 }
 
 /** Voters, nodes, roles and pending joins. */
-function memberChecks (status: Status, meta: Meta): Row[] {
+function memberChecks (status: Status, meta: Meta): CheckRow[] {
   const { reasons } = verdictOf(status, meta)
   const byRule = (name: Reason['rule']): Check['verdict'] => reasons.some(({ rule }) => rule === name) ? 'warning' : 'ok'
   const { quorum, members, unmet, joinsWaiting, addressErrors } = status
   const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
-  const rows: Row[] = [
+  const rows: CheckRow[] = [
     [
       'quorum',
       quorum.reachable < quorum.needed ? 'failing' : quorum.tolerates === 0 || !isComplete ? 'warning' : 'ok',
@@ -200,9 +202,10 @@ function memberChecks (status: Status, meta: Meta): Row[] {
 }
 
 /** Version, clock, disk and load of the agent. */
-const agentChecks = (status: Status, now: number): Row[] => [...releaseAndClock(status, now), ...diskAndLoad(status)]
+const agentChecks = (status: Status, now: number): CheckRow[] =>
+  [...releaseAndClock(status, now), ...diskAndLoad(status)]
 
-function releaseAndClock ({ agent, unknownEntries }: Status, now: number): Row[] {
+function releaseAndClock ({ agent, unknownEntries }: Status, now: number): CheckRow[] {
   return [
     [
       'version',
@@ -220,8 +223,8 @@ function releaseAndClock ({ agent, unknownEntries }: Status, now: number): Row[]
   ]
 }
 
-/** A step is worth a warning until it is used, and for an hour. */
-function clockRow ({ startedAt, clockStep: step }: Status['agent'], now: number): Row {
+/** A jump of the system clock is a warning until the agent has adopted the new time, and for at least an hour. */
+function clockRow ({ startedAt, clockStep: step }: Status['agent'], now: number): CheckRow {
   const remedy = 'Use NTP. A wrong time of less than ten minutes has no effect on jobs and log entries.'
   if (step == null || (step.used && Math.abs(now - Date.parse(step.at)) > 3_600_000))
     return ['clock', Date.parse(startedAt) > now + 60_000 ? 'warning' : 'ok', new Date(now).toISOString(), remedy]
@@ -229,7 +232,7 @@ function clockRow ({ startedAt, clockStep: step }: Status['agent'], now: number)
   return ['clock', 'warning', `the system clock stepped ${by} at ${step.at}`, remedy]
 }
 
-function diskAndLoad (status: Status): Row[] {
+function diskAndLoad (status: Status): CheckRow[] {
   const { agent } = status
   const remedy = 'The agent repairs this. If it happens again, check the disk.'
   return [
@@ -253,11 +256,11 @@ function diskAndLoad (status: Status): Row[] {
       `p99 delay ${Math.round(agent.eventLoopDelayMs)} ms`,
       'The machine is overloaded, which can cause elections.'
     ],
-    ...agent.diskNotes.map((note): Row => ['disk note', 'warning', note, remedy])
+    ...agent.diskNotes.map((note): CheckRow => ['disk note', 'warning', note, remedy])
   ]
 }
 
-export function joinRemedy ({ joining }: Status): string {
+function joinRemedy ({ joining }: Status): string {
   if (joining?.step === 'catch-up') {
     return 'It is approved, and copies the log. If hivemind status shows no progress, repair the network between this ' +
       'node and the voters.'
@@ -268,7 +271,7 @@ export function joinRemedy ({ joining }: Status): string {
 }
 
 /** What to do about the voters. Without a quorum, no command can add or remove one. */
-export function quorumRemedy ({ phase, quorum: { reachable, needed, voters } }: Status): string {
+function quorumRemedy ({ phase, quorum: { reachable, needed, voters } }: Status): string {
   if (phase === 'joining') return 'This agent knows the voters and the leader once it has joined.'
   if (reachable < needed) {
     return 'See which voters this agent does not reach: hivemind cp peers. Start them, or repair the network if they ' +

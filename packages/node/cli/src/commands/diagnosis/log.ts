@@ -11,6 +11,7 @@ import {
   ageText, errorFromProblem, fields, logPositionText, printable, reasonOf, reasonOption, resultOf, showReply,
   terminalText, warnIfStale
 } from '@hivemind/command/output'
+import { lacksRoute } from '../../compat.ts'
 import { rowText } from '../../terminal/log-text.ts'
 
 /** Events in one request. */
@@ -184,17 +185,12 @@ export const logTail = defineCommand({
     follow: { kind: 'flag', short: 'f', about: 'Keep running and show new entries.' },
     from: { kind: 'count', value: 'N', about: 'Start at index N.' },
     number: {
-      kind: 'count',
-      short: 'n',
-      value: 'N',
-      default: '20',
+      kind: 'count', short: 'n', value: 'N', default: '20',
       about: 'Number of existing entries to show.'
     },
     type: { kind: 'text', value: 'NAME', about: 'Show only entries of this type.' },
     consistency: {
-      kind: 'text',
-      value: 'C',
-      default: 'stale',
+      kind: 'text', value: 'C', default: 'stale',
       choices: ['stale', 'linearizable'],
       about: 'stale reads from the disk of this agent; linearizable asks the leader first.'
     }
@@ -239,9 +235,7 @@ export const logShow = defineCommand({
   operands: [{ name: 'N', about: 'Index of the entry.' }],
   options: {
     consistency: {
-      kind: 'text',
-      value: 'C',
-      default: 'linearizable',
+      kind: 'text', value: 'C', default: 'linearizable',
       choices: ['stale', 'linearizable'],
       about: 'linearizable asks the leader first; stale reads from the disk of this agent, even without a quorum.'
     }
@@ -254,22 +248,20 @@ export const logShow = defineCommand({
       query: { consistency: options.consistency as 'stale' }
     })
     const row = reply.item
-    showReply(context, reply, style =>
-      fields(style, [
-        ['index', String(row.index)],
-        ['term', String(row.term)],
-        ['epoch', String(row.epoch)],
-        ['kind', row.kind],
-        ['type', printable(row.type)],
-        ['at', ageText(style, row.at)],
-        ['actor', printable(row.actor ?? '-')],
-        ['txid', row.txid ?? '-'],
-        ...row.cause === undefined ? [] : [['cause', printable(row.cause)] as const],
-        ['reason', printable(row.reason) || '-'],
-        ['hash', row.hash],
-        ['payload', row.payload === undefined ? '-' : JSON.stringify(row.payload, null, 2)]
-      ])
-    )
+    showReply(context, reply, style => fields(style, [
+      ['index', String(row.index)],
+      ['term', String(row.term)],
+      ['epoch', String(row.epoch)],
+      ['kind', row.kind],
+      ['type', printable(row.type)],
+      ['at', ageText(style, row.at)],
+      ['actor', printable(row.actor ?? '-')],
+      ['txid', row.txid ?? '-'],
+      ...row.cause === undefined ? [] : [['cause', printable(row.cause)] as const],
+      ['reason', printable(row.reason) || '-'],
+      ['hash', row.hash],
+      ['payload', row.payload === undefined ? '-' : JSON.stringify(row.payload, null, 2)]
+    ]))
     return EXIT.ok
   }
 })
@@ -309,8 +301,7 @@ export const logSearch = defineCommand({
     const items = actor === '' && object === ''
       ? await scan(context, search)
       : await lookUp(context, search).catch(async (error: unknown) => {
-        // Agents before 0.1.2 have no index.
-        if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
+        if (!lacksRoute(error)) throw error
         return await scan(context, search)
       })
     context.progress.clear()
@@ -393,7 +384,10 @@ async function namesOf (client: Client, object: string): Promise<Set<string>> {
   return new Set([object, ...[...nodes, ...resources.filter(one => isObject(one, object))].map(({ id }) => id)])
 }
 
-/** What a role wrote is shown by its own type, with the name of its resource. The reason is never cut off. */
+/**
+ * The start of a line: actor, type, object and reason. It is never truncated. An entry that a role has written is shown
+ * with the role's own type.
+ */
 function headOf ({ actor, type, payload, object, reason }: Match): string {
   const written = type === 'role-wrote' ? String(Object(Object(payload).fact).type) : type
   const why = reason ? [`(reason: ${reason})`] : []

@@ -7,6 +7,7 @@ import { endedText, problemsText, reasonText } from '@hivemind/command/health'
 import {
   formatDuration, printable, reasonOf, reasonOption, resultOf, showOrWatch, showWritten, type Style
 } from '@hivemind/command/output'
+import { explainOldAgent } from '../../compat.ts'
 
 export const problems = defineCommand({
   name: 'problems',
@@ -53,12 +54,6 @@ export const problems = defineCommand({
     )
   }
 })
-
-const explainOldAgent = (release: string, lack: string) => (error: unknown): never => {
-  if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
-  const hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.'
-  throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })
-}
 
 const objectOperand = { name: 'OBJECT', about: 'What the problem is about, as hivemind problems shows it.' } as const
 const choiceOptions = {
@@ -119,7 +114,7 @@ export const problemsUnmute = defineCommand({
   }
 })
 
-/** The only one that the command line names. @throws {HivemindError} HIVE_NOT_FOUND, HIVE_CLI_USAGE */
+/** Select the one problem that the command line names. @throws {HivemindError} HIVE_NOT_FOUND, HIVE_CLI_USAGE */
 function selectProblem (
   all: readonly ClusterProblem[], object: string,
   wanted: { readonly type: string | undefined, readonly role: string | undefined }, noun: string

@@ -49,9 +49,9 @@ interface Cluster { readonly context: string | null, readonly addr: string, read
 interface ClusterRow extends Pick<Cluster, 'context' | 'addr'> {
   /** `unknown` without an answer. */
   readonly health: Verdict['state'] | 'unknown'
-  /** The worst that is wrong. */
+  /** The most severe finding, or the error. */
   readonly note: string
-  /** That of `hivemind status` for this cluster alone. */
+  /** The exit code that `hivemind status` would have for this cluster alone. */
   readonly exit: ExitCode
   readonly status: Status | null
   readonly error: ErrorDetails | null
@@ -74,7 +74,10 @@ export async function showAllContexts (context: Context): Promise<ExitCode> {
   return exitOf(rows)
 }
 
-/** HIVEMIND_TOKEN is for one cluster, so none gets it: the others could use it there. */
+/**
+ * The local agent and all contexts. HIVEMIND_TOKEN is sent to none of them: it belongs to one cluster, and the others
+ * could misuse it.
+ */
 function knownClusters (env: Environment): readonly Cluster[] {
   const elsewhere = Object.entries(readContexts(env).contexts).sort(([one], [other]) => one < other ? -1 : 1)
     .map(([context, { addr, ...credentials }]) => ({ context, addr, credentials }))
@@ -147,7 +150,7 @@ async function watchClusters (clusters: readonly Cluster[], width: number, conte
   })
 }
 
-/** What is known to be wrong comes before what is not known. */
+/** The exit code for all clusters. A cluster that is known to fail outweighs one that does not answer. */
 function exitOf (rows: readonly ClusterRow[]): ExitCode {
   const exits = rows.filter(({ error }) => error === null).map(({ exit }) => exit)
   if (exits.length === 0) return EXIT.unreachable

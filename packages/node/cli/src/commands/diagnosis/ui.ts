@@ -9,8 +9,9 @@ import { once } from 'node:events'
 import { rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT } from '@hivemind/base'
 import { type Context, credentialsFor, defineCommand, temporaryDirectory, usageError } from '@hivemind/command'
+import { lacksField, lacksRoute } from '../../compat.ts'
 
 const PORT_MAX = 65_535
 
@@ -32,7 +33,7 @@ export const ui = defineCommand({
     if (port > PORT_MAX) throw usageError(`--port must be 0 to ${PORT_MAX}; found ${port}`)
     const { ConsoleProxy } = await import('@hivemind/command/console')
     const { item: { node, actor } } = await (await context.client())
-      .call('access-show', { query: { route: 'change-follow' } }).catch(explainOldAgent)
+      .call('access-show', { query: { route: 'change-follow' } }).catch(explainMissingConsole)
     const credentials = credentialsFor(location, io.env)
     const onLink = (next: string): void => progress.print(`A browser has used the link. To sign in again: ${next}`)
     const proxy = await ConsoleProxy.open({ addr: location.addr, credentials, writes, listen: port, onLink })
@@ -47,14 +48,14 @@ export const ui = defineCommand({
   }
 })
 
-/** An agent without a console does not know the route in the question. */
-async function explainOldAgent (error: unknown): Promise<never> {
-  const isOld = error instanceof HivemindError && ['HIVE_API_BAD_REQUEST', 'HIVE_API_NO_ROUTE'].includes(error.code)
+/** An agent before 0.1.2 has no console, and refuses to check the access to one of the console's routes. */
+async function explainMissingConsole (error: unknown): Promise<never> {
+  const isOld = lacksField(error) || lacksRoute(error)
   throw isOld ? (await import('@hivemind/command/console')).noConsole() : error
 }
 
 /** Other accounts can read the arguments of a program, so the browser gets a private file that leads to the link. */
-export function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {
+function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {
   if (!env['DISPLAY'] && !env['WAYLAND_DISPLAY']) return
   const directory = temporaryDirectory('ui', homedir())
   closing.push(() => rmSync(directory, { recursive: true, force: true }))

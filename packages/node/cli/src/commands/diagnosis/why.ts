@@ -5,7 +5,10 @@ import { type Context, defineCommand } from '@hivemind/command'
 import type { WhyExtension } from '@hivemind/command/clients'
 import { type Answer, explanationsText, localZone } from '@hivemind/command/health'
 import { resultOf, showOrWatch } from '@hivemind/command/output'
+import { explainOldAgent } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
+
+const OLD_AGENT_HINT = 'Ask a node that is upgraded, or use: hivemind log search --object NAME.'
 
 export const why = defineCommand({
   name: 'why',
@@ -26,7 +29,8 @@ export const why = defineCommand({
     const extensions = await ROLE_CLIENTS.extensionsOf('why')
     const names = [object, ...extensions.flatMap(({ objectNames }) => objectNames?.(object) ?? [])]
     return await showOrWatch(context, async () => {
-      const reply = await askWhy(client, names).catch(explainOldAgent)
+      const reply = await askWhy(client, names)
+        .catch(explainOldAgent('0.1.2', 'cannot tell why', OLD_AGENT_HINT))
       const items = await Promise.all(reply.items.map(async one => await withLoggedErrors(context, one, extensions)))
       return resultOf({ ...reply, items }, style => explanationsText(items, style))
     })
@@ -56,10 +60,4 @@ async function askWhy (client: Client, names: readonly string[]): Promise<Reply<
     }
   }
   throw unknown
-}
-
-function explainOldAgent (error: unknown): never {
-  if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
-  const hint = 'Ask a node that is upgraded, or use: hivemind log search --object NAME.'
-  throw new HivemindError({ ...error.details, message: 'this agent is older than 0.1.2, and cannot tell why', hint })
 }

@@ -181,9 +181,7 @@ export const backupVerify = defineCommand({
     },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key to test; - for stdin.' },
     wait: {
-      kind: 'duration',
-      value: 'TIME',
-      default: '60s',
+      kind: 'duration', value: 'TIME', default: '60s',
       about: 'Maximum time to wait until the temporary cluster works.'
     }
   },

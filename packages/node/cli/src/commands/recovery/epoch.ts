@@ -46,7 +46,7 @@ export const epochHistory = defineCommand({
 })
 
 /** One row for each epoch, oldest first. */
-export const historyTable = (history: EpochState['history'], style: Style): string =>
+const historyTable = (history: EpochState['history'], style: Style): string =>
   renderTable({
     columns: [
       { title: 'EPOCH', right: true }, { title: 'INDEX', right: true }, { title: 'SINCE' }, { title: 'BY' },

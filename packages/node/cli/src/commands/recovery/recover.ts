@@ -8,7 +8,7 @@ import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
-import { operator, runOffline } from '@hivemind/command/local-agent'
+import { localActor, runOffline } from '@hivemind/command/local-agent'
 import { fields, formatCount, paint, reasonOption, type Style, yesOption } from '@hivemind/command/output'
 import { explainRevoked, type ForcedEntry } from '../../agent/restore.ts'
 
@@ -148,7 +148,7 @@ export const recoverApply = defineCommand({
       sources,
       plan: options.plan,
       reason: options.reason ?? '',
-      actor: operator()
+      actor: localActor()
     }
     const applied = await runOffline<Applied>(context, request)
     const { survivor, written, already, directory } = applied
@@ -203,7 +203,7 @@ export interface Plan {
   }
   readonly compared: readonly string[]
 }
-export interface NamedPlan {
+interface NamedPlan {
   readonly hash: string
   readonly plan: Plan
   readonly directories: Readonly<Record<string, string>>
@@ -220,7 +220,7 @@ export interface NamedPlan {
 const SHOWN = 8
 
 /** The whole plan. */
-export function planText (found: NamedPlan, style: Style): string {
+function planText (found: NamedPlan, style: Style): string {
   const { hash, plan } = found
   const { survivor, epoch, maybeLost } = plan
   const nextOf = (id: string): string => id === survivor.id ? 'votes immediately' : 'votes when it has caught up'
@@ -290,7 +290,7 @@ export function surveyLines (
 }
 
 /** Possible losses, one line each. */
-export function lossLines ({ survivor, undecided, dropped, behind, maybeLost }: Plan): string[] {
+function lossLines ({ survivor, undecided, dropped, behind, maybeLost }: Plan): string[] {
   const since = maybeLost.since === 0 ? '' : `, written at ${new Date(maybeLost.since).toISOString()}`
   const why = sentence(maybeLost.why)
   return [

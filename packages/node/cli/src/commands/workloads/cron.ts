@@ -174,7 +174,7 @@ const CATCH_UP: Readonly<Record<CronJob['catchUp'], string>> = {
   skip: 'skip', last: 'run once', all: 'run all'
 }
 
-export const jobsTable = (jobs: readonly CronJob[], style: Style): string => renderTable({
+const jobsTable = (jobs: readonly CronJob[], style: Style): string => renderTable({
   columns: [
     { title: 'JOB' }, { title: 'SCHEDULE' }, { title: 'ZONE' }, { title: 'ACTION' }, { title: 'NEXT' },
     { title: 'RUNS', right: true }, { title: 'LAST', cut: true }
@@ -191,7 +191,7 @@ function lastText ({ history }: CronJob): string {
   return last === undefined ? '-' : last.note || last.task
 }
 
-export const ticksTable = ({ history }: CronJob, style: Style): string => renderTable({
+const ticksTable = ({ history }: CronJob, style: Style): string => renderTable({
   columns: [
     { title: 'SCHEDULED' }, { title: 'RUN' }, { title: 'INDEX', right: true }, { title: 'TASK' },
     { title: 'MISSED', right: true }, { title: 'NOTE', cut: true }
@@ -202,7 +202,7 @@ export const ticksTable = ({ history }: CronJob, style: Style): string => render
 }, style)
 
 /** A time as the clocks in a time zone show it: `Sun 2026-03-29 03:00:00 GMT+2`. */
-export function localTime (at: string, timeZone: string): string {
+function localTime (at: string, timeZone: string): string {
   const format = new Intl.DateTimeFormat('en-GB', {
     timeZone, hourCycle: 'h23', weekday: 'short', year: 'numeric', month: '2-digit', day: '2-digit', hour: '2-digit',
     minute: '2-digit', second: '2-digit', timeZoneName: 'shortOffset'
@@ -214,7 +214,7 @@ export function localTime (at: string, timeZone: string): string {
   return `${weekday} ${year}-${month}-${day} ${hour}:${minute}:${second} ${offset}`
 }
 
-export function jobText (style: Style, job: CronJob): string {
+function jobText (style: Style, job: CronJob): string {
   const { task, schedule, zone, paused, nextAt, nextRuns = [], overlaps, jitterMs, catchUp, runs } = job
   const where = task.any ? 'any node that holds the role' : task.members.join(', ') || 'every node that holds the role'
   return `${fields(style, [

@@ -30,36 +30,25 @@ export const resourceList = defineCommand({
     return await showOrWatch(context, async () => {
       const query = { kind, selector, parent: on }
       const reply = await client.call('resource-list', { query })
-      return resultOf(reply, style =>
-        renderTable(
-          {
-            columns: [
-              { title: 'KIND' },
-              { title: 'NAME' },
-              { title: 'ON' },
-              { title: 'VERSION', right: true },
-              { title: 'CHANGED' },
-              { title: 'TAGS', cut: true },
-              { title: 'KEYS', cut: true },
-              { title: 'ID' }
-            ],
-            rows: reply.items.map(({ id, kind, name, parentName, version, changedAt, tags, keys }) => [
-              kind,
-              name,
-              parentName || '-',
-              version,
-              ageText(style, changedAt),
-              Object.entries(tags)
-                .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
-                .join(',') || '-',
-              keys.join(',') || '-',
-              id
-            ]),
-            empty: emptyText('no resources', query, 'create one with: hivemind resource create KIND NAME')
-          },
-          style
-        )
-      )
+      return resultOf(reply, style => renderTable({
+        columns: [
+          { title: 'KIND' }, { title: 'NAME' }, { title: 'ON' }, { title: 'VERSION', right: true },
+          { title: 'CHANGED' }, { title: 'TAGS', cut: true }, { title: 'KEYS', cut: true }, { title: 'ID' }
+        ],
+        rows: reply.items.map(({ id, kind, name, parentName, version, changedAt, tags, keys }) => [
+          kind,
+          name,
+          parentName || '-',
+          version,
+          ageText(style, changedAt),
+          Object.entries(tags)
+            .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
+            .join(',') || '-',
+          keys.join(',') || '-',
+          id
+        ]),
+        empty: emptyText('no resources', query, 'create one with: hivemind resource create KIND NAME')
+      }, style))
     })
   }
 })
@@ -78,27 +67,25 @@ export const resourceShow = defineCommand({
     return await showOrWatch(context, async () => {
       const reply = await client.call('resource-show', { params: { name } })
       const { item } = reply
-      return resultOf(reply, style =>
-        fields(style, [
-          ['kind', item.kind],
-          ['name', item.name],
-          ['id', item.id],
-          ['on', item.parentName || '-'],
-          [
-            'tags',
-            Object.entries(item.tags)
-              .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
-              .join(', ') || '-'
-          ],
-          ['keys', item.keys.join(', ') || '-'],
-          ['version', item.version],
-          ['created', `${ageText(style, item.createdAt)}, index ${item.createdIndex}`],
-          ['changed', `${ageText(style, item.changedAt)}, index ${item.changedIndex}`],
-          ['definition', JSON.stringify(item.definition)],
-          ...item.observed.map((one, at): readonly [string, string] =>
-            [at === 0 ? 'observed' : '', observationText(style, one)])
-        ])
-      )
+      return resultOf(reply, style => fields(style, [
+        ['kind', item.kind],
+        ['name', item.name],
+        ['id', item.id],
+        ['on', item.parentName || '-'],
+        [
+          'tags',
+          Object.entries(item.tags)
+            .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
+            .join(', ') || '-'
+        ],
+        ['keys', item.keys.join(', ') || '-'],
+        ['version', item.version],
+        ['created', `${ageText(style, item.createdAt)}, index ${item.createdIndex}`],
+        ['changed', `${ageText(style, item.changedAt)}, index ${item.changedIndex}`],
+        ['definition', JSON.stringify(item.definition)],
+        ...item.observed.map((one, at): readonly [string, string] =>
+          [at === 0 ? 'observed' : '', observationText(style, one)])
+      ]))
     })
   }
 })
@@ -180,7 +167,10 @@ export const resourceChange = defineCommand({
 
 const READ_MS = 2_000
 
-/** The agent also asks the nodes that observe the resource. A silent one must not stop the change. */
+/**
+ * Read a resource, or give up soon. The agent asks the nodes that observe it, and a silent node must not delay the
+ * change.
+ */
 const readIfQuick = async (client: Client, name: string): Promise<Resource | null> => await client
   .call('resource-show', { params: { name } }, { deadlineMs: READ_MS }).then(({ item }) => item, () => null)
 

@@ -54,27 +54,25 @@ export const nodeShow = defineCommand({
       const reply = await client.call('member-show', { params: { name } })
       const member = reply.item
       const state = nodeState(member)
-      return resultOf(reply, style =>
-        fields(style, [
-          ['name', printable(member.name)],
-          ['id', member.id],
-          ['state', `${paint(style, state.paint, state.text)} for ${formatDuration(member.sinceMs)}`],
-          ['membership', membershipText(member)],
-          ['role', printable(member.role) || '-'],
-          ['tags', tagsText(member.tags)],
-          ['addresses', printable(`${member.addresses.join(', ')}${unreached(member.addressError)}`)],
-          [
-            'connection',
-            member.connected
-              ? printable(`${member.remoteAddress}${member.rttMs === null ? '' : `, ${member.rttMs.toFixed(1)} ms`}`)
-              : 'none'
-          ],
-          ['version', printable(member.version)],
-          ['joined', `${ageText(style, member.joinedAt)}, epoch ${member.joinedEpoch}, index ${member.joinedIndex}`],
-          ...factRows(style, member.facts),
-          ...seenRows(style, member.observed)
-        ])
-      )
+      return resultOf(reply, style => fields(style, [
+        ['name', printable(member.name)],
+        ['id', member.id],
+        ['state', `${paint(style, state.paint, state.text)} for ${formatDuration(member.sinceMs)}`],
+        ['membership', membershipText(member)],
+        ['role', printable(member.role) || '-'],
+        ['tags', tagsText(member.tags)],
+        ['addresses', printable(`${member.addresses.join(', ')}${unreached(member.addressError)}`)],
+        [
+          'connection',
+          member.connected
+            ? printable(`${member.remoteAddress}${member.rttMs === null ? '' : `, ${member.rttMs.toFixed(1)} ms`}`)
+            : 'none'
+        ],
+        ['version', printable(member.version)],
+        ['joined', `${ageText(style, member.joinedAt)}, epoch ${member.joinedEpoch}, index ${member.joinedIndex}`],
+        ...factRows(style, member.facts),
+        ...seenRows(style, member.observed)
+      ]))
     })
   }
 })
@@ -238,7 +236,7 @@ async function changeNodeProcesses (
     text: () => `${names.length === 0 ? `no process of ${node.name} needs ${verb}` : `${verb} ${names.join(', ')}`}` +
       `${dryRun ? '\n(dry run: nothing was changed)' : ''}`
   })
-  // Also for what an earlier command has requested, or a repeated one would report success too early.
+  // Also wait for changes that an earlier command has requested, or a repeated command would succeed too early.
   const open = items.filter(process => processes.includes(process) || (process.managed && !hasSettled(process)))
   return detach || dryRun ? EXIT.ok : await waitForProcesses(context, open.map(({ id }) => id), wait)
 }
@@ -257,9 +255,7 @@ export const nodeDrain = defineCommand({
     undo: { kind: 'flag', about: 'Cancel the drain, once its balancer is ready. Roles that have moved do not return.' },
     wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
     'wait-guests': {
-      kind: 'duration',
-      value: 'TIME',
-      default: '10m',
+      kind: 'duration', value: 'TIME', default: '10m',
       about: 'Maximum time to wait for guests after that.'
     },
     detach: { kind: 'flag', about: 'Do not wait for guests, or with --undo for the balancer.' },

@@ -26,7 +26,7 @@ export async function waitForHandover (
 }
 
 const DATA_POLL_MS = 500
-/** A problem that lasts so long does not go away by itself. */
+/** The wait ends early when all remaining data has had a problem for this long. */
 const PROBLEM_MS = 10_000
 const KEPT = 'the node keeps earlier disks of it, which wait for a decision: hivemind vm disks'
 

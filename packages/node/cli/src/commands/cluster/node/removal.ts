@@ -7,17 +7,17 @@ import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { waitForProcesses } from '../../../cluster/processes.ts'
 
-export interface RemovalStep {
+interface RemovalStep {
   readonly do: 'drain' | 'stop' | 'wait' | 'remove-process' | 'remove-member'
   /** Name of the process; empty for a step about the node. */
   readonly process: string
   readonly about: string
 }
 
-export interface RemovalOptions { readonly force: boolean, readonly reason: string, readonly waitMs: number }
+interface RemovalOptions { readonly force: boolean, readonly reason: string, readonly waitMs: number }
 
 const hasEnded = ({ settled, state }: Process): boolean => settled && (state === 'OFFLINE' || state === 'FAILED')
-/** The cluster keeps a process that should be online, even one that FAILED and is not started again. */
+/** The cluster refuses to remove a process whose desired state is online, even if the process has FAILED. */
 const needsStop = ({ managed, wanted }: Process): boolean => managed && wanted === 'online'
 const isUnreachable = ({ condition }: MemberShown): boolean => condition === 'unreachable'
 

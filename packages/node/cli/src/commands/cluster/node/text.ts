@@ -9,34 +9,24 @@ import { membershipText } from '../../../cluster/voters.ts'
 
 /** The table of nodes. */
 export const nodeTable = (members: readonly Member[], style: Style, selector?: string): string =>
-  renderTable(
-    {
-      columns: [
-        { title: 'NAME' },
-        { title: 'STATE' },
-        { title: 'MEMBERSHIP' },
-        { title: 'ROLE' },
-        { title: 'TAGS' },
-        { title: 'ADDRESS' },
-        { title: 'VERSION' },
-        { title: 'JOINED', cut: true },
-        { title: 'ID' }
-      ],
-      rows: members.map(member => [
-        member.name,
-        nodeState(member),
-        membershipText(member),
-        member.role || '-',
-        tagsText(member.tags),
-        member.addresses.join(','),
-        member.version,
-        `${ageText(style, member.joinedAt)}, epoch ${member.joinedEpoch}`,
-        member.id
-      ]),
-      empty: emptyText('no nodes', { selector })
-    },
-    style
-  )
+  renderTable({
+    columns: [
+      { title: 'NAME' }, { title: 'STATE' }, { title: 'MEMBERSHIP' }, { title: 'ROLE' }, { title: 'TAGS' },
+      { title: 'ADDRESS' }, { title: 'VERSION' }, { title: 'JOINED', cut: true }, { title: 'ID' }
+    ],
+    rows: members.map(member => [
+      member.name,
+      nodeState(member),
+      membershipText(member),
+      member.role || '-',
+      tagsText(member.tags),
+      member.addresses.join(','),
+      member.version,
+      `${ageText(style, member.joinedAt)}, epoch ${member.joinedEpoch}`,
+      member.id
+    ]),
+    empty: emptyText('no nodes', { selector })
+  }, style)
 
 /** The state of a node, such as `up` or `up, draining`. */
 export function nodeState ({ condition, stopped, draining = false }: Member): ReturnType<typeof conditionWord> {

@@ -17,6 +17,7 @@ import { readIfAny } from '@hivemind/system'
 import { readAgentLog } from '@hivemind/system/agent-log'
 import { localChecks } from '../../../agent/local-checks.ts'
 import { writeArchive } from '../../../archive.ts'
+import { lacksDebugReport } from '../../../compat.ts'
 import { VERSION } from '../../../version.ts'
 import { FIELDS, NEVER_INCLUDED, NODES_MAX, pickFields } from './bundle-fields.ts'
 
@@ -52,10 +53,10 @@ export async function writeBundle (context: Context, given: string | undefined, 
   } finally { if (typeof output === 'number') closeSync(output) }
 }
 
-export const missingLine = ({ path, why }: MissingPart): string => printable(`  not collected: ${path}: ${why}`)
+const missingLine = ({ path, why }: MissingPart): string => printable(`  not collected: ${path}: ${why}`)
 
-/** Before anything is collected, so that a wrong path fails at once. It follows no link and replaces no file. */
-export function createFile (file: string): number {
+/** Create the file first, so that a wrong path fails at once. This follows no link and replaces no file. */
+function createFile (file: string): number {
   try {
     return openSync(file, 'wx', 0o600)
   } catch (cause) {
@@ -66,7 +67,7 @@ export function createFile (file: string): number {
   }
 }
 
-export async function collect (context: Context, nodes: readonly string[]): Promise<BundleContents> {
+async function collect (context: Context, nodes: readonly string[]): Promise<BundleContents> {
   const { location, progress, io } = context
   io.cleansUp = true
   const bundle = new BundleContents()
@@ -81,7 +82,7 @@ export async function collect (context: Context, nodes: readonly string[]): Prom
   return bundle
 }
 
-export function manifestOf ({ files, missing }: BundleContents, createdAt: string) {
+function manifestOf ({ files, missing }: BundleContents, createdAt: string) {
   const byPath = (one: { path: string }, other: { path: string }): number => one.path < other.path ? -1 : 1
   return {
     createdAt, version: VERSION, nodeVersion: process.versions.node, platform: `${process.platform} ${process.arch}`,
@@ -91,16 +92,16 @@ export function manifestOf ({ files, missing }: BundleContents, createdAt: strin
   }
 }
 
-export interface BundleFile { readonly path: string, readonly about: string, readonly content: Buffer }
+interface BundleFile { readonly path: string, readonly about: string, readonly content: Buffer }
 
 /** `why` is an error code or a fixed text, since the message of an error may have any text in it. */
-export interface MissingPart { readonly path: string, readonly why: string }
+interface MissingPart { readonly path: string, readonly why: string }
 
-/** Of all files before compression. */
+/** The limit for all files together, before compression. */
 const BYTES_MAX = 64 * 1024 * 1024
 const ITEMS_MAX = 10_000
 
-export class BundleContents {
+class BundleContents {
   readonly files: BundleFile[] = []
   readonly missing: MissingPart[] = []
   #bytes = 0
@@ -117,7 +118,7 @@ export class BundleContents {
 
   lack (path: string, why: string): void { this.missing.push({ path, why }) }
 
-  /** @returns null when it fails, which is noted */
+  /** Run `find`. If it fails, record the path as missing and return null. */
   async attempt <Found> (path: string, find: () => Found | Promise<Found>): Promise<Found | null> {
     try {
       return await find()
@@ -139,12 +140,12 @@ function textOf (path: string, value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`
 }
 
-export const LOG_ABOUT = 'The end of the log of the agent, with known messages and fields only.'
-export const NO_LOG = 'there is no agent.log to read, and no journal of the service'
+const LOG_ABOUT = 'The end of the log of the agent, with known messages and fields only.'
+const NO_LOG = 'there is no agent.log to read, and no journal of the service'
 
 const PROCESS_FIELDS = /^(State|Threads|VmRSS|VmHWM|VmSwap|FDSize):\s+(.*)$/gm
 
-export async function collectLocal (bundle: BundleContents, dataDir: string): Promise<void> {
+async function collectLocal (bundle: BundleContents, dataDir: string): Promise<void> {
   await bundle.collect('local/checks.json', 'The local checks of hivemind doctor.', () =>
     pickFields(localChecks(dataDir), 'name verdict'))
   await bundle.collect('local/agent.json', 'The settings of the agent.', () =>
@@ -186,7 +187,7 @@ const ENTRIES = 1_000
 type Call = Client['call']
 
 /** @param named - the nodes to ask; by default this one, the voters, and others up to the limit */
-export async function collectCluster (bundle: BundleContents, call: Call, named: readonly string[]): Promise<void> {
+async function collectCluster (bundle: BundleContents, call: Call, named: readonly string[]): Promise<void> {
   const status = await bundle.attempt('cluster/', async () => await call('status'))
   if (status === null) return bundle.lack('nodes/', 'the agent does not answer')
   bundle.add('cluster/status.json', 'The status, as the agent that was asked sees it.',
@@ -214,11 +215,11 @@ async function collectLists (bundle: BundleContents, call: Call): Promise<void> 
   ])
 }
 
-/** Roles name their objects as they like. */
+/** The object of a role's problem is left out, because a role may put any text there. */
 const problemOf = (problem: ClusterProblem): object =>
   ({ ...pickFields(problem, FIELDS.problems) as object, ...problem.role === '' && { object: problem.object } })
 
-/** Users name the types of events. */
+/** The type of an event is left out, because a user may put any text there. */
 const entryOf = (row: LogRow): object =>
   ({ ...pickFields(row, FIELDS.entries) as object, ...row.kind !== 'event' && { type: row.type } })
 
@@ -262,13 +263,10 @@ async function collectHost (bundle: BundleContents, call: Call, name: string, pa
   else if (shown !== null) bundle.add(path, 'Its system and hardware.', pickFields(shown.facts, FIELDS.host))
 }
 
-/** How an agent before 0.1.2 refuses: when it is asked itself, and through another one. */
-const TOO_OLD: ReadonlySet<string> = new Set(['HIVE_API_NO_ROUTE', 'HIVE_NET_UNSUPPORTED'])
-
 async function collectReport (bundle: BundleContents, call: Call, node: string, folder: string): Promise<void> {
   await bundle.attempt(folder, async () => {
     const reply = await call('debug-report', { query: { node } }).catch((error: unknown) => {
-      if (!(error instanceof HivemindError) || !TOO_OLD.has(error.code)) throw error
+      if (!lacksDebugReport(error)) throw error
       bundle.lack(folder, 'an agent is older than 0.1.2; run the command on that node for its log')
     })
     if (reply === undefined) return

@@ -11,7 +11,7 @@ import {
 } from './batch.ts'
 import { type Selection, selectProcesses } from './selection.ts'
 
-/** The reason of its entries begins with this, by which `start --all` finds the processes again. */
+/** `stop --all` begins the reason of its log entries with this text, so that `start --all` finds those processes. */
 const STOP_ALL = 'process stop --all'
 
 export async function stopAll (

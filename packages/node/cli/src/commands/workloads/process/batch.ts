@@ -14,12 +14,12 @@ import { listSelected, type Selection } from './selection.ts'
  * `planned`: in a dry run. `requested`: not waited for. `pending`: it is in the log, and its node has not done it yet.
  * `skipped`: left alone on purpose. `blocked`: it could not be requested.
  */
-export type Result =
+type Result =
   'done' | 'unchanged' | 'planned' | 'requested' | 'skipped' | 'pending' | 'failed' | 'blocked'
 
 export interface Outcome { readonly process: Process, readonly result: Result, readonly note: string }
 
-export interface Batch extends Omit<StateOptions, 'reason'>, Selection {
+interface Batch extends Omit<StateOptions, 'reason'>, Selection {
   readonly wanted: 'online' | 'offline'
   readonly reason: string
   /** Whether a process that has failed gets a new request, which makes its node try again. */
@@ -121,7 +121,7 @@ async function waitForStage (context: Context, stage: readonly Outcome[], batch:
   }
 }
 
-/** A process is also UNKNOWN before its first report. */
+/** The IDs of the unreachable nodes. UNKNOWN alone proves nothing: a process also has it before its first report. */
 export async function unreachableNodes (client: Client, processes: readonly Process[]): Promise<ReadonlySet<string>> {
   if (processes.every(({ state }) => state !== 'UNKNOWN')) return new Set()
   return new Set((await client.members()).flatMap(({ id, condition }) => condition === 'unreachable' ? id : []))
@@ -169,5 +169,5 @@ export function showOutcomes (
 export const reasonFor = (command: string, given: string | undefined): string =>
   given ? `${command}: ${given}` : command
 
-/** Nothing can be asked of a node that was removed. */
+/** Whether the cluster can start and stop a process: it is managed, and its node is still a member. */
 export const isControlled = ({ managed, node }: Process): boolean => managed && node !== ''

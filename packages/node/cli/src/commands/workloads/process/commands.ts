@@ -255,7 +255,7 @@ export const processRemove = defineCommand({
     if (!dryRun) await confirm(context, yes, name, `remove process ${name} and release its ports`)
     const client = await context.client()
     const { item: process } = await client.call('process-show', { params: { name } })
-    // The cluster keeps a process that should be online, even one that FAILED and is not started again.
+    // The cluster refuses to remove a process whose desired state is online, even if the process has FAILED.
     if (!force && process.settled && process.state === 'FAILED' && process.managed && process.wanted === 'online') {
       const body = { wanted: 'offline' as const, dryRun, ...reasonOf(reason) }
       const stopped = await client.call('process-want', { params: { name: process.id }, body })

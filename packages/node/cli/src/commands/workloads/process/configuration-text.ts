@@ -2,8 +2,8 @@
 import type { Process } from '@hivemind/api'
 import { usageError } from '@hivemind/command'
 
-export const CONFIGURATION_FORMS = ['env', 'json', 'systemd'] as const
-export type ConfigurationForm = (typeof CONFIGURATION_FORMS)[number]
+const CONFIGURATION_FORMS = ['env', 'json', 'systemd'] as const
+type ConfigurationForm = (typeof CONFIGURATION_FORMS)[number]
 
 /** The configuration of a process as JSON. */
 export function configurationOf (process: Process) {

@@ -25,7 +25,7 @@ export function nameOrAll (command: string, name: string | undefined, selection:
   const filters = [on, role, selector].filter(filter => filter !== undefined)
   if (all && name !== undefined) throw usageError('NAME and --all exclude each other', hint)
   if (!all && filters.length > 0) throw usageError('--on, --role and --selector need --all', hint)
-  // As from a variable of a script that is not set.
+  // An empty filter usually comes from an unset variable in a script.
   if (filters.some(filter => /^[\s,]*$/.test(filter))) throw usageError('an empty filter would select everything', hint)
   if (!all && name === undefined) throw usageError('NAME is missing: Name or ID of a process.', hint)
   return name ?? null

@@ -2,11 +2,11 @@
 import type { ClusterProblem, Reply, Role, RoleNode, Status } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
-import { causeText, type Check, check, type Row } from '@hivemind/command/health'
+import { causeText, type Check, check, type CheckRow } from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
-import { look } from '@hivemind/command/roles'
+import { readRoleNodes } from '@hivemind/command/roles'
 
-export type Examined = Reply<'role-describe'>['item'] | HivemindError
+type Examined = Reply<'role-describe'>['item'] | HivemindError
 
 /** Warn at three quarters of the memory limit. */
 const RSS_WARNING_BYTES = 384 * 1024 * 1024
@@ -27,14 +27,14 @@ export const problemCheck = (problem: ClusterProblem): Check =>
   check('cluster', [problem.object, VERDICTS[problem.severity], causeText(problem), problem.remedy])
 
 /** Whether the schemas of its resource kinds match its code; an aborted update may leave others. */
-const kindChecks = ({ kinds }: Role): Row[] => kinds.length === 0 ? [] : [[
+const kindChecks = ({ kinds }: Role): CheckRow[] => kinds.length === 0 ? [] : [[
   'kinds', kinds.every(({ alike }) => alike) ? 'ok' : 'warning',
   kinds.map(({ name, alike }) => alike ? name : `the schema of ${name} differs`).join(', '),
   'Compare it with: hivemind kind show KIND. Change resources that do not match, then enable the role again.'
 ]]
 
 /** The code on this node: manifest, handshake, settings and version. */
-function codeChecks (role: Role, examined: Examined): Row[] {
+function codeChecks (role: Role, examined: Examined): CheckRow[] {
   if ('code' in examined) return [['code', 'failing', `${examined.code}: ${examined.message}`, examined.hint]]
   const { name, version, fits, differs, undeclared } = examined
   return [
@@ -58,14 +58,14 @@ export const undeclaredText = (undeclared: readonly string[]): string =>
   `no permission is declared for ${undeclared.join(', ')}: any node may send such an ask, any operator run an action`
 export const DECLARE = "Give each one needs: 'operator', or 'admin' if it runs a program or reads a path."
 
-const permissionCheck = (undeclared: readonly string[]): Row => undeclared.length === 0
+const permissionCheck = (undeclared: readonly string[]): CheckRow => undeclared.length === 0
   ? ['permissions', 'ok', 'all asks and actions say who may use them']
   : ['permissions', 'warning', undeclaredText(undeclared), DECLARE]
 
 /** Required capabilities, holders, and a running update. */
-function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, update }: Role): Row[] {
+function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, update }: Role): CheckRow[] {
   const away = holding.filter(({ reachable }) => !reachable).map(one => one.name)
-  const rows: Row[] = [
+  const rows: CheckRow[] = [
     [
       'requires', unmet.length === 0 ? 'ok' : 'failing',
       unmet.length === 0 ? requires.join(', ') || 'nothing' : `no node provides ${unmet.join(', ')}`,
@@ -88,7 +88,7 @@ function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, 
 }
 
 /** Whether the role behaves as declared without a quorum. */
-function degradedCheck ({ name, degraded, here }: Role, status: Status): Row {
+function degradedCheck ({ name, degraded, here }: Role, status: Status): CheckRow {
   const declared = degraded === 'stop' ? 'stops without a quorum' : 'continues without a quorum'
   if (!status.degraded || here === null) return ['degraded', 'ok', declared]
   const works = here.state === 'ready' || here.state === 'working'
@@ -97,7 +97,7 @@ function degradedCheck ({ name, degraded, here }: Role, status: Status): Row {
   return ['degraded', kept ? 'ok' : 'failing', `${declared}; there is no quorum, and it is ${here.state}`, remedy]
 }
 
-function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): Row[] {
+function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): CheckRow[] {
   if (here === null)
     return [['here', 'failing', `on ${node}: ${problem ?? 'it does not run'}`, `Run hivemind doctor on ${node}.`]]
   return processChecks({ ...role, here }).map(([name, verdict, found, ...rest]) => [
@@ -108,11 +108,11 @@ function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): Ro
   ])
 }
 
-export const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
+const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
   state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
 
 /** The process on one node. */
-function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): Row[] {
+function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
   const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs } = here
   return [
@@ -139,12 +139,12 @@ function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): Row[] {
   ]
 }
 
-/** The process on a holder that fails, or else on any if this node holds none. */
+/** Choose the holder to check: a failing one, or any one if this node is no holder. Null stands for this node. */
 export async function holderOf (context: Context, { name, here, holding }: Role): Promise<RoleNode | null> {
   const names = holding.filter(({ reachable }) => reachable).map(one => one.name)
   const isHere = here !== null && here.fence !== null
   if (names.length === 0 || (isHere && (names.length === 1 || isFailing(here)))) return null
-  const { nodes } = await look(await context.client(), name)
+  const { nodes } = await readRoleNodes(await context.client(), name)
   const holders = (nodes ?? []).filter(({ node }) => names.includes(node))
   return holders.find(one => one.here !== null && isFailing(one.here)) ?? (isHere ? null : holders[0] ?? null)
 }

@@ -15,9 +15,9 @@ import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption } from '../../../roles/source.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
 import { setOption, settingsOf, writeSettings } from './settings.ts'
-import { countText, hereText, holdersText, nodesText, roleText } from './text.ts'
+import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
 import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
-import { changeNodes, confirmAgain, decide, isInPlace, nextSource, previousOf } from './update.ts'
+import { changeNodes, confirmAgain, resumeOrAbort, isInPlace, nextSource, previousOf } from './update.ts'
 
 export const roleList = defineCommand({
   name: 'role list',
@@ -32,34 +32,7 @@ export const roleList = defineCommand({
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('role-list')
-      return resultOf(reply, style =>
-        renderTable(
-          {
-            columns: [
-              { title: 'ROLE' },
-              { title: 'VERSION' },
-              { title: 'HOLDERS' },
-              { title: 'HELD', right: true },
-              { title: 'BY', cut: true },
-              { title: 'UNMET' },
-              { title: 'HERE' },
-              { title: 'REPORT', cut: true }
-            ],
-            rows: reply.items.map(role => [
-              role.name,
-              role.version,
-              holdersText(role),
-              countText(role),
-              role.holding.map(({ name }) => name).join(',') || '-',
-              { text: role.unmet.join(',') || '-', paint: role.unmet.length > 0 ? 'red' : null },
-              hereText(role.here),
-              role.here?.problem || role.here?.report || '-'
-            ]),
-            empty: 'no roles; create one with: hivemind role scaffold NAME'
-          },
-          style
-        )
-      )
+      return resultOf(reply, style => rolesTable(reply.items, style))
     })
   }
 })
@@ -228,9 +201,7 @@ export const roleUpdate = defineCommand({
     set: { ...setOption, about: `${setOption.about} The others stay.` },
     unset: { kind: 'text', value: 'KEYS', repeats: ',', about: 'Reset settings to their defaults.' },
     on: {
-      kind: 'text',
-      value: 'NAMES',
-      repeats: ',',
+      kind: 'text', value: 'NAMES', repeats: ',',
       about: 'All nodes that may run it from now on, separated by commas.'
     },
     selector: { ...selectorOption, about: 'From now on, nodes with these tags may run it; "" for all nodes.' },
@@ -240,8 +211,7 @@ export const roleUpdate = defineCommand({
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
     wait: {
-      kind: 'duration',
-      value: 'TIME',
+      kind: 'duration', value: 'TIME',
       about: 'Maximum time to wait. The default is no limit; for new nodes, 2m.'
     },
     detach: { kind: 'flag', about: 'Return without waiting.' },
@@ -264,7 +234,7 @@ export const roleUpdate = defineCommand({
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const config = settingsOf(options, role.source, role.config)
-    if (resume || abort) await decide(context, role, resume, reason)
+    if (resume || abort) await resumeOrAbort(context, role, resume, reason)
     else if (role.update === null || isNew || rollback || dryRun) {
       if (!isNew && !rollback && !dryRun) await confirmAgain(context, options.yes, role)
       const text = source ?? (config === undefined ? '' : null)
@@ -400,8 +370,7 @@ export const roleScaffold = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of the role: lower-case letters, digits and dashes.' }],
   options: {
     dir: {
-      kind: 'text',
-      value: 'DIR',
+      kind: 'text', value: 'DIR',
       about: 'A new or empty directory. The default is ./NAME.'
     }
   },
@@ -432,25 +401,7 @@ export const roleTest = defineCommand({
     context.output.show({
       kind: 'RoleTried',
       item,
-      text: style =>
-        renderTable(
-          {
-            columns: [
-              { title: 'CHECK' },
-              { title: 'SAMPLE', right: true },
-              { title: 'RESULT' },
-              { title: 'REASON', cut: true }
-            ],
-            rows: item.findings.map(({ check, sample, ok, reason }) => [
-              check,
-              sample,
-              { text: ok ? 'ok' : 'failed', paint: ok ? 'green' : 'red' },
-              reason.split('\n').at(-1) || '-'
-            ]),
-            empty: 'no checks'
-          },
-          style
-        )
+      text: style => findingsTable(item, style)
     })
     if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
     return item.findings.every(({ ok }) => ok) ? EXIT.ok : EXIT.partial

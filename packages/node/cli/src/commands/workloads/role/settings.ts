@@ -1,10 +1,11 @@
 /** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
 import type { Role } from '@hivemind/api'
-import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
+import { canonical, didYouMean, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, parsedBy, usageError } from '@hivemind/command'
 import { canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
 import { isRow } from '@hivemind/command/roles'
+import { skipTrial } from '../../../compat.ts'
 import { amountOf } from '../../../role-commands/options.ts'
 
 type Settings = Role['config']
@@ -14,7 +15,7 @@ export const setOption = {
   about: 'One setting: a text, a number, a list with commas, or JSON. Dots reach into objects, as in smtp.host.'
 } as const
 
-export interface SettingOptions {
+interface SettingOptions {
   readonly config: string | undefined
   readonly set: readonly string[] | undefined
   readonly unset?: string | undefined
@@ -57,7 +58,7 @@ function withValue (settings: unknown, [name, ...rest]: readonly string[], value
   return Object.fromEntries([...entries].filter(([, one]) => one !== undefined))
 }
 
-/** In the words of the catalogue. Of a team's role, only the present value tells it. */
+/** Guess the type of a setting from its present value, for a team's role, which the catalogue does not describe. */
 const typeOf = (present: unknown): string =>
   typeof present === 'string'
     ? 'text'
@@ -97,7 +98,7 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
   const asks = options.yes === false && !dryRun && canAsk(context)
-  const tried = keys.length > 0 || dryRun || asks ? await write(true).catch(error => unlessOld(error, dryRun)) : null
+  const tried = keys.length > 0 || dryRun || asks ? await write(true).catch(error => skipTrial(error, dryRun)) : null
   const kept = tried?.item.role.config
   const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)
   if (ignored !== undefined) throw usageError(`the role has no setting ${ignored}${didYouMean(ignored, Object.keys(kept ?? {}))}`)
@@ -134,9 +135,3 @@ async function confirmLosses (
 
 /** Agents of 0.1.1 name no settings in their reply. */
 interface Written { readonly name: string, readonly config?: Settings | undefined }
-
-/** Agents of 0.1.1 cannot try an update. */
-function unlessOld (error: unknown, dryRun: boolean): null {
-  if (!dryRun && error instanceof HivemindError && error.code === 'HIVE_API_BAD_REQUEST') return null
-  throw error
-}

@@ -4,6 +4,7 @@ import { formatSize } from '@hivemind/base'
 import {
   ageText, fields, formatDuration, type Paint, printable, renderTable, type Style
 } from '@hivemind/command/output'
+import type { RoleTestResult } from './tool.ts'
 
 /** Consecutive crashes that count as a crash loop. */
 const CRASH_LOOP = 3
@@ -13,18 +14,18 @@ const COLOURS: Readonly<Record<RoleHere['state'], Paint | null>> = {
   stopping: 'yellow', refused: 'red'
 }
 
-export const holdersText = ({ holders }: Pick<Role, 'holders'>): string =>
+const holdersText = ({ holders }: Pick<Role, 'holders'>): string =>
   holders === 0 ? 'every' : holders === 1 ? 'one' : String(holders)
 
 /** The state of the role on the agent's node. */
-export function hereText (here: RoleHere | null): { readonly text: string, readonly paint: Paint | null } {
+function hereText (here: RoleHere | null): { readonly text: string, readonly paint: Paint | null } {
   if (here === null) return { text: '-', paint: 'dim' }
   const looping = here.crashes >= CRASH_LOOP ? `crash loop, ${here.crashes} times` : null
   return { text: looping ?? here.state, paint: looping === null ? COLOURS[here.state] : 'red' }
 }
 
 /** `2/3`: current and desired number of holders. */
-export const countText = ({ holdingCount, holders }: Role): string =>
+const countText = ({ holdingCount, holders }: Role): string =>
   holders === 0 ? String(holdingCount) : `${holdingCount}/${holders}`
 
 const placementText = ({ members, selector }: Role): string => selector === null
@@ -120,3 +121,34 @@ export const nodesText = (style: Style, nodes: readonly RoleNode[]): readonly st
     empty: ''
   }, style)
 ]
+
+export const rolesTable = (roles: readonly Role[], style: Style): string => renderTable({
+  columns: [
+    { title: 'ROLE' }, { title: 'VERSION' }, { title: 'HOLDERS' }, { title: 'HELD', right: true },
+    { title: 'BY', cut: true }, { title: 'UNMET' }, { title: 'HERE' }, { title: 'REPORT', cut: true }
+  ],
+  rows: roles.map(role => [
+    role.name,
+    role.version,
+    holdersText(role),
+    countText(role),
+    role.holding.map(({ name }) => name).join(',') || '-',
+    { text: role.unmet.join(',') || '-', paint: role.unmet.length > 0 ? 'red' : null },
+    hereText(role.here),
+    role.here?.problem || role.here?.report || '-'
+  ]),
+  empty: 'no roles; create one with: hivemind role scaffold NAME'
+}, style)
+
+export const findingsTable = ({ findings }: RoleTestResult, style: Style): string => renderTable({
+  columns: [
+    { title: 'CHECK' }, { title: 'SAMPLE', right: true }, { title: 'RESULT' }, { title: 'REASON', cut: true }
+  ],
+  rows: findings.map(({ check, sample, ok, reason }) => [
+    check,
+    sample,
+    { text: ok ? 'ok' : 'failed', paint: ok ? 'green' : 'red' },
+    reason.split('\n').at(-1) || '-'
+  ]),
+  empty: 'no checks'
+}, style)

@@ -41,7 +41,7 @@ function parsed (text: string): unknown {
 const isError = (value: unknown): value is ErrorDetails =>
   typeof (value as ErrorDetails).code === 'string' && typeof (value as ErrorDetails).exit === 'number'
 
-interface RoleTestResult {
+export interface RoleTestResult {
   readonly name: string
   readonly version: string
   readonly undeclared: readonly string[]

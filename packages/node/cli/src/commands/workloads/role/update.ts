@@ -10,12 +10,15 @@ import { type Context, errorOf, usageError } from '@hivemind/command'
 import { confirm, splitWords } from '@hivemind/command/input'
 import { dryRunOf, reasonOf, showWritten } from '@hivemind/command/output'
 import { awaitReady, codeNote } from '@hivemind/command/roles'
+import { lacksRoute } from '../../../compat.ts'
 import { distributeSource, type RoleSource, type SourceOptions } from '../../../roles/source.ts'
 
 const READY_MS = 120_000
 
 /** @param go - true to resume the update, false to abort it */
-export async function decide (context: Context, role: Role, go: boolean, reason: string | undefined): Promise<void> {
+export async function resumeOrAbort (
+  context: Context, role: Role, go: boolean, reason: string | undefined
+): Promise<void> {
   const { name } = role
   const client = await context.client()
   const reply = await client.call('role-update-decide', { params: { name }, body: { go, ...reasonOf(reason) } })
@@ -45,13 +48,16 @@ export async function nextSource (
   throw usageError(`the role was packed from ${packedFrom}, which is not on this node`, 'Name the directory as SOURCE.')
 }
 
-/** Earlier code comes before earlier settings, which a second rollback would only swap again; a reset comes first. */
+/**
+ * Choose what `--rollback` restores. If `role enable` has just reset the settings, those come back. Otherwise the
+ * previous version of the code is preferred, because rolling back settings twice would only swap them again.
+ */
 export async function previousOf (
   context: Context, role: Role
 ): Promise<{ readonly source: RoleSource, readonly config: Role['config'] }> {
   const { name, source, previous } = role
   const earlier = await earlierSettings(await context.client(), role).catch((error: unknown) => {
-    if (error instanceof HivemindError && error.code === 'HIVE_API_NO_ROUTE') return null // An agent of 0.1.1.
+    if (lacksRoute(error)) return null
     throw error
   })
   if (earlier !== null && (earlier.wereReset || previous == null)) return { source, config: earlier.config }
@@ -113,14 +119,14 @@ interface Revision extends Pick<Role, 'version' | 'source' | 'config'> {
   readonly from: number
 }
 
-export interface EarlierSettings {
+interface EarlierSettings {
   readonly config: Role['config']
   /** Whether `role enable` has replaced them, and not an update. */
   readonly wereReset: boolean
 }
 
 /** @returns null if the last change was one of the code, or if the log of this node tells of none */
-export async function earlierSettings (client: Client, role: Role): Promise<EarlierSettings | null> {
+async function earlierSettings (client: Client, role: Role): Promise<EarlierSettings | null> {
   let later = { from: role.revision, type: '' }
   let isAborted = false
   for await (const { type, payload } of entriesOf(client, role)) {

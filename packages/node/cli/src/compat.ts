@@ -1,0 +1,47 @@
+/** What the commands do only for agents and command lines of earlier releases. */
+import type { Client } from '@hivemind/api'
+import { HivemindError, isOlder } from '@hivemind/base'
+
+const hasCode = (error: unknown, ...codes: readonly string[]): error is HivemindError =>
+  error instanceof HivemindError && codes.includes(error.code)
+
+/**
+ * Whether the agent is older than the route that was called. Release 0.1.0 cannot list the commands of roles, and 0.1.1
+ * cannot search the log.
+ */
+export const lacksRoute = (error: unknown): boolean => hasCode(error, 'HIVE_API_NO_ROUTE')
+
+/** Whether the agent refuses a newer field. Release 0.1.1 knows no dry run of an update, and no permissions of asks. */
+export const lacksField = (error: unknown): boolean => hasCode(error, 'HIVE_API_BAD_REQUEST')
+
+/** Whether the agent, or another member, runs release 0.1.0, which cannot distribute the code of a role. */
+export const lacksCodeDistribution = (error: unknown): error is HivemindError =>
+  hasCode(error, 'HIVE_API_NO_ROUTE', 'HIVE_UPGRADE_PENDING')
+
+/** Whether an agent before 0.1.2 was asked for a debug report, either directly or through another agent. */
+export const lacksDebugReport = (error: unknown): boolean => hasCode(error, 'HIVE_API_NO_ROUTE', 'HIVE_NET_UNSUPPORTED')
+
+/**
+ * A handler for `catch` that says which release has brought a route that the agent does not know.
+ *
+ * @param lack - completes "this agent is older than RELEASE, and ..."
+ */
+export const explainOldAgent = (
+  release: string, lack: string, hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.'
+) => (error: unknown): never => {
+  if (!hasCode(error, 'HIVE_API_NO_ROUTE')) throw error
+  throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })
+}
+
+/** Agents of 0.1.1 cannot try an update. It then goes on untried, unless the user has asked for a dry run. */
+export function skipTrial (error: unknown, dryRun: boolean): null {
+  if (!dryRun && lacksField(error)) return null
+  throw error
+}
+
+/** Whether a rotation uses the recovery key that the caller has made. Agents before 0.1.2 make their own. */
+export const acceptsRecoveryKey = async (client: Client): Promise<boolean> => (await client.members())
+  .every(({ raft, condition, version }) => (raft !== 'voter' && condition !== 'self') || !isOlder(version, '0.1.2'))
+
+/** Release 0.1.1 took `instances=4,level=debug` for two settings, so that form stays. Other commas are text. */
+export const SEVERAL_SETTINGS = /^[^=,]+=[^=,]*(,\s*([^=,]+=[^,]*)?)+$/

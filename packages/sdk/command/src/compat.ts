@@ -1,0 +1,12 @@
+/** What commands do only for agents of earlier releases. */
+import type { CallerAccess, RoleNode } from '@hivemind/api'
+
+/** An agent of 0.1.0 reports on its roles only to local callers, so its silence says nothing about a role. */
+export const answersOnlyLocally = ({ problem = '' }: RoleNode): boolean => problem.endsWith('on its own node')
+
+/** An agent of 0.1.1 does not say which revision of a role it runs, so it is taken to run the expected one. */
+export const revisionOn = ({ here }: RoleNode, expected: number): number => here?.revision ?? expected
+
+/** An agent of 0.1.1 does not say what the caller's token permits. */
+export const omitsTokenPermission = (token: CallerAccess['token']): boolean =>
+  token !== null && token.permission === undefined
