@@ -17,7 +17,7 @@ const PRIVATE = [
 export const rangesOf = (clients: readonly string[]): readonly string[] =>
   clients.flatMap(one => one === LOCAL ? [...PRIVATE, ...ownNetworks()] : [one])
 
-/** Name servers check each other, also over the internet. */
+/** With `local`, every node may query, because name servers check each other, also over the internet. */
 export const nodesOf = (
   clients: readonly string[] | undefined, status: { isNode (address: string): boolean }
 ): ((address: string) => boolean) | undefined =>

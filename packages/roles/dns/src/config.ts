@@ -68,7 +68,7 @@ export const config = z.strictObject({
 })
 export type Config = z.output<typeof config>
 
-/** A server that listens on all addresses of a node may be reached from the internet. */
+/** A server that listens on all addresses may be reached from the internet, so a new role admits only local clients. */
 export const initialConfig = ({ listen, clients }: Config): Partial<Config> => {
   const addresses = typeof listen === 'string' ? [listen] : Object.values(listen)
   const isOpen = clients === undefined && addresses.some(one => isAnyAddress(parseHostPort(one).host))
@@ -81,7 +81,9 @@ export function listenAddressOf ({ listen }: Config, node: string): HostPort | n
   return text === undefined ? null : parseHostPort(text)
 }
 
-/** The ports of a node that the settings do not name, unless it listens at one address only. */
+/**
+ * The ports to open on a new node, which the settings do not name. There are none if it listens at a single address.
+ */
 export function portsOf (config: Config): readonly RolePort[] {
   const listen = listenAddressOf(config, '*')
   if (listen === null || !isAnyAddress(listen.host)) return []

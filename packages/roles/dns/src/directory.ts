@@ -63,7 +63,7 @@ export class Directory implements StateTracker<View> {
   get problemCount (): number { return this.#builder.problemCount }
   get self (): string { return this.#self.name }
   get degraded (): boolean { return this.#degraded }
-  /** By name. */
+  /** All hosts, sorted by name. */
   get hosts (): readonly Host[] {
     return [...this.#hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1)
   }

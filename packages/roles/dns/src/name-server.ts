@@ -134,7 +134,7 @@ export class NameServer {
   update (forceNewSerials = false): void {
     const { challenges } = this.directory
     this.#commit(forceNewSerials)
-    // Afterwards, since they must not disturb any of the other records.
+    // Challenges are placed after the commit, because they are checked for conflicts with all other records.
     if (challenges.place(Date.now())) {
       this.#commit(false)
       this.#challengeReports.update()

@@ -1,4 +1,4 @@
-/** Records that are left out, and updates that another name server refuses. Pure. */
+/** The problems of the role: records that are left out, and updates that another name server refuses. Pure. */
 import type { Problem } from '@hivemind/role'
 import type { DynamicUpdateStatus } from './dynamic-update/client.ts'
 

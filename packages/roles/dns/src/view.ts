@@ -23,7 +23,7 @@ export interface Host {
   /** Version of its services that is known here; null when it published none. */
   readonly seq: { readonly boot: number, readonly seq: number, readonly at: number } | null
   readonly services: readonly PublishedService[]
-  /** Of a hypervisor. */
+  /** The guests of the host, if it is a hypervisor. */
   readonly guests?: readonly NamedGuest[]
   /** Address of its name server; null when it has none. */
   readonly server: { readonly host: string, readonly port: number } | null

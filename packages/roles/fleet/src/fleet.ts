@@ -1,4 +1,7 @@
-/** The fleet: provisions machines at all providers, and has the pools grow and shrink. */
+/**
+ * The reconciler of the role. Each round reads the reports of the nodes, advances the machines at every provider,
+ * scales the pools, and watches the budgets.
+ */
 
 import { type Provider, ProviderError } from '@hivemind/clouds'
 import { isLeaving } from '@hivemind/contracts'
@@ -27,7 +30,7 @@ export interface FleetEnvironment {
   readonly notify: Notifier
 }
 
-/** Decisions that a new holder learns from. */
+/** A new holder reads this many recorded decisions, to learn at which load each pool has grown. */
 const HISTORY_MAX = 1_000
 
 interface ProviderState { readonly provisioner: Provisioner, readonly prices: PriceList }
@@ -91,7 +94,9 @@ export class Fleet {
     context.report([summaryOf(states, context), ...problem === null ? [] : [problem]].join('; '))
   }
 
-  /** Only for `scale load`. Unknown is not zero, so a late report leaves a gap. */
+  /**
+   * Record the connections of a pool for `scale load`. A late report leaves a gap, because the sum would be too low.
+   */
   #recordConnections (pool: PoolRow, view: FleetView, now: number): void {
     const own = view.machines.filter(
       one => one.pool === pool.name && (one.state === 'ready' || one.state === 'draining')
@@ -125,7 +130,7 @@ export class Fleet {
     else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })
   }
 
-  /** All that problems and metrics are made from. */
+  /** The status from which problems and metrics are derived. */
   status ({ view, config }: Pick<FleetContext, 'view' | 'config'>): FleetStatus {
     const now = this.#environment.now()
     const isServed = ({ provider }: PoolRow): boolean => hasProvider(config, provider)
@@ -140,7 +145,7 @@ export class Fleet {
     }
   }
 
-  /** What keeps pools from their spares and refreshes, and machines from being deleted. */
+  /** The problems of missing spares, stopped refreshes, unchecked ports, and machines that cannot be deleted. */
   obstacles (view: FleetView): readonly Problem[] {
     const leaving = view.machines.filter(isLeaving).map(({ name, reason: why }) => ({ name, why }))
     return [...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)), ...dataProblems(leaving, view)]
@@ -173,7 +178,7 @@ export class Fleet {
     }
   }
 
-  /** How a machine is, which the log does not say of one whose node does not answer. */
+  /** The state of a machine as users see it. Beyond the states in the log, it can be `spare` or `unreachable`. */
   conditionOf (machine: MachineRow, view: FleetView): Condition {
     const { name, state, since, reason } = machine
     const now = this.#environment.now()

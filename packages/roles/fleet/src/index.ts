@@ -26,7 +26,7 @@ const commands = {
   ...fleetCommands, ...poolCommands, ...scaleCommands, ...loadCommands, ...announceCommands, ...refreshCommands
 }
 
-/** Simulations give it a holder with their own clock and providers. */
+/** The role for a given holder. Tests pass a holder with a simulated clock and providers. */
 export const fleetRole = (holder: FleetHolder) => defineRole({
   name: 'fleet',
   version: '1.0.0',

@@ -1,4 +1,4 @@
-/** The resources of the fleet, `pool` and `machine`, and their schemas. */
+/** The resources `pool` and `machine`: their types, what a pool may order, and the validation of a pool. Pure. */
 import { CLOUD_NAMES, type Order } from '@hivemind/clouds'
 import { type Announcement, type DefinitionOf, MACHINE, POOL } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
@@ -24,7 +24,7 @@ export const ADMIN_FIELDS = ['image', 'provider', 'ports', 'sshKeys', 'firewall'
 export const unknownProvider = (name: string, { providers }: Pick<Config, 'providers'>): string =>
   `provider: expected one of ${[...new Set([...PROVIDERS, ...Object.keys(providers)])].join(', ')}, found "${name}"`
 
-/** What the machines of a pool are ordered with. An empty text takes one away. */
+/** The ssh keys, firewall and network with which machines are ordered. An empty text means none. */
 export function attachmentsOf ({
   sshKeys = [],
   firewall,
@@ -41,7 +41,10 @@ export function attachmentsOf ({
 /** A size in a region. */
 export interface Offer { readonly size: string, readonly region: string }
 
-/** What a pool may order, the preferred one first. Another size is nearer to its users than another region. */
+/**
+ * The offers of a pool, the preferred one first. All sizes are tried before another region, which is further from the
+ * users.
+ */
 export const offersOf = ({ size, region, fallbackSizes = [], fallbackRegions = [] }: Pool): readonly Offer[] =>
   [...new Set([region, ...fallbackRegions])].flatMap(region =>
     [...new Set([size, ...fallbackSizes])].map(size => ({ size, region })))
@@ -59,11 +62,11 @@ export const weightsOf = ({ sizes = [] }: Pick<Pool, 'sizes'>): ReadonlyMap<stri
 export const offersIn = ({ region, fallbackRegions = [] }: Pool, size: string): readonly Offer[] =>
   [...new Set([region, ...fallbackRegions])].map(region => ({ size, region }))
 
-/** With those of its larger sizes. */
+/** The offers of a pool, including those of its larger sizes. */
 export const allOffersOf = (pool: Pool): readonly Offer[] =>
   [...offersOf(pool), ...[...weightsOf(pool).keys()].flatMap(size => offersIn(pool, size))]
 
-/** Machines, counted by what they carry. */
+/** The total weight of machines. One of the pool's own size weighs 1, and a larger one as many as it replaces. */
 export const weightOf = (machines: ReadonlyArray<Pick<MachineDefinition, 'weight'>>): number =>
   machines.reduce((sum, { weight = 1 }) => sum + weight, 0)
 
@@ -117,7 +120,7 @@ export function poolRowProblem (
   return other === undefined ? poolProblem(data) : `pool ${other.name} is for service ${data.service} already`
 }
 
-/** Why the provider of a pool cannot be meant, or null. A shipped one may still be added to the settings. */
+/** Why the provider of a pool is unknown, or null. A shipped provider passes, because it may be configured later. */
 export function providerProblem (
   { definition: { provider } }: Pick<ResourceRow, 'definition'>,
   config: Config
@@ -137,7 +140,11 @@ const MINUTE_MS = 60_000
 /** ISO 8601 with a time zone, so that all nodes read the same. */
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)$/
 
-/** The first start that has not ended, in milliseconds since 1970; null when there is none. @throws for invalid text */
+/**
+ * The next start of an announcement, or the start of its current run, in milliseconds since 1970; null if it is over.
+ *
+ * @throws for invalid text
+ */
 export function nextStart ({ at, zone, minutes }: Announcement, now: number): number | null {
   const before = now - minutes * MINUTE_MS
   if (!/^\d{4}-/.test(at)) return parseSchedule(at, zone).nextRun(before)

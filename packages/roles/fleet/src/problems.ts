@@ -59,7 +59,7 @@ export const fleetProblems = ({ pools, invalid, budgets, now }: FleetStatus): re
   ...budgets.flatMap(use => budgetProblems(use, now))
 ]
 
-/** Causes come before their effects. */
+/** The problems of one pool. Lists show only the first, so causes come before their effects. */
 export function poolProblems (pool: PoolStatus, now: number): readonly Problem[] {
   const causes = [...refusals(pool), ...lateMachines(pool, now), ...undeletedMachines(pool, now)]
   const obstacle = causes[0]?.cause ?? pool.failure?.message ?? null
@@ -103,7 +103,7 @@ function undeletedMachines ({ name, provider, machines }: PoolStatus, now: numbe
   }]
 }
 
-/** Machines that are on their way count, unless something is in their way. */
+/** The problem of a pool below its minimum. Starting machines count towards it, unless an obstacle holds them up. */
 function shortage ({ name, minimum, machines, reasons }: PoolStatus, obstacle: string | null): readonly Problem[] {
   const ready = machines.filter(({ state }) => state === 'ready').length
   const expected = obstacle === null ? machines.filter(({ state }) => STARTING.has(state)).length : 0
@@ -138,7 +138,7 @@ export function uncheckedProblems (
   }]
 }
 
-/** Each step has its own type, so that each is sent as a notice. */
+/** Each threshold of a budget has its own type of problem, so that each one leads to a notification. */
 function budgetProblems ({ pool, spent, budget, isExhausted }: BudgetUse, now: number): readonly Problem[] {
   const what = `the budget of ${amountText(budget)} for ${pool === null ? 'all pools' : `pool ${pool}`}`
   const change =

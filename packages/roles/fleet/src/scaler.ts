@@ -24,7 +24,7 @@ import type { ScaledMachine } from './policy/load-policy.ts'
 
 export interface ScalerOptions {
   readonly now: () => number
-  /** That of all pools, in cents; 0 for none. */
+  /** The monthly budget of all pools together, in cents; 0 for none. */
   readonly budget: number
   readonly reports: ReportLog
   readonly waits: WaitLog
@@ -138,7 +138,9 @@ export class Scaler {
     }
   }
 
-  /** Machines get traffic before others lose it, so a crash in between leaves too much room. */
+  /**
+   * Machines get traffic before others lose it, so a crash in between leaves too much capacity, and never too little.
+   */
   async #changeMachines (change: Change, reason: string, context: FleetContext, cause: Cause): Promise<void> {
     const { keep, drain, promote = [], demote = [], retire } = change
     const now = this.#options.now()
@@ -157,7 +159,10 @@ export class Scaler {
     }
   }
 
-  /** Check limits and create machines, one after the other, so that each check sees the machines before. */
+  /**
+   * Run `work` after all earlier work. So two callers cannot both pass a check of the limits, and both create a
+   * machine.
+   */
   async inTurn<Result> (work: () => Promise<Result>): Promise<Result> {
     const result = this.#lastTurn.then(work)
     this.#lastTurn = result.catch(() => {})
@@ -186,7 +191,7 @@ async function stopRefresh (
 ): Promise<void> {
   const why = view.machines.find(({ name, state }) => state === 'failed' && failure.includes(name))?.reason
   const stopped = { ...refresh, failure: (why === undefined ? failure : `${failure}: ${why}`).slice(0, 512) }
-  // An operator may have begun another one meanwhile.
+  // An operator may have begun another refresh meanwhile, which must not be stopped.
   await resources.change({ id }, ({ definition }) =>
     isDeepStrictEqual(definition['refresh'], refresh) ? { definition: { ...definition, refresh: stopped } } : null,
   { cause, reason: `its refresh stops: ${stopped.failure}` })
@@ -194,7 +199,7 @@ async function stopRefresh (
 
 export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
   const { name, pool, state, since, retired, reason, spare, generation, replaces, weight } = machine
-  // Neither is room, and a further machine would fare no better.
+  // A refused or unreached machine adds no capacity, but ordering a further machine would not help either.
   const refused = (state === 'wanted' && reason.startsWith(REFUSED)) ||
     (state === 'joined' && reason.startsWith(UNREACHED))
   const bootSeconds = pools.find(({ name }) => name === pool)?.bootSeconds

@@ -11,9 +11,11 @@ import type { MachineDefinition, Pool } from './pool.ts'
 export const ledger = z.object({
   /** Such as `2026-12`. */
   month: z.string().default(''),
-  /** By pool. */
+  /** The costs by the name of the pool. */
   cents: z.record(z.string(), z.int().min(0)).default({}),
-  /** Machines that are in `cents`, and whose resources may still be there after a crash. */
+  /**
+   * The machines that `cents` includes. After a crash their resources may still exist, and must not be counted twice.
+   */
   counted: z.array(z.string()).default([]),
   /** The highest share of a budget that was reported, in percent: by channel and pool, such as `mail/px`. */
   notified: z.record(z.string(), z.int()).default({})

@@ -8,7 +8,10 @@ import type { MemberRow, PublishedService, RoleState } from '@hivemind/role'
 import { addressOf, type Config, portOf } from './config.ts'
 import { TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
 
-/** Each balancer publishes it; those of 0.1.1 publish none, and those of 0.1.2, without `adminTargets`, 2. */
+/**
+ * The version of routes that a balancer can read, which each one publishes. Release 0.1.1 publishes no version, and
+ * 0.1.2, which does not know `adminTargets`, publishes 2.
+ */
 export const ROUTE_FORMAT = 3
 
 const NEW_OPTIONS = {
@@ -36,7 +39,7 @@ export function formatProblem (
     : `${what} needs release 0.1.2 on every node with the role nginx; upgrade ${behind.slice(0, 5).join(', ')} first`
 }
 
-/** One of release 0.1.1 has no tag. */
+/** Balancers of release 0.1.1 do not tag their own service, so it is recognised by its name, port and address. */
 export const isOldBalancer = (
   { name, port, address }: PublishedService, member: MemberRow, config: Pick<Config, 'service' | 'port' | 'address'>
 ): boolean =>

@@ -10,10 +10,10 @@ import { CERTIFICATES, MODULES, NGINX } from './files.ts'
 const REQUIRED = {
   nginx: NGINX, 'libnginx-mod-http-lua': `${MODULES}/ngx_http_lua_module.so`, 'lua-cjson': '/usr/share/lua/5.1/cjson'
 }
-/** The others are for HTTPS, to clients and to servers. */
+/** The further packages are needed for HTTPS, both to clients and to servers. */
 export const systemPackages = { ...REQUIRED, openssl: 'openssl', 'ca-certificates': CERTIFICATES }
 
-/** HTTPS waits for a certificate, and gRPC for a route. */
+/** The ports of the role. That for HTTPS is needed only with a certificate, and that for gRPC only with a route. */
 export const rolePorts = (config: Config): readonly RolePort[] => [
   { port: portOf(config), onDemand: config.address !== undefined }, { port: httpsPortOf(config), onDemand: true },
   ...config.grpcPort === undefined ? [] : [{ port: config.grpcPort, onDemand: true }]
@@ -40,7 +40,10 @@ export async function checkConfig (
 
 const portsOf = (config: Config): readonly number[] => [portOf(config), config.grpcPort ?? []].flat()
 
-/** Proposed settings are checked outside the directory of the role, so its sockets are known by its present ones. */
+/**
+ * The listening sockets of this node. New settings are checked outside the role's directory, where its nginx cannot be
+ * identified. So a socket counts as ours if the present settings listen there.
+ */
 function socketsOf (present: Config | null, node: string): readonly ListeningSocket[] {
   const isPresent = ({ host, port }: ListeningSocket): boolean => present !== null && portsOf(present).includes(port) &&
     (isWildcard(host) || hostsOf(addressOf(present, node)).includes(host))

@@ -41,7 +41,7 @@ import { TapQueue } from './taps/tap-queue.ts'
 import { TARGET_RULE } from './routes/target-rule.ts'
 import { selectView, type View } from './view.ts'
 
-/** It must keep its path: the agent restarts a program whose command has changed. */
+/** The launcher must keep its path, because the agent restarts a program whose command has changed. */
 const LAUNCHER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './nginx/launcher.ts' : './nginx/launcher.js', import.meta.url)
 )
@@ -142,5 +142,5 @@ export const role = defineRole({
   commands: { ...commands, ...shadowCommands }
 })
 
-/** For the catalogue: what is wanted in vain while no node holds this role. */
+/** For the catalogue: routes are not served while no node holds this role, which the agent reports as a problem. */
 export const monitoring = { serves: [{ kind: ROUTE.name, noun: 'route', list: 'route list' }] }

@@ -2,18 +2,21 @@
 import { counter, type Distribution, gauge, histogram, type Metric } from '@hivemind/role'
 import type { Counts, Statistics } from './control/statistics.ts'
 
-/** The classes of times at which buckets end: every second one, from 5 ms to 7.5 s. Each is a series for each route. */
+/**
+ * The classes of nginx's histogram that become buckets. Each bucket costs a series for each route, so only every second
+ * class from 5 ms to 7.5 s is used.
+ */
 const BUCKET_CLASSES = [4, 6, 8, 10, 12, 14, 16, 18, 20, 22]
 
 const NONE: Counts = { requests: 0, errors: 0, limited: 0, ms: 0, times: {} }
 
-/** @param instances - their number, by the name of each route that is served */
+/** @param instances - the number of instances, by the name of each route that is served */
 export function proxyMetrics (
   instances: ReadonlyMap<string, number>,
   { classes, routes }: Statistics
 ): readonly Metric[] {
   const counted = new Map(Object.entries(routes))
-  // The busiest first: they stay if there are too many samples.
+  // The busiest routes come first, so that they are kept if there are too many samples.
   const rows = [...instances.keys()].map(route => [{ route }, counted.get(route) ?? NONE] as const)
     .sort(([, one], [, other]) => other.requests - one.requests)
   const each = (field: 'requests' | 'errors' | 'limited') =>

@@ -1,4 +1,7 @@
-/** What is wrong with routes, their instances, and HTTPS. Pure. */
+/**
+ * Derives the problems of the role from its status: routes without instances, failing requests, and broken secrets.
+ * Pure.
+ */
 
 /** Requests, those with a status of 500 or more, and the last such status. */
 export interface Errors {
@@ -24,17 +27,17 @@ import type { Instance } from './routes/instance.ts'
 /** A route that nginx serves. */
 export interface RouteStatus {
   readonly route: Route
-  /** Those that get its requests, and why one takes no connections; empty if it does. */
+  /** The instances that get requests. `failure` says why one accepts no connections, and is empty if it does. */
   readonly instances: ReadonlyArray<Instance & { readonly failure: string }>
   /** Why instances have not passed its test; empty if all have. */
   readonly untested: string
   readonly errors: Errors | null
-  /** Those that have failed again after they were ejected, with the last status. */
+  /** The instances that have failed again after they were ejected, with their last status. */
   readonly ejected: ReadonlyArray<Instance & { readonly status: number }>
   /** The application that the route belongs to. */
   readonly application?: string | undefined
   readonly exchange?: Exchange | undefined
-  /** That a target leads to a closed address. */
+  /** The problem of a target that leads to a closed address. */
   readonly closed?: Omit<Problem, 'object'> | undefined
 }
 
@@ -52,11 +55,11 @@ export interface ProxyStatus {
   readonly exaggerating: readonly string[]
 }
 
-/** Fewer errors, or a smaller part of the requests, are everyday life. */
+/** A few errors are normal, so a problem needs both this number and a share of the requests. */
 const ERRORS_MIN = 3
 const LOOP_DETECTED = 508
 const SHARES = { warning: 0.1, critical: 0.5 } as const
-/** Clients also leave long polls, so that counts only if next to no request is answered. */
+/** Clients also abandon long polls, so abandoned requests count only if nearly no request is answered. */
 const UNANSWERED_SHARE = 0.9
 
 export const proxyProblems = (
@@ -99,7 +102,7 @@ export const idleShadowProblem = (name: string, why: string): Problem => ({
 const ofRole = (type: string, cause: string, remedy: string): readonly Problem[] =>
   cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
 
-/** The one that explains the others; null if all is well. */
+/** The most basic problem of a route, which would explain its other problems; null if it has none. */
 export function routeProblem (status: RouteStatus): Problem | null {
   const { route, closed = null } = status
   const found = route.maintenance !== '' ? null : closed?.severity === 'critical' ? closed

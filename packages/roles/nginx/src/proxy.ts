@@ -1,4 +1,10 @@
-/** Applies routes to the nginx of this node: instances at once, and changed routes with a new configuration. */
+/**
+ * The reconciler of the role: brings the nginx of this node in line with the view, and reports on it.
+ *
+ * Changed instances are sent to nginx at once, through its control socket. Changed routes need a new configuration and
+ * a reload. An instance is first a candidate (`candidatesOf`), and gets traffic when it has passed its tests
+ * (`poolsOf`).
+ */
 
 /** What a node does with a TCP route. */
 export interface TcpRoutes {
@@ -53,15 +59,15 @@ import { Https } from './secrets/https.ts'
 import type { InvalidRoute, ProxyContext, View } from './view.ts'
 import type { Instance, Pools } from './routes/instance.ts'
 
-/** The program in `processes`. */
+/** The name of nginx among the `processes` of the role. */
 export const PROGRAM = 'nginx'
-/** Time in which names of new servers are found, before their routes are loaded without addresses. */
+/** How long a reload waits for the names of new servers to resolve. After that, their routes load without addresses. */
 const LOOKUP_MS = 2_000
 /** How often instances are sent while nginx loads a configuration, which takes seconds with thousands of routes. */
 const SEND_MS = 50
-/** Observed resources are limited, so only so many invalid routes are among them. */
+/** A role may report on only a limited number of resources, so at most this many routes are marked as left out. */
 const OBSERVED_MAX = 50
-/** Keys that are claimed at a time, so that instances do not wait for thousands. */
+/** The keys that one reconcile claims, so that thousands of writes do not delay changes of instances. */
 const CLAIMS_MAX = 20
 
 export class WebProxy {
@@ -99,7 +105,7 @@ export class WebProxy {
       context.log('warn', `nginx does not start with its last configuration: ${(error as Error).message}`)
     })
     this.#hasStarted = true
-    // After an exit, nginx has read the file, and may have missed later instances.
+    // A restarted nginx reads the saved files, and may miss an update meanwhile, so everything is sent again.
     if (await askGeneration() === null) {
       this.#instances.forget()
       this.#https.forget()
@@ -185,7 +191,7 @@ export class WebProxy {
     })]
   }
 
-  /** All that problems are made from. */
+  /** The status from which `problems.ts` derives the problems. */
   status (view: View): ProxyStatus {
     const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
     const poolsFor = (route: Route): Pools =>
@@ -207,7 +213,8 @@ export class WebProxy {
   async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
     await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const status = this.status(view)
-    // After its boot, a drained balancer reaches nothing for some seconds. The others report what clients meet.
+    // After its boot, a drained balancer reaches nothing for some seconds. It has no clients, so that is only a
+    // warning.
     const harmless = view.isRelieved ? ['no-instance', 'connection-refused'] : []
     const own = proxyProblems(status)
       .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
@@ -239,7 +246,7 @@ export class WebProxy {
     return this.#listeners.usable(route, preferListed(route, pools, view))
   }
 
-  /** With the instances that nginx keeps of nodes that have not reported yet. */
+  /** The instances that get traffic, including those that nginx keeps for nodes which have not reported yet. */
   #servedPools (view: View): Pools { return keepUnknown(this.poolsOf(view), this.#instances.sent, view.unknownNodes) }
 
   /** @returns why nginx refuses a route, or null */
@@ -259,13 +266,13 @@ export class WebProxy {
     return this.tests.admit(view.routes, this.candidatesOf(view), this.#instances.sent)
   }
 
-  /** Tell the role `fleet` how long requests take. Tests that have failed are repeated as often. */
+  /** Report response times to the role `fleet`. The same timer repeats the tests that are due. */
   async reportWaits (context: ProxyContext): Promise<void> {
     this.#test(context)
     await this.#waits.report(context, this.poolsOf(context.view), this.tests)
   }
 
-  /** Tell those who change groups which versions are in effect, and what their instances do. */
+  /** Report to the deployer which version of each route with groups is in effect, and what its instances do. */
   async reportGroups (context: ProxyContext): Promise<void> {
     const [loaded, { view }] = [this.#loaded, context]
     if (loaded.length === 0) return this.#groups.withdraw(context)
@@ -315,7 +322,10 @@ export class WebProxy {
   }
 }
 
-/** Claim unique keys of routes that were created without. Each claim changes the view, so the rest follows. */
+/**
+ * Give routes that were created as plain resources the unique key of their host and path. Each claim changes the view,
+ * so the next reconcile continues with the rest.
+ */
 async function claimKeys ({ view, resources, log }: ProxyContext): Promise<void> {
   await Promise.all(view.unclaimed.slice(0, CLAIMS_MAX).map(async id => {
     await resources.change({ id }, row => {

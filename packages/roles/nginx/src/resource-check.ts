@@ -8,10 +8,12 @@ import { readShadow, targetsOf } from './selection/shadows.ts'
 import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import type { View } from './view.ts'
 
-/** A client need not know these lists, so they stay if it leaves them out. */
+/** A client need not know these fields, so they keep their values if a write leaves them out. */
 const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']
 
-/** An admin chooses only the targets that the write adds: an operator may have written the others. */
+/**
+ * Only the targets that an admin's write adds become `adminTargets`, because an operator may have written the others.
+ */
 export function checkResource (
   row: ResourceRow, { targetRule }: Pick<View, 'targetRule'>, config: Config, { isAdmin, before = {} }: ResourceWrite
 ): ResourceVerdict {

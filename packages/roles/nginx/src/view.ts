@@ -1,4 +1,7 @@
-/** Selects routes and the instances that they send requests to from the state of the cluster. Pure. */
+/**
+ * Selects the view of the role from the state of the cluster: the valid routes, and the instances that may get their
+ * requests. It decides here how standbys, spares and drained nodes are used. Pure.
+ */
 
 import {
   ADDRESS,
@@ -46,7 +49,7 @@ export interface InvalidRoute {
 
 /** What the nodes say about a service, besides the instances that get traffic. */
 export interface ServiceReport {
-  /** Those that offer it, in whatever state. */
+  /** The nodes that offer the service, healthy or not. */
   readonly nodes: readonly string[]
   /** Ids of the instances whose agent is away, or has not checked them yet. */
   readonly unconfirmed: readonly string[]
@@ -54,14 +57,14 @@ export interface ServiceReport {
   readonly isStandby: boolean
 }
 
-/** `boot` is the number of the start whose services are known, or 0. */
+/** `boot` counts the starts of the agent, as of its last published services; 0 if it has published none. */
 export interface Agent { readonly isReachable: boolean, readonly boot: number, readonly addresses: readonly string[] }
 
 export interface View extends Certificates {
-  /** By host and path. */
+  /** The valid routes, sorted by host and path. */
   readonly routes: readonly Route[]
   readonly invalid: readonly InvalidRoute[]
-  /** What stands in for invalid routes that not everybody may use. */
+  /** Routes that answer 503 in place of invalid routes with a password or a list of networks. */
   readonly closed: readonly Route[]
   /** Instances of services, and unix sockets. */
   readonly services: Pools
@@ -187,8 +190,9 @@ function selectPools (
 }
 
 /**
- * The instances of drained nodes that others can stand in for, in their group of each route. One that waits to be
- * admitted by name gets no requests anyway, and stays so that it is tested.
+ * The instances on drained nodes that lose their traffic. An instance loses it only if its group has another instance
+ * in every route. An instance that waits to be admitted by name gets no requests anyway, and stays so that it is
+ * tested.
  */
 function withdrawnOffers (
   offers: readonly Offer[], routes: readonly Route[], drained: ReadonlySet<string>, leaving: ReadonlySet<string>
@@ -206,8 +210,8 @@ function withdrawnOffers (
 }
 
 /**
- * A node that was cut off may still run a database that another node has taken over. Its open connections last until
- * that has ended, so new ones must not reach the successor yet.
+ * This node may have been cut off, and still run a database that another node has taken over. Its clients must not
+ * write to both. So while the old instance runs here, the instances of other nodes are left out.
  */
 function withoutSuccessors (offers: readonly Offer[], route: Route | undefined, self: string): readonly Offer[] {
   const own = offers.filter(({ node }) => node === self)
@@ -218,12 +222,17 @@ function withoutSuccessors (offers: readonly Offer[], route: Route | undefined, 
   return own.some(isSuperseded) ? own : offers
 }
 
-/** An instance that was admitted by name keeps the requests until its successor is, even if its machine leaves. */
+/**
+ * The first choice that has an admitted instance. So an instance on a leaving machine serves until its successor is
+ * admitted.
+ */
 const firstAdmitted = (
   route: Route | undefined, choices: ReadonlyArray<readonly Instance[]>
 ): readonly Instance[] | undefined => route && choices.find(instances => membersOf(route, instances).length > 0)
 
-/** The agent of a drained node is expected to go, and so are its applications. */
+/**
+ * The agents whose instances may be kept while they are away. A drained node is expected to go with its applications.
+ */
 function selectAgents (state: RoleState): View['agents'] {
   const { members, feeds, self } = state
   const leaving = leavingNodes(state)
@@ -256,7 +265,7 @@ const isRelieved = (state: RoleState): boolean =>
 const isClaimant = (state: RoleState): boolean =>
   !state.degraded && balancersOf(state).find(({ reachable }) => reachable)?.id === state.self.id
 
-/** What was read from rows that have not changed since, because reading thousands takes longer than all the rest. */
+/** A cache of parsed routes by their row. Parsing thousands of routes would take longer than the rest of the view. */
 const read = new WeakMap<Row, Route | string>()
 function readRow (row: Row): Route | string {
   const route = read.get(row) ?? readRoute(row)

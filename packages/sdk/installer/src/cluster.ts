@@ -26,7 +26,7 @@ export interface Cluster {
   readonly seed: Machine
   /** The members that ssh has reached. */
   readonly machines: readonly Machine[]
-  /** Why it has not reached others. */
+  /** Why ssh has not reached the other members. */
   readonly failures: readonly string[]
 }
 
@@ -77,5 +77,5 @@ export async function findCluster (known: KnownCluster, named: readonly Machine[
     'cluster is gone, remove its context with hivemind context remove')
 }
 
-/** Without a port, so that the user's configuration of ssh decides. */
+/** The default ssh destination of a member. It has no port, so that the user's configuration of ssh decides. */
 const asRoot = (one: Member): string => `root@${withPort(hostsOf(one)[0] ?? one.name, 0).replace(/:0$/, '')}`

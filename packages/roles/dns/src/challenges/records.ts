@@ -12,7 +12,7 @@ import type { ZoneBuilder } from '../zone/builder.ts'
 import { closestZone, lookUp } from '../zone/zone.ts'
 
 const CHALLENGES = pickFields(CERTIFICATE, 'challenges')
-/** The next order has other values at the same name. */
+/** The TTL is short, because the next order of a certificate has other values at the same name. */
 const TTL_SECONDS = 1
 /** The role `certificates` asks for 15 minutes; the rest is for clocks that differ. */
 const LIFE_MS_MAX = 20 * 60_000

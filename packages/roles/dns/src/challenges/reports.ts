@@ -18,7 +18,10 @@ const REASON_LENGTH_MAX = 400
 
 interface Copy {
   readonly address: string
-  /** Whether it counts also while it does not answer: resolvers pass over a secondary, but not over the primary. */
+  /**
+   * Whether to wait for the server even while it does not answer. Resolvers skip a silent secondary, but not the
+   * primary.
+   */
   readonly isPrimary: boolean
 }
 
@@ -39,7 +42,7 @@ export class ChallengeReports {
     this.#onChange = onChange
   }
 
-  /** The newest ones, by the id of the certificate. */
+  /** The reports on the newest challenges, by the ID of their certificate. */
   get all (): Record<string, ChallengeReport> {
     const newest = [...this.#records.placed].sort(([, one], [, other]) => other.index - one.index).slice(0, REPORTS_MAX)
     return Object.fromEntries(newest.map(([id, challenge]) => [id, this.#reportOf(challenge)]))

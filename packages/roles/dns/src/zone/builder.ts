@@ -186,7 +186,10 @@ function keepEqual (before: readonly RecordSet[], after: readonly RecordSet[]): 
   })
 }
 
-/** A record set to which several hosts or static records contribute. It counts the contributors of each record and each TTL, so a change stays cheap for a service with thousands of instances. */
+/**
+ * A record set to which several hosts or static records contribute. It counts the contributors of each record and each
+ * TTL, so a change stays cheap for a service with thousands of instances.
+ */
 class SharedSet {
   readonly #first: RecordSet
   readonly #rdatas = new Map<Rdata, number>()

@@ -1,6 +1,7 @@
 /**
- * What machines of the role `fleet` change about the services of their nodes. Those of spares, and of machines that are
- * being drained, are standbys. A new machine has none until it was reached, and then offers some at its public address.
+ * Adjusts the services of nodes that are machines of the role `fleet`. The services of spares and of draining machines
+ * are standbys. A new machine gets no traffic until its ports have been reached, and its public ports are then offered
+ * at its public address.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { includesPort, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'

@@ -50,7 +50,8 @@ export class ServiceAvailability {
     else this.#offers.set(id, offers)
     for (const [name, formerBest] of before) {
       const [ranks, best] = [this.#services.get(name), this.bestRankOf(name)]
-      // The better of the two ranks has no other host than this one.
+      // Only hosts with the worse of the two ranks are affected, because the better rank has no other host than this
+      // one.
       if (best !== formerBest) for (const host of ranks?.get(Math.max(best, formerBest)) ?? []) this.#affected.add(host)
       if (ranks?.size === 0) this.#services.delete(name)
     }

@@ -29,7 +29,7 @@ const PERCENTS = [100, 80, 50]
 
 const keyOf = (channel: Channel, pool: string | null): string => pool === null ? channel : `${channel}/${pool}`
 
-/** The highest share that was reached and not reported yet, for each budget. */
+/** For each budget, the notice of the highest threshold that was reached, unless it has been sent this month. */
 export function dueNotices (
   channel: Channel, cluster: { readonly id: string, readonly name: string }, uses: readonly BudgetUse[],
   { month, notified }: Ledger

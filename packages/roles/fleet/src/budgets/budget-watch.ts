@@ -11,7 +11,7 @@ import { budgetsOf, presentLedger, spendingOf } from '../spending.ts'
 import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
 import { MAIL_SECRET, WEBHOOK_SECRET } from '../config.ts'
 
-/** After a notice could not be sent. */
+/** The delay after a notice could not be sent. */
 const RETRY_MS = 60_000
 
 export class BudgetWatch {

@@ -1,4 +1,4 @@
-/** `hivemind scale announce`: commands about machines that are needed at a known time. */
+/** `hivemind scale announce`: commands that schedule machines for a known time, such as the start of a sale. */
 
 import { type Announcement, announcement } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
@@ -57,7 +57,7 @@ async function withdraw (poolName: string, name: string, { view, resources }: Co
   return { pool: pool.name, name, state: 'withdrawn' }
 }
 
-/** Change those that the pool has now: the view may lack one that another command has just written. */
+/** Change the announcements of the stored pool. The view may lack one that another command has just written. */
 async function changeAnnouncements (
   { id }: PoolRow, change: (present: readonly Announcement[]) => readonly Announcement[],
   resources: CommandContext['resources']
@@ -68,7 +68,7 @@ async function changeAnnouncements (
   })
 }
 
-/** The next time, and when the first machine is created for it. */
+/** An announcement as a row of the table, with its next start, and the time at which its machines are ordered. */
 function rowOf (pool: PoolRow, one: Announcement, { machines }: FleetView, now: number): object {
   const start = nextStart(one, now)
   const startMs = startMsOf(machines.filter(({ pool: name }) => name === pool.name))

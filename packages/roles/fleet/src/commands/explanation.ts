@@ -14,7 +14,7 @@ export interface ExplainedNumber {
   /** Null for none. */
   readonly value: number | null
   readonly unit: string
-  /** The log does not say whether somebody has typed the default, so that counts as one. */
+  /** The log does not say whether a user typed the default value, so such a value counts as `default`. */
   readonly origin: 'measured' | 'set' | 'default'
   readonly remark: string
 }

@@ -85,7 +85,7 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   }
 }
 
-/** Without the holder, connections are not known, nor which machines are unreachable. */
+/** The rows of `fleet list`. While the holder is down they come from the log, without connections and reachability. */
 export function listMachines (holder: FleetHolder, context: CommandContext, pool?: string) {
   const { view } = context
   const fleet = holder.find(context)
@@ -122,7 +122,7 @@ async function listOrphans ({ environment }: FleetHolder, context: CommandContex
   return found.flat()
 }
 
-/** A dry run leaves no line in the agent's log that says what has not happened. */
+/** The context for writes. In a dry run it logs nothing, because the lines would claim changes that did not happen. */
 const writerOf = ({ resources, log, dryRun }: CommandContext): Pick<CommandContext, 'resources' | 'log'> =>
   ({ resources, log: dryRun ? () => {} : log })
 
@@ -148,7 +148,7 @@ async function retireMachine (
   const machine = context.view.machines.find(machine => machine.name === name)
   if (machine === undefined) throw notFound(`there is no machine "${name}"; list them: hivemind fleet list`)
   const contents = context.view.nodes.find(node => node.name === name)?.contents ?? ''
-  // This order names a machine. Only one that names the data may delete that.
+  // Even --force deletes no data of users. Only a command that names the data may do that.
   if (force && contents !== '')
     throw new Error(`machine ${name} holds ${contents}, which would be lost; move or delete that first: hivemind node drain ${name}`)
   if (force ? machine.forced === true : machine.retired) return { name, state: machine.state, reason: machine.reason }

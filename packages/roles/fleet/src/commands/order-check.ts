@@ -1,4 +1,7 @@
-/** Asks the provider whether it has all that a pool orders, before the pool is written. */
+/**
+ * Before a pool is written, asks the provider whether its sizes, regions, image, ssh keys, firewall and network exist.
+ * So a typing error fails the command, and not the first order.
+ */
 import { setTimeout } from 'node:timers/promises'
 import type { Attachment, Provider, Size } from '@hivemind/clouds'
 import type { FleetEnvironment } from '../fleet.ts'
@@ -43,7 +46,7 @@ export async function checkOrder (
   return [`size, region and image were not checked with ${pool.provider}: ${problem.message}`, ...notes]
 }
 
-/** What budgets reckon with for a machine of a pool; null if the provider does not say in time. */
+/** The price of a machine that budgets assume; null if the provider does not answer in time. */
 export async function askPrice (pool: Pool, environment: FleetEnvironment, context: CommandContext): Promise<number | null> {
   if (pool.price > 0) return pool.price
   const prices = new PriceList(environment.now)
@@ -90,7 +93,9 @@ async function orderProblem (pool: Pool, added: Additions, provider: Provider): 
     (hasImage === false ? `has no image "${pool.image}"` : null)
 }
 
-/** Not each size must be sold in each region: it may be sold out there today. */
+/**
+ * Why the sizes and regions cannot be ordered, or null. One available combination is enough, as others may be sold out.
+ */
 function offerProblem (pool: Pool, added: Additions, sizes: readonly Size[]): string | null {
   const offers = offersOf(pool)
   const regions = sizes.flatMap(({ regions }) => regions)

@@ -1,4 +1,4 @@
-/** Settings of a pool that are allowed, and probably not what was meant. Pure. */
+/** Warnings about settings of a pool that are valid, but probably a mistake. Pure. */
 import { amountText } from '../spending.ts'
 import type { Pool } from '../pool.ts'
 

@@ -37,7 +37,7 @@ const addInput = z.strictObject({ name: poolName, ...options })
 const changeInput = z.strictObject({ name: poolName, ...z.object(withoutDefaults(options)).partial().shape })
 const nameInput = z.strictObject({ name: poolName })
 
-/** Fields that say what to order. */
+/** The fields that go into the order of a machine. Changing one does not affect existing machines. */
 const ORDERED = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', 'network', 'ports'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
@@ -146,7 +146,11 @@ const given = (input: object): Readonly<Record<string, unknown>> =>
 const optionOf = (field: string): string =>
   `--${field.replace(/(Seconds|Ms)$/, '').replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
 
-/** What a role writes passes no `checkResource`, so the commands check it. @throws when the pool cannot be used */
+/**
+ * A role's own writes skip `checkResource`, so the commands must check the pool themselves.
+ *
+ * @throws when the pool cannot be used
+ */
 function checkPool (name: string, definition: ResourceRow['definition'], { view }: CommandContext): Pool {
   const pool = readDefinition(POOLS, definition)
   const problem = typeof pool === 'string' ? pool : poolRowProblem({ name, definition }, view.pools)
@@ -154,7 +158,11 @@ function checkPool (name: string, definition: ResourceRow['definition'], { view 
   throw new Error(problem.replace(/\b(minimum|maximum|freeLow|freeHigh|spares|scaleBy)\b/g, optionOf))
 }
 
-/** What to order at a provider, where the options do not say. @throws when the role or the options lack something */
+/**
+ * The default region, size and image at a provider. Only `local` has any.
+ *
+ * @throws when the role lacks the provider, or a required option is missing
+ */
 function orderAt (
   provider: Pool['provider'],
   input: Readonly<Record<string, unknown>>,
@@ -310,7 +318,7 @@ async function refreshPool ({ name, cancel }: z.output<typeof refreshInput>, con
   const pool = findPool(view, name)
   const machines = view.machines.filter(machine => machine.pool === name)
   if (cancel && pool.refresh === undefined) throw new Error(`pool ${name} was never refreshed`)
-  // A pool of that name may have been removed, and have left machines.
+  // Machines of a removed pool with the same name may have a higher generation than this pool.
   const last = Math.max(pool.refresh?.generation ?? 0, ...machines.map(({ generation = 0 }) => generation))
   const refresh = cancel ? { generation: last, cancelled: true } : { generation: last + 1 }
   await resources.change({ id: pool.id }, ({ definition }) => ({ definition: { ...definition, refresh } }))

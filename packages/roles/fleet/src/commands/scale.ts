@@ -22,13 +22,15 @@ import {
 import { DAYS_KEPT, LoadHistory, SLOT_MS } from '../demand/load-history.ts'
 import { storedDays } from '../demand/load-log.ts'
 
-/** Days of a pool with a thousand machines would keep the holder busy long after the caller has left. */
+/**
+ * The limit for computing a replay. A large one would otherwise keep the holder busy long after the caller has left.
+ */
 const REPLAY_SECONDS = 20
 /** Six weeks, with a number for every five minutes. */
 const LOADS_MAX = 12_096
-/** A longer replay is coarse. */
+/** A longer replay takes coarser ticks while the pool is steady. */
 const EXACT_SECONDS_MAX = 7 * 86_400
-/** So that the table of weeks stays below a megabyte. */
+/** These limits keep the table of a long replay below a megabyte. */
 const ROWS_MAX = 1_000
 const REASON_MAX = 800
 const limit = z.int().min(0).max(1_000_000)
@@ -139,7 +141,9 @@ export function statusOf (pool: PoolRow, isExplained: boolean, fleet: Fleet, { v
   return { ...status, numbers, notes: [...explanationLines(pool.name, numbers), ...warnings] }
 }
 
-/** Decide again on what is recorded. */
+/**
+ * A row of `scale history`. The policy runs again on the recorded inputs, to show whether it still decides the same.
+ */
 function replay ({ index, at, pool, policy, machines, waits, change, reasons }: HistoryRow): object {
   const again = decideOn({ policy, machines, at, waits })
   const isSame = isDeepStrictEqual(again.change, change)
@@ -178,7 +182,7 @@ async function simulateChanged (
   })
 }
 
-/** The last step has the sums as notes. */
+/** Run a replay without blocking the role. The totals are notes of the last row. */
 async function replayInTime (now: () => number, replay: Replay): Promise<readonly SimulatedStep[]> {
   const steps = []
   const until = now() + REPLAY_SECONDS * 1_000
@@ -198,7 +202,10 @@ async function replayInTime (now: () => number, replay: Replay): Promise<readonl
 const slowSecondsOf = (steps: readonly ReplayedStep[]): number =>
   steps.reduce((sum, { slowSeconds }) => sum + slowSeconds, 0)
 
-/** A row for several steps is the busiest one, with the slow time, the cost and the first reasons of all. */
+/**
+ * Merge steps until they fit the table. A row shows its busiest step, with the slow time, cost and reasons of all its
+ * steps.
+ */
 function rowsOf (steps: readonly ReplayedStep[]): readonly ReplayedStep[] {
   const size = Math.ceil(steps.length / ROWS_MAX)
   return [...Map.groupBy(steps, (_, at) => Math.floor(at / size)).values()].map(some => {
@@ -213,7 +220,7 @@ function rowsOf (steps: readonly ReplayedStep[]): readonly ReplayedStep[] {
   })
 }
 
-/** The service as it was in the newest decisions. */
+/** The model of a pool's service, with the baseline and capacity from its newest recorded decisions. */
 function simulatedService (
   { name, service }: PoolRow, history: readonly HistoryRow[], capacity: number | undefined
 ): SimulatedService {

@@ -1,22 +1,28 @@
 /**
- * What one machine carries without getting slow: as its routes say, or as measured when the service was slow.
+ * Learns the capacity of a machine: the requests a second that it carries without getting slow. It comes from `route
+ * calibrate`, or is measured when the service is slow. Pure.
  *
- * Pure. A measure is kept as work, which is requests a second times their baselines, so that it still holds when the
- * mix of routes changes. A service that is slow for another reason, such as its database, must not pass for a small
- * capacity: then the capacity is in doubt, and the pool follows response times alone. The same goes for a
- * service that is slow while its machines would be idle half of the time.
+ * A measurement is kept as work, which is requests a second times their baseline, so that it still holds when the mix
+ * of routes changes.
+ *
+ * A service may be slow for another reason than load, such as its database. That must not be taken for a small
+ * capacity. The capacity is then in doubt for a day, and the pool follows response times alone.
  */
 import type { RouteReport } from '@hivemind/contracts'
 import * as z from 'zod'
 import { DAY_MS, dayOf, MINUTE_MS } from './load-history.ts'
 
-/** A pool that keeps ahead of its load never learns that its machines carry more, so a measure ends. */
+/**
+ * A measurement expires, because a pool that keeps ahead of its load would never learn that its machines got faster.
+ */
 const VALID_DAYS = 7
 const DOUBT_MS = DAY_MS
-/** Load is not why a service is slow below this part of what it has carried, or of what its routes say. */
+/**
+ * If a service is slow below these shares of its earlier load, or of its calibrated capacity, load is not the cause.
+ */
 const OF_CARRIED = 0.8
 const OF_CALIBRATED = 0.5
-/** A new instance may be tested under load, so a baseline counts as longer only after so long. */
+/** A new instance may have been tested under load. So a higher baseline replaces a lower one only after this time. */
 const BASELINE_MS = 60 * MINUTE_MS
 
 export const learnedCapacity = z.object({
@@ -56,7 +62,7 @@ export function capacityOf (learned: LearnedCapacity, { baselineMs, calibrated }
 export const doubt = (learned: LearnedCapacity, now: number): LearnedCapacity =>
   isDoubted(learned, now) ? learned : { ...learned, limit: null, doubtedAt: now }
 
-/** The service has been slow for a while, with so many answers a second from each machine. */
+/** Learn from a service that has been slow for a while. @param perSecond - the answers of each machine meanwhile */
 export function learnSlow (learned: LearnedCapacity, perSecond: number, mix: Mix, now: number): LearnedCapacity {
   const work = perSecond * mix.baselineMs
   const carried = Math.max(0, ...recentOf(learned, now).map(({ work }) => work))
@@ -64,7 +70,7 @@ export function learnSlow (learned: LearnedCapacity, perSecond: number, mix: Mix
   return isDoubted(learned, now) || work >= limitOf(learned, now) ? learned : { ...learned, limit: { work, at: now } }
 }
 
-/** The service has not been slow for a minute, with so much work for each machine. */
+/** Learn from a minute in which the service was not slow. The limit is at least the `work` that each machine did. */
 export function learnFast (learned: LearnedCapacity, work: number, now: number): LearnedCapacity {
   const [recent, day] = [recentOf(learned, now), dayOf(now)]
   const today = { day, work: Math.max(work, recent.find(one => one.day === day)?.work ?? 0) }
@@ -86,7 +92,7 @@ export class RouteMix {
     const routes = reports.map(({ route, requests }) =>
       ({ requests, ms: this.#baselines.get(route)?.ms ?? null, capacity: capacities.get(route) ?? null }))
     const baselineMs = weightedMean(routes, ({ ms }) => ms)
-    // A route without a capacity gets one by its time, from those that have both.
+    // The capacity of an uncalibrated route is estimated from its baseline, and the work that calibrated routes allow.
     const work = Math.min(
       ...routes.map(({ ms, capacity }) => (ms === null || capacity === null ? Infinity : ms * capacity))
     )
@@ -96,7 +102,7 @@ export class RouteMix {
   }
 }
 
-/** By requests; without any, all routes count alike. */
+/** The mean of a figure, weighted by the requests of each route. Without any requests, all routes count equally. */
 function weightedMean<Route extends { readonly requests: number }> (
   routes: readonly Route[], figureOf: (route: Route) => number | null
 ): number | null {

@@ -10,7 +10,7 @@ import {
 import { type Forecast, Forecaster, highestOf, scores } from './forecast.ts'
 import { type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
 
-/** What the next holder of the role goes on with. */
+/** What a meter has learned. It is saved in the log, so that the next holder of the role can continue with it. */
 export const learned = z.object({ capacity: learnedCapacity, scores })
 export type Learned = z.output<typeof learned>
 
@@ -19,9 +19,11 @@ export interface Reading {
   readonly routes: readonly RouteReport[]
   /** Requests a second that other clusters answer: they arrive here, and no machine carries them. */
   readonly sentAway?: number
-  /** Of an instance, by route. */
+  /** The calibrated requests a second of one instance, by route. */
   readonly capacities: ReadonlyMap<string, number>
-  /** Machines of the pool that get requests, by their weight, and other nodes that do. */
+  /**
+   * `machines` is the total weight of the pool's serving machines, and `outside` the number of other nodes that serve.
+   */
   readonly machines: number
   readonly outside: number
   /** From the order of a machine until it is ready. */
@@ -39,9 +41,12 @@ interface Sample extends Mix {
   readonly isSlow: boolean
 }
 
-/** Each balancer has a report in that time, and more samples would only repeat them. */
+/** The least time between samples. More frequent samples would only repeat the same reports. */
 const SAMPLE_MS = 1_000
-/** Load is not why a machine is slow if, with answers at the target, it would be busy for less of each second. */
+/**
+ * A machine must be busy for this much of each second, at the target response time, for load to explain that it is
+ * slow.
+ */
 const BUSY_MS_MIN = 500
 
 export class DemandMeter {
@@ -51,7 +56,7 @@ export class DemandMeter {
   #capacity: LearnedCapacity
   #samples: readonly Sample[] = []
   #minute: Sample[] = []
-  /** The loads within the idle time that no later one has reached, so the first is the highest. */
+  /** A sliding maximum of the load over the pool's idle time. The loads descend, so the first is the peak. */
   readonly #peaks: Array<{ readonly at: number, readonly load: number }> = []
   #serving = { machines: 0, since: 0 }
   #perSecond = 0
@@ -70,7 +75,7 @@ export class DemandMeter {
   get learned (): Learned { return { capacity: this.#capacity, scores: { ...this.#forecaster.scores } } }
   forecasts (now: number): readonly Forecast[] { return this.#forecaster.forecasts(now) }
 
-  /** The machines are others now. */
+  /** Call it when the pool gets another size of machines, for which the learned capacity does not hold. */
   forgetCapacity (): void { this.#capacity = UNLEARNED }
 
   observe (reading: Reading, times: Times, now: number): void {
@@ -99,7 +104,10 @@ export class DemandMeter {
     this.#history.add({ load: sample.arriving, capacity, forecast: this.#forecaster.expected(now), machines }, now)
   }
 
-  /** What arrives is answered, is sent away, or makes the queue longer. */
+  /**
+   * Take a sample. The arrival rate is the sum of answers, requests sent to other clusters, and the growth of the
+   * queue.
+   */
   #sample (
     { waits: { perSecond, open, slowSince }, sentAway = 0 }: Reading,
     mix: Mix,
@@ -122,11 +130,11 @@ export class DemandMeter {
     const ended = this.#minute
     const minute = Math.floor((ended[0] ?? sample).at / MINUTE_MS)
     if (minute !== Math.floor(sample.at / MINUTE_MS)) {
-      // A peak that the pool is to wait out must not order machines by way of a forecast.
+      // A pool with a long `slowSeconds` is meant to ignore short peaks, so its forecast gets the smoothed load.
       const load = slowMs > MINUTE_MS ? this.#perSecond : meanOf(ended.map(({ arriving }) => arriving))
-      // A forecast is made once a minute, so it looks one further than a machine takes.
+      // A forecast is made once a minute, so it looks one minute further ahead than a machine takes to start.
       this.#forecaster.add(minute, load, Math.ceil(startMs / MINUTE_MS) + 1)
-      // Answers of before a machine has left would count for the remaining ones.
+      // Just after a machine has left, its answers would be credited to the remaining machines.
       const isSettled = this.#serving.since + REPORTED_MS <= minute * MINUTE_MS
       if (isSettled && !ended.some(({ isSlow }) => isSlow))
         this.#capacity = learnFast(this.#capacity, medianOf(ended.map(one => one.each * one.baselineMs)), sample.at)

@@ -21,7 +21,7 @@ type Scores = z.output<typeof scores>
 export interface Forecast {
   readonly method: Method
   readonly perSecond: number
-  /** How far ahead. */
+  /** How many minutes ahead the forecast looks. */
   readonly minutes: number
   /** Root of the mean squared error, in requests a second: its own, and that of "the same as now". */
   readonly error: number
@@ -30,7 +30,7 @@ export interface Forecast {
 
 const TREND_MINUTES = 10
 const TREND_MINUTES_MIN = 4
-/** Forecasts that a score remembers. A trend holds for a while; what happens once a day must count for a day. */
+/** The number of forecasts over which each score is averaged. A daily pattern must be judged over a whole day. */
 const MEMORY: Readonly<Record<Method, number>> = { trend: 30, days: 1_440, weeks: 1_440 }
 const SCORED_MIN = 5
 const DAYS_BACK = { days: [1, 2, 3, 4, 5, 6, 7], weeks: [7, 14] }
@@ -40,7 +40,7 @@ export const isBetter = ({ error, naiveError }: Forecast): boolean => error < na
 interface Prediction {
   readonly naive: number
   readonly values: ReadonlyArray<readonly [Method, number]>
-  /** The one that counted. */
+  /** The forecast that the policy got; null if no method was better than the naive forecast. */
   readonly used: number | null
 }
 
@@ -50,7 +50,7 @@ export class Forecaster {
   /** The loads of the last minutes without a gap. */
   #recent: readonly number[] = []
   #minute = 0
-  /** By the minute that they are for. */
+  /** The predictions that wait to be scored, by the minute that they are for. */
   readonly #predictions = new Map<number, Prediction>()
   #forecasts: readonly Forecast[] = []
 
@@ -80,12 +80,12 @@ export class Forecaster {
     })
   }
 
-  /** Those that have been scored; none after a gap in the reports. */
+  /** The current forecasts of the methods that have a score; none after a gap in the reports. */
   forecasts (now: number): readonly Forecast[] {
     return Math.floor(now / MINUTE_MS) > this.#minute + 2 ? [] : this.#forecasts
   }
 
-  /** What was forecast for now, if that counted. */
+  /** The load that was forecast for the present minute; null if no forecast was used. */
   expected (now: number): number | null { return this.#predictions.get(Math.floor(now / MINUTE_MS))?.used ?? null }
 
   #score (minute: number, load: number): void {
@@ -99,7 +99,7 @@ export class Forecaster {
     for (const due of this.#predictions.keys()) if (due <= minute) this.#predictions.delete(due)
   }
 
-  /** The load changes as it usually did at this time. */
+  /** The present load, plus the median of its change at this time on earlier days. */
   #seasonal (method: keyof typeof DAYS_BACK, load: number, minutes: number): number | null {
     const changes = DAYS_BACK[method].flatMap(days => {
       const then = this.#minute * MINUTE_MS - days * DAY_MS
@@ -110,7 +110,7 @@ export class Forecaster {
   }
 }
 
-/** Of the forecasts that count, the one that needs most machines. */
+/** The highest forecast among those that have been better than the naive one. */
 export const highestOf = (forecasts: readonly Forecast[]): Forecast | undefined =>
   forecasts.filter(isBetter).sort((one, other) => other.perSecond - one.perSecond)[0]
 

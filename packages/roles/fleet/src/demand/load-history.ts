@@ -24,13 +24,13 @@ export const meanOf = (numbers: readonly number[]): number =>
   numbers.reduce((sum, one) => sum + one, 0) / numbers.length
 export const medianOf = (numbers: readonly number[]): number =>
   numbers.toSorted((one, other) => one - other)[Math.floor((numbers.length - 1) / 2)] ?? 0
-/** Three digits, or a whole number, so that a day stays small in the log. */
+/** Round to two decimals, or from 100 on to an integer, so that a day stays small in the log. */
 export const rounded = (value: number): number => value >= 100 ? Math.round(value) : Number(value.toFixed(2))
 
 export class LoadHistory {
   readonly #days: Map<number, LoadDay>
   #slot = 0
-  /** Of the slot that has not ended. */
+  /** The points of the current slot, which are averaged when it ends. */
   #points: LoadPoint[] = []
 
   constructor (days: readonly LoadDay[] = []) { this.#days = new Map(days.map(one => [one.day, structuredClone(one)])) }

@@ -12,7 +12,7 @@ import { DAYS_KEPT, dayOf, LoadHistory, loadDay, SLOT_MS } from './load-history.
 
 const SAVE_MS = 6 * SLOT_MS
 
-/** The load is that of the service, or connections without one. The capacity was learned with the size. */
+/** A day as a resource. Its load holds only for `service` (empty for connections), and its capacity only for `size`. */
 const storedDay = loadDay.extend({ pool: z.string(), service: z.string(), size: z.string(), learned })
 type StoredDay = z.output<typeof storedDay>
 
@@ -22,7 +22,7 @@ interface PoolLoad {
   readonly meter: DemandMeter
   size: string
   savedAt: number
-  /** When the capacity was measured or doubted, as it was saved. */
+  /** The `capacityVersionOf` the last save. A newly measured or doubted capacity is saved sooner than the load. */
   savedVersion: string
 }
 
@@ -59,7 +59,10 @@ export class LoadLog {
     return { service: pool.service, history, meter, size, savedAt: this.#now(), savedVersion: capacityVersionOf(meter) }
   }
 
-  /** A failure is only logged: scaling goes on without it, as it must until `upgrade finish` lets the role write. */
+  /**
+   * Save the days that are due. A failure is only logged, because scaling must go on, also while an upgrade forbids the
+   * write.
+   */
   async save (context: FleetContext): Promise<void> {
     const { view, log } = context
     const now = this.#now()

@@ -1,6 +1,5 @@
 /**
- * Finds `hivemind join` in user data.
- *
+ * Extracts the peers and the token of `hivemind join` from user data, so that the provider `local` need not run it.
  * Pure.
  */
 import { parseHostPort } from '@hivemind/role'
@@ -24,7 +23,10 @@ export function joinIn (userData: string, loopback: ReadonlySet<string>): JoinCo
   return `works only for a cluster on one computer, whose voters listen on its loopback interface; found ${other}`
 }
 
-/** Whether a network namespace has an address like that of its own, so that it does not lead to the voter. */
+/**
+ * Whether a peer has a loopback address. Each network namespace has its own, so such a peer cannot be reached from
+ * there.
+ */
 export const isLocalhost = (peer: string): boolean => LOCALHOST.test(hostOf(peer))
 
 function hostOf (peer: string): string {

@@ -34,7 +34,10 @@ export const local = (options: LocalOptions): Provider => withFaults(machinesIn(
 
 function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalOptions): Provider {
   const machines = new MachineDirectory(directory)
-  /** Nothing else runs in between, so no bridge is removed while another machine begins to use it. */
+  /**
+   * Remove a machine's record, and its bridge if that is unused. This is synchronous, so no new machine can come in
+   * between.
+   */
   const forget = ({ machine, bridge }: MachineRecord): void => {
     const isUsed = machines.read().some(other => other.machine !== machine && other.bridge === bridge)
     if (bridge !== undefined && !isUsed) removeBridge(bridge)
@@ -70,7 +73,7 @@ function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalO
   }
 }
 
-/** Random, so that other fleets on this computer rarely have the same one. */
+/** Choose an unused address. It is random, so that it rarely collides with another fleet on this computer. */
 function freeAddress (present: readonly MachineRecord[], network: Bridge | null): string {
   const address = network === null
     ? `127.${randomInt(64, 128)}.${randomInt(256)}.${randomInt(1, 255)}`
@@ -85,7 +88,10 @@ export interface Faults {
 
 const RETRY_MS = 1_000
 
-/** Failures are 429 and 500 in turn. Every other call that is answered with 500 has been carried out all the same. */
+/**
+ * Add the configured faults to a provider. Calls fail with 429 and 500 in turn, and every second call that fails with
+ * 500 has been carried out all the same.
+ */
 export function withFaults (provider: Provider, directory: string, { soldOut = [], failEvery }: Faults): Provider {
   async function call<Value> (request: () => Promise<Value>): Promise<Value> {
     const failure = failEvery === undefined ? 0 : countCall(directory) / failEvery
@@ -106,7 +112,7 @@ export function withFaults (provider: Provider, directory: string, { soldOut = [
   }
 }
 
-/** In a file, as the provider is opened anew for each round, and by each holder. */
+/** Calls are counted in a file, because the provider is opened again in each round, and by each holder. */
 function countCall (directory: string): number {
   const file = join(directory, 'calls')
   const calls = (Number(readIfAny(file)) || 0) + 1

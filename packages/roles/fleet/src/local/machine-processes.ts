@@ -19,13 +19,13 @@ export interface NewMachine {
   readonly address: string
   /** The data directory of its agent. */
   readonly home: string
-  /** What connects it, if it has namespaces of its own. */
+  /** The bridge that connects the machine; null if it has no namespaces of its own. */
   readonly network: Bridge | null
 }
 
 /** Marks the processes of a machine. */
 const MACHINE_VARIABLE = 'HIVEMIND_LOCAL_MACHINE'
-/** Programs of roles outlive their agent, and have only this variable of it. */
+/** Programs of roles outlive their agent and do not inherit `MACHINE_VARIABLE`, so they are found by this variable. */
 const PROGRAM_VARIABLE = 'HIVEMIND_PROCESS_HOME'
 /** Where the agent of a machine with an own network listens. */
 const PORT = 7_400
@@ -36,8 +36,9 @@ const KILL_MS = 10_000
 const POLL_MS = 20
 
 /**
- * Runs in the namespaces of a machine. Its end of the cable is made first, in the network of this computer, which is
- * open as file 3. The shell stays, so that the namespaces can be found, also when the agent has ended.
+ * The script that sets up the namespaces of a machine. It first creates the veth pair, here called cable, in the
+ * network of this computer, which is open as file 3. The shell never exits, so the namespaces can be found even after
+ * the agent has ended.
  */
 const BOOT = `
 home=$1 name=$2 address=$3 gateway=$4 bridge=$5 cable=$6; shift 6
@@ -121,7 +122,7 @@ async function freePort (address: string): Promise<number> {
 export async function killProcesses (home: string): Promise<void> {
   const endMs = performance.now() + KILL_MS
   const killed = new Set<number>() // A process that is about to end has no variables any more.
-  /** Networks of the machine. While the file of one is open, no other one gets its number. */
+  /** The network namespaces of the machine. Their files stay open, so that the kernel cannot reuse their numbers. */
   const networks = new Map<string, number>()
   try {
     for (;;) {
@@ -139,8 +140,8 @@ export async function killProcesses (home: string): Promise<void> {
 }
 
 /**
- * Processes with the variables of the machine; all that they started, which may hide theirs as sshd does; all in its
- * network, if it has one.
+ * The processes of a machine: those with its variables, those in its network namespace, and their descendants, which
+ * may hide their variables as sshd does.
  */
 function processesOf (home: string, networks: Map<string, number>): readonly number[] {
   const children = new Map<number, number[]>()

@@ -27,7 +27,7 @@ const presentAddresses = (): ReadonlyMap<string, readonly string[]> =>
   new Map(addresses.parse(JSON.parse(ip('-json', '-4', 'address', 'show'))).map(({ ifname, addr_info: all }) =>
     [ifname, all.flatMap(({ local }) => local ?? [])]))
 
-/** The bridge of a directory as it is, or as it can be made: in 198.18.0.0/15, which is for tests (RFC 2544). */
+/** The existing bridge of a directory, or a plan for a new one in 198.18.0.0/15, which is for tests (RFC 2544). */
 export function planBridge (directory: string): Bridge {
   const bridge = interfaceOf(directory)
   const present = presentAddresses()
@@ -40,7 +40,7 @@ function freeGateway (used: readonly string[]): string {
   return used.includes(network) ? freeGateway(used) : `${network}.1`
 }
 
-/** Can be repeated, also after a crash in between. */
+/** Create the bridge unless it exists. This also completes a bridge that a crash left unfinished. */
 export function makeBridge ({ bridge, gateway }: Bridge): void {
   if (presentAddresses().get(bridge)?.includes(gateway) !== true) {
     removeBridge(bridge)
@@ -51,13 +51,13 @@ export function makeBridge ({ bridge, gateway }: Bridge): void {
 }
 
 /**
- * Without an address of its own, a bridge takes the lowest one of its cables. When that changes, all machines send to
- * the old one, and are cut off until their ARP caches expire.
+ * A fixed MAC address for the bridge. Without one, it takes the lowest address of its ports. When that changes, all
+ * machines are cut off until their ARP caches expire.
  */
 const macOf = (gateway: string): string =>
   ['02', '00', ...gateway.split('.').map(byte => Number(byte).toString(16).padStart(2, '0'))].join(':')
 
-/** It may be gone already. */
+/** Remove a bridge, if it exists. */
 export function removeBridge (bridge: string): void {
   try {
     ip('link', 'delete', bridge)

@@ -1,4 +1,7 @@
-/** The user data of new machines, unless there is a secret `fleet-user-data`. `user-data.ts` fills in its words. */
+/**
+ * The default user data of new machines. The secret `fleet-user-data` replaces it, and `user-data.ts` fills in the
+ * placeholders.
+ */
 import { INSTALL_STEPS } from '@hivemind/installer/steps'
 
 export const BOOT_SCRIPT = String.raw`#!/bin/sh

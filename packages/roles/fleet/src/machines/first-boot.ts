@@ -8,11 +8,11 @@ import type { ProviderAccess } from './provider-access.ts'
 import type { FleetContext } from '../view.ts'
 import { withNewFields } from '../compat.ts'
 
-/** How the reason of a machine begins that has reported on its first boot. */
+/** The prefix of a machine's `reason` that quotes a report of its boot script. */
 const REPORTED = 'first boot: '
-/** Between two reasons of a machine in the log, and before the first: a short wait is normal. */
+/** A machine's `reason` is updated at most this often. The first update waits too, because a short delay is normal. */
 const NOTE_MS = 15_000
-/** The same, if only numbers differ: counts of seconds and attempts change all the time. */
+/** The interval is longer if only numbers differ, because counts of seconds and attempts change all the time. */
 const ALIKE_MS = 60_000
 const ACTION_MS = 5_000
 /** How long a machine waits for a check that its pool does not demand. */
@@ -24,7 +24,7 @@ type Checks = Pick<MachineDefinition, 'bootKey' | 'reached'>
 
 export const newBootKey = (): string => randomBytes(24).toString('base64url')
 
-/** Write that a machine is ordered, with its key, and that it must be reached, if the log takes that. */
+/** Call `write` with the hash of the boot key, and with `reached: false`, which demands a check of the ports. */
 export async function withChecks<Written> (key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
   return await withNewFields({ bootKey: createHash('sha256').update(key).digest('hex'), reached: false }, write)
 }
@@ -84,7 +84,7 @@ export class FirstBoot {
     return undefined
   }
 
-  /** Make what a machine waits for its reason. @param obstacle - why one that has joined is not ready */
+  /** Write what a machine is waiting for into its `reason`. @param obstacle - why one that has joined is not ready */
   async note (machine: MachineRow, obstacle: string | null | undefined, context: FleetContext): Promise<void> {
     const { name, state, since, reason: before } = machine
     const report = context.view.bootReports.find(({ machine }) => machine === name)

@@ -18,7 +18,9 @@ export interface Observation {
   readonly report: { readonly active: number, readonly at: number } | null
   /** Why its node is not ready: roles that are not. Null when all are, undefined while it was not asked. */
   readonly unready?: string | null
-  /** It is deleted only after a report from so long after the start of its drain. */
+  /**
+   * The least duration of a drain. The machine is deleted only after a report that is this much newer than its start.
+   */
   readonly drainMs: number
   /** After a drain of that length it is deleted, also with open sessions; absent or 0 for never. */
   readonly drainLimitMs?: number
@@ -47,12 +49,12 @@ export type Step =
   | { readonly type: 'delete', readonly instance: string }
   /** The machine is gone, and its node must leave the cluster. */
   | { readonly type: 'remove-node' }
-  /** Nothing is left of it. */
+  /** Nothing is left of the machine, so its resource is removed. */
   | { readonly type: 'remove' }
 
 /** How long a requested machine may take to appear at the provider: longer than any request lasts. */
 export const REQUEST_MS = 120_000
-/** The same, from the moment at which the provider has answered with an error. */
+/** The wait is shorter once the provider has answered the order with an error. */
 const ANSWERED_MS = 15_000
 /** How long a machine that did not appear stays in the log, so that it is deleted if it appears after all. */
 export const FORGET_MS = 900_000
@@ -116,15 +118,17 @@ function deletionStep (machine: Machine, seen: Observation, now: number): Step {
   if (typeof instance === 'string' && known === '') return enter(state, 'the provider has created it late', instance)
   if (typeof instance === 'string') return seen.holdsData ? { type: 'wait' } : { type: 'delete', instance }
   if (instance === undefined || (known === '' && now < since + FORGET_MS)) return { type: 'wait' }
-  // Until the cluster notices that the node is gone, it may be another one with that name.
+  // A node that is still reachable may be another machine with the same name, so it is not removed.
   if (joined) return { type: 'wait' }
   return { type: node === null ? 'remove' : 'remove-node' }
 }
 
-/** Whether it goes although its connections are unknown. Otherwise one that can never report would cost for ever. */
+/**
+ * Whether a retired machine is deleted although its connections are unknown. A dead one would otherwise cost for ever.
+ */
 const isGivenUp = ({ isRetired = false, report, silentMs = 0 }: Observation): boolean =>
   isRetired && report === null && silentMs >= PROVISION_MS
 
-/** Not for ever: a successor may find no node. */
+/** Whether the drain waits for replicas to move. The wait is limited, because their successors may find no node. */
 const awaitsReplicas = (since: number, { runsReplicas = false }: Observation, now: number): boolean =>
   runsReplicas && now < since + PROVISION_MS

@@ -14,7 +14,8 @@ export type Cause = WriteOptions['cause']
 /**
  * Write the new state of a machine.
  *
- * @param cause - by default its last change, but a failure is a measurement; null for none
+ * @param cause - the log entry that led to it, or null. By default it is the machine's last change; a failure has none,
+ *   because it was observed.
  */
 export async function enterState (
   { name, row }: Pick<MachineRow, 'name' | 'row'>, change: StateChange,

@@ -12,7 +12,7 @@ import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
 import { unreadyRoles } from './machine-records.ts'
 import type { FleetContext } from '../view.ts'
 
-/** How the reason of a machine begins whose ports do not answer. */
+/** The prefix of a machine's `reason` while its ports do not answer. */
 export const UNREACHED = 'not reached: '
 
 const CONNECT_MS = 3_000
@@ -26,7 +26,7 @@ export type Reached = Pick<MachineDefinition, 'publicAddress' | 'publicPorts' | 
 export interface Candidate {
   readonly machine: MachineRow
   readonly instance: Instance | undefined
-  /** It has waited for long enough, so only a check that its pool demands holds it up. */
+  /** Whether the machine has waited so long that only `portCheck: on` still holds it back. */
   readonly hasWaited: boolean
 }
 
@@ -72,13 +72,14 @@ async function reach ({ machine, instance, hasWaited }: Candidate, context: Flee
   if (address === null) return 'the provider lists no public address for it yet'
   const { ports, problems: [problem] } = await membership.needsOf({ pool: machine.pool })
   const isNeeded = pool?.portCheck !== 'off' || address !== undefined
-  // The agent reads such a role again after a minute. One that never loads here may still work on the machine.
+  // The ports of a role that fails to load here are unknown. The agent tries again after a minute, so wait, but not for
+  // ever: the role may work on the machine.
   const unknown = problem !== undefined && isNeeded ? unknownText(problem) : ''
   if (unknown !== '' && !hasWaited) return unknown
   const targets = pool?.portCheck === 'off' ? [] : targetsOf(ports, pool, own, address === undefined ? own : [address])
   const closed = (await Promise.all(targets.map(async target => await problemOf(target, signal)))).flat()
   const why = closed.length === 0 ? '' : `${UNREACHED}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
-  // Pools of 0.1.1 have no setting, and their firewall may admit clients only.
+  // Pools of release 0.1.1 have no `portCheck`, and their firewall may admit only clients, so they pass after the wait.
   if (why !== '' && (pool?.portCheck === 'on' || !hasWaited || await unreadyRoles(machine, context) !== null))
     return why
   const unchecked = why || unknown
@@ -90,7 +91,9 @@ async function reach ({ machine, instance, hasWaited }: Candidate, context: Flee
   }
 }
 
-/** Datagrams need not be answered, and of a range it is not known where something listens. */
+/**
+ * The ports to check. UDP is skipped because it need not answer, and ranges because it is unknown which port listens.
+ */
 function targetsOf (
   ports: readonly RolePort[], pool: PoolRow | undefined, own: readonly string[], outer: readonly string[]
 ): readonly Target[] {
@@ -102,7 +105,7 @@ function targetsOf (
     .filter(({ hosts }) => hosts.length > 0)
 }
 
-/** A machine that refuses a connection was reached, whereas a firewall drops it. */
+/** Probe one port. A firewall drops packets, so a refused connection shows that the machine was reached. */
 async function problemOf ({ port, hosts, mustListen }: Target, signal: AbortSignal): Promise<readonly string[]> {
   const results = await Promise.all(hosts.map(async host =>
     await runProbe({ type: 'tcp', host, port }, { timeoutMs: CONNECT_MS, signal })))

@@ -4,7 +4,7 @@ import type { PricedSize } from '../policy/growth.ts'
 import { allOffersOf, type Offer, offersIn, offersOf, type Pool, weightsOf } from '../pool.ts'
 
 const KNOWN_MS = 86_400_000
-/** When the list could not be read, or lacks a price. */
+/** The list is read again after this time if it could not be read, or lacks a price. */
 const RETRY_MS = 60_000
 
 export class PriceList {
@@ -21,7 +21,7 @@ export class PriceList {
     return this.#sizes === 'free' ? 0 : this.#sizes.find(({ name }) => name === size)?.priceIn(region) ?? null
   }
 
-  /** What budgets reckon with, since a machine may turn out to be any offer of its pool, or of its larger size. */
+  /** The highest price among the offers of a pool. Budgets assume it, because an order may fall back to any offer. */
   highest (pool: Pool, size?: string): number | null {
     return this.#highestOf(pool, [...size === undefined ? [] : offersIn(pool, size), ...offersOf(pool)])
   }

@@ -1,4 +1,4 @@
-/** Access to one provider: a cached list of its machines, and pauses after it has asked for them. */
+/** Limits the calls to one provider: caches the list of machines, and pauses when the provider reports a rate limit. */
 import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
 
 /** The machines with the label of the cluster, as they were at some time. */
@@ -6,7 +6,7 @@ export interface Listing { readonly at: number, readonly instances: readonly Ins
 
 /** How old a listing may be while machines are created or deleted. */
 const BUSY_MS = 5_000
-/** A small fleet notices soon that its token was revoked. A large one needs a request for each page. */
+/** How old a listing may be otherwise. Frequent listings reveal a revoked token, but a large fleet needs many pages. */
 const IDLE_MS = { least: 10_000, perMachine: 200, most: 60_000 } as const
 
 export class ProviderAccess {

@@ -25,9 +25,9 @@ import { userDataOf } from './user-data.ts'
 const NEEDS_LISTING: ReadonlySet<MachineState> = new Set(['requested', 'failed', 'deleting'])
 /** States of machines that exist, and were not ready yet. */
 const STARTING: ReadonlySet<MachineState> = new Set(['booting', 'joined'])
-/** For machines whose pool was removed. */
+/** The drain time of machines whose pool was removed. */
 const DRAIN_SECONDS = 15
-/** How the reason of a machine begins that the provider has refused. */
+/** The prefix of a machine's `reason` after the provider has refused its order. */
 export const REFUSED = 'refused: '
 
 type Outcome = Pick<MachineRow, 'state' | 'reason'> & Partial<Pick<MachineRow, 'instance'>>
@@ -66,7 +66,8 @@ export class Provisioner {
     // The list also has the public address, for which a machine that has joined may wait.
     const isBusy = machines.some(one => NEEDS_LISTING.has(one.state) || (one.state === 'joined' && isUnreached(one)))
     const listing = await this.#access.list(provider, context.cluster.id, isBusy).catch((error: unknown) => {
-      // It refuses everything, as with a revoked token. Orders need not wait once it lists machines again.
+      // The provider refuses everything, as with a revoked token. Once that is repaired, orders need not wait for their
+      // backoff.
       this.#backoff.forgetRefusals()
       throw error
     })
@@ -192,12 +193,15 @@ export class Provisioner {
       ...offer, ...attachmentsOf(pool), cluster: context.cluster.id, machine: name, image: pool.image, userData
     }
     const outcome = await this.#order(order, pool, provider, context)
-    // The budget has allowed the highest price, which the next offer may have.
+    // A refused machine gets back the price that the budget has allowed, because the next offer may cost that much.
     const undone = outcome.state === 'wanted' ? { ordered: 0, price: highest } : {}
     await enterState({ name, row }, { ...outcome, ...undone }, this.#now(), context)
   }
 
-  /** The pool's own sizes stand in for a larger one that is sold out. A budget allows no offer without a price. */
+  /**
+   * The offers to try for a machine: its larger size, and then the pool's usual ones. With a budget, each needs a
+   * price.
+   */
   #offersOf (pool: PoolRow, { size }: MachineRow, context: FleetContext): readonly Offer[] {
     return [...size !== undefined && weightsOf(pool).has(size) ? offersIn(pool, size) : [], ...offersOf(pool)]
       .filter(offer => !hasBudget(pool, context) || this.#prices.find(pool, offer) !== null)
@@ -241,12 +245,16 @@ const EMPTY_MS = 30_000
 
 interface Cluster { readonly view: Pick<FleetView, 'nodes'>, readonly refresh: () => Promise<unknown> }
 
-/** The last check for data of users before a machine is deleted. The role `placement` may have chosen the machine for a guest just before its drain began. And the log knows of a removed guest before the node reports the disks that it keeps. So a hypervisor is deleted only after it has been empty for a while. */
+/**
+ * The last check for data of users before a machine is deleted. The role `placement` may have chosen the machine for a
+ * guest just before its drain began. And the log knows of a removed guest before the node reports the disks that it
+ * keeps. So a hypervisor is deleted only after it has been empty for a while.
+ */
 export class DataGuard {
   /** Since when nothing else has kept each hypervisor from being deleted. A new holder begins again. */
   readonly #emptySince = new Map<string, number>()
 
-  /** The machine is not to be deleted now. */
+  /** Start the waiting time again, because something else keeps the machine from being deleted. */
   reset (machine: string): void { this.#emptySince.delete(machine) }
 
   async allows (machine: string, cluster: Cluster, now: number): Promise<boolean> {

@@ -1,9 +1,9 @@
 /**
- * Skips the offers of a pool that the provider has refused, and delays its machines while they do not start: each that
- * was created costs a started hour. Changing the pool ends both, since pools are known by their version.
+ * Backoff for the orders of a pool. An offer, which is a size in a region, is skipped for a while after the provider
+ * has refused it. And the whole pool waits after a machine has failed to start, because each attempt costs a started
+ * hour.
  *
- * A provider may report a size as sold out only after accepting the order. The machine then fails, and the pool skips
- * that size in that region for five minutes.
+ * The key of a pool includes its version, so changing the pool resets both delays.
  */
 import { backoffMs } from '@hivemind/system'
 import type { Offer } from '../pool.ts'
@@ -17,7 +17,7 @@ interface Delay {
 
 const REFUSED_MS = 15_000
 const REFUSED_MS_MAX = 300_000
-/** After the first machine that did not start. */
+/** The delay after the first machine that did not start. It grows with each further failure. */
 const FAILED_MS = 300_000
 const FAILED_MS_MAX = 86_400_000
 
@@ -42,13 +42,13 @@ export class StartBackoff {
     return offer
   }
 
-  /** What has begun has led to no machine, so another one may be tried. */
+  /** The order that `begin` allowed has created no machine, so another one may be tried. */
   cancel (pool: string): void {
     const delay = this.#delays.get(pool)
     if (delay !== undefined) this.#delays.set(pool, { ...delay, until: 0 })
   }
 
-  /** Several orders that were sent together count once. */
+  /** The provider has refused an offer. Several orders that were sent together count as one refusal. */
   refused (pool: string, offer: Offer, now: number): void {
     this.cancel(pool)
     const before = this.#refusals.get(keyOf(pool, offer)) ?? NONE
@@ -58,7 +58,10 @@ export class StartBackoff {
     this.#refusals.set(keyOf(pool, offer), { until, failures, failedAt: now })
   }
 
-  /** It takes a while to learn that, so the offer is skipped for long enough to try all others. */
+  /**
+   * The provider accepted an order, and failed later. That takes time, so the offer is skipped long enough to try all
+   * others.
+   */
   refusedLate (pool: string, offer: Offer, now: number): void {
     this.cancel(pool)
     this.#refusals.set(keyOf(pool, offer), { until: now + REFUSED_MS_MAX, failures: 1, failedAt: now })

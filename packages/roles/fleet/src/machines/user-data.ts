@@ -20,13 +20,15 @@ const ruleOf = (port: string): string => `${port.replace('-', ':')}${port.includ
 const PACKAGE_NAME = /^[a-z0-9][a-z0-9+.-]*[a-z0-9+]$/
 /** RFC 1918, as the script tests it. */
 const PRIVATE = /^(10\.\d+|172\.(1[6-9]|2\d|3[01])|192\.168)\.\d+\.\d+$/
-/** A machine tries one after the other, and waits for each. */
+/** A machine tries the URLs for its boot report one after the other, and waits for each, so it gets only a few. */
 const REPORT_URLS_MAX = 3
 
-/** All that the provider `local` reads. It gets no text that is meant for a new machine. */
+/** The provider `local` reads only this line, so it never gets the script for a real machine. */
 const LOCAL_USER_DATA = 'hivemind join {{peers}} --token {{token}}'
 
-/** No value has a character with a meaning in a shell, YAML or JSON, whatever is in the state of the cluster. */
+/**
+ * Values come from the state of the cluster, so they must have no character with a meaning in a shell, YAML or JSON.
+ */
 const SAFE = /^[A-Za-z0-9 ._:[\]/@%+-]*$/
 
 /** Replace `{{name}}` where there is a value. Other braces belong to cloud-init. @throws when a value is not safe */
@@ -64,7 +66,7 @@ export async function userDataOf (
     ...sha256 === null ? {} : { package: urls.join(' '), sha256 }
   }
   if (!/\{\{(token|peers|privatepeer)\}\}/.test(template)) return fillIn(template, values)
-  // After that time, a machine whose node has not joined is deleted.
+  // The token expires with the boot time, after which a machine that has not joined is deleted anyway.
   const { token, peers } = await membership.createToken({ ttlMs: bootMsOf(settings), tags: { pool }, cause })
   const privatepeer = settings?.network
     ? peers.map(peer => parseHostPort(peer).host).find(host => PRIVATE.test(host))
@@ -72,7 +74,7 @@ export async function userDataOf (
   return fillIn(template, { ...values, token, peers: peers.join(' '), privatepeer: privatepeer ?? '' })
 }
 
-/** The words for what the roles of a new machine need. */
+/** The values of the placeholders for the ports and Debian packages that the roles of a new machine need. */
 async function needsOf (
   pool: string, settings: PoolRow | undefined, { membership, log }: FleetContext
 ): Promise<Readonly<Record<'ports' | 'rolepackages', string>>> {

@@ -17,7 +17,7 @@ export interface Change {
   readonly spare?: true | undefined
   /** The machine for which a refresh orders the new one. */
   readonly replaces?: string | undefined
-  /** The drained machines are never kept. */
+  /** The drained machines must be deleted, even if the pool needs to grow again meanwhile. */
   readonly retire?: true | undefined
   /** Why the refresh stops. */
   readonly failure?: string | undefined

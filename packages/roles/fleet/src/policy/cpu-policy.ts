@@ -2,7 +2,10 @@
 import type { Proposal } from './wait-policy.ts'
 
 export const CPU_PERCENT = 70
-/** A report covers half a minute, and clients need as long to find a new machine, which was busy with its start. */
+/**
+ * After a machine gets ready, the pool does not grow for this time. Reports cover half a minute, and clients need as
+ * long to find the new machine.
+ */
 const SETTLE_MS = 60_000
 /** A pool shrinks if the load of the other machines stays below this part of the limit. */
 const SPARE = 0.7

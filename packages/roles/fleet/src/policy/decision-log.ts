@@ -84,8 +84,8 @@ export function recordOf (
 }
 
 /**
- * What has led to a decision, for the write that records it: the settings of its pool, or the loss of a machine. One
- * that the load has led to has no cause, since it is a measurement.
+ * The reason and the cause with which a decision is written to the log. The cause is the entry that changed the pool's
+ * settings, or by which it lost a machine. A decision that follows the load has no cause.
  */
 export function causeOfDecision (
   pool: Pick<PoolRow, 'name' | 'changedIndex'>, inputs: Inputs, { change, reasons }: Decision,
@@ -122,7 +122,7 @@ export function growthIn (
   return waits.medianMs === null ? null : { machines: ready, perSecond: waits.perSecond, medianMs: waits.medianMs }
 }
 
-/** Between two records that change nothing, since a late report may come and go each second. */
+/** The least time between two records that change nothing. A late report may otherwise add a record each second. */
 const QUIET_MS = 60_000
 
 /** Remembers what was recorded last for each pool. A new holder records its first decision. */

@@ -7,10 +7,12 @@ import type { Decision } from './change.ts'
 
 type Limits = Pick<Pool, 'maximum' | 'price' | 'budget'> & { readonly affordable?: number | undefined }
 
-/** How many machines a pool has, with those that are lost, and without them. */
+/** The number of machines in a pool: `all` includes those whose node is lost, and `living` does not. */
 export interface Present { readonly all: number, readonly living: number }
 
-/** How many more machines the maximum allows. The place of a lost machine is given away once. */
+/**
+ * How many more machines the maximum allows. Lost machines may be replaced, but only up to twice the maximum in all.
+ */
 export const roomOf = (maximum: number, { all, living }: Present): number =>
   Math.max(0, Math.min(maximum - living, 2 * maximum - all))
 
@@ -54,6 +56,8 @@ interface Choice { readonly price: number, readonly sizes: readonly string[] }
 const NOTHING: Choice = { price: 0, sizes: [] }
 
 /**
+ * The cheapest machines with a total weight of `wanted`: an unbounded knapsack, solved by dynamic programming.
+ *
  * @param offers - the pool's own size first: it wins at the same price, as small machines follow a load more closely
  * @returns a size for each machine. They are never more, and never cost more, than `wanted` of the first size.
  */

@@ -49,7 +49,7 @@ export interface ScaledMachine extends Pick<MachineDefinition, 'spare' | 'genera
   readonly reachable?: boolean | undefined
   /** Whether the provider has refused to create it, so that it may never come. */
   readonly refused?: boolean | undefined
-  /** That of its pool. */
+  /** The `bootSeconds` of its pool. */
   readonly bootSeconds?: number | undefined
   /** What it costs a month; absent or 0 for the price of a new one. */
   readonly price?: number | undefined
@@ -66,7 +66,7 @@ export interface PoolState {
   readonly waits?: Waits | string | undefined
 }
 
-/** In the order in which a machine passes them. */
+/** The states before `ready`, in the order in which a machine passes through them. */
 const ARRIVING: ReadonlySet<MachineState> = new Set(['wanted', 'requested', 'booting', 'joined'])
 const WITH_NODE: ReadonlySet<MachineState> = new Set(['ready', 'draining'])
 
@@ -91,7 +91,7 @@ export function limitOf (
   if (budget === 0 || price === 0) return maximum
   const pricesOf = (some: readonly ScaledMachine[]): number[] => some.map(one => one.price || price)
   const staying = pricesOf(living.filter(isStaying)).sort((a, b) => a - b)
-  // Any of these may be kept, so the most expensive one must fit first.
+  // Any draining machine may be taken back into service, so the most expensive one must fit first.
   const draining = pricesOf(living.filter(canBeKept)).sort((a, b) => b - a)
   let left = budget
   let covered = 0
@@ -174,7 +174,10 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
   return proposal === null ? followConnections(policy, snapshot) : follow(policy, proposal, snapshot)
 }
 
-/** The limit is a number of machines of the pool's own size, so large ones may exceed a lowered budget within it. */
+/**
+ * A large machine to drain for the budget. `limitOf` assumes the pool's own size, so large machines can exceed a
+ * lowered budget although their number is allowed.
+ */
 function unpaidIn (
   { budget }: Policy, staying: readonly ScaledMachine[], loads: readonly Load[]
 ): ScaledMachine | undefined {
@@ -185,14 +188,17 @@ function unpaidIn (
 /** A pool within its limits, all of whose machines have reported. */
 interface PoolSnapshot {
   readonly present: Present
-  /** The least machines that it must have. */
+  /** The minimum of the pool, or the announced number of machines if that is higher. */
   readonly least: number
   /** Machines that carry load, and those that are being drained. */
   readonly loads: readonly Load[]
   readonly draining: readonly Load[]
   /** Machines that will be ready soon, by their weight. */
   readonly expected: number
-  /** Those of them that the provider has refused. They are no room, and are ordered again instead of further ones. */
+  /**
+   * The expected machines that the provider has refused. They add no capacity, but they are retried in place of new
+   * orders.
+   */
   readonly refused: number
   /** How many more machines may stay. */
   readonly room: number
@@ -245,8 +251,8 @@ function follow (
 }
 
 /**
- * Whether a machine has no node any more that the cluster reaches. People may still be connected, so it is kept, but it
- * carries nobody new, and another one may take its place.
+ * Whether the cluster has lost contact with a machine. Users may still be connected, so it is not deleted. But it gets
+ * no new users, and another machine may take its place.
  */
 export function isLost (machine: ScaledMachine, statistic: Statistic | undefined, now: number): boolean {
   const { state, reachable = true } = machine
@@ -262,7 +268,7 @@ function leastOf ({ minimum, announced }: Policy, staying: number): { readonly l
   return { least: machines, why: `${staying} machines, and ${machines} are announced for ${name}` }
 }
 
-/** One that was created, and is not ready after so long, may never be. */
+/** Whether a machine has exceeded its boot time, so that it may never become ready. */
 export const isOverdue = (machine: ScaledMachine, now: number): boolean =>
   machine.state !== 'wanted' && now - machine.since >= bootMsOf(machine)
 

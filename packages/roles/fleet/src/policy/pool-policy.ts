@@ -15,7 +15,7 @@ import { refreshStep, replacementIn } from './refresh.ts'
 import { growBy } from './growth.ts'
 
 export function decidePool (pool: PoolState): Decision {
-  // A machine that replaces another one is no room of its own, and may exceed the maximum.
+  // During a refresh, the successor of a machine adds no capacity, and may exceed the maximum. So it is not counted.
   const replacement = replacementIn(pool)
   const others = { ...pool, machines: pool.machines.filter(machine => machine !== replacement?.successor) }
   const forLoad = decideWithSpares(others)
@@ -47,7 +47,7 @@ function decideWithSpares (pool: PoolState): Decision {
   if ((policy.paused ?? '') !== '' || (workers.length === machines.length && !policy.spares)) return forWorkers()
   const usable = machines.filter(machine => isSpare(machine) && machine.state === 'ready' &&
     machine.reachable !== false && statistics.get(machine.name) !== 'silent')
-  // A spare is paid for already.
+  // A spare is paid for already, so the budget does not limit its promotion.
   const first = exchange(workers, usable) ??
     promotion(forWorkers({ affordable: Infinity, budget: 0, choices: undefined }), usable) ?? drainSurplus(pool, usable)
   if (first !== null) return first
@@ -56,8 +56,8 @@ function decideWithSpares (pool: PoolState): Decision {
 }
 
 /**
- * A machine that takes no clients changes places with a spare, without a wait for its reports. If its node was only
- * away for a moment, nothing has to be ordered.
+ * Swap unreachable and starting workers with spares, without waiting for reports. The worker becomes a spare itself, so
+ * nothing has to be ordered if its node was only away for a moment.
  */
 function exchange (workers: readonly ScaledMachine[], usable: readonly ScaledMachine[]): Decision | null {
   const lost = workers.filter(({ state, reachable }) => state === 'ready' && reachable === false)
@@ -79,7 +79,7 @@ function drainSurplus (pool: PoolState, usable: readonly ScaledMachine[]): Decis
   const spares = living.filter(isSpare).length
   const room = limitOf(pool.policy, living) - (living.filter(isStaying).length - spares)
   const allowed = Math.max(0, Math.min(pool.policy.spares ?? 0, room))
-  // One that was lost, and has returned, may still have its users.
+  // A spare that was a worker until it became unreachable may still have users, so the least used spare goes first.
   const activeOn = ({ name }: ScaledMachine): number => {
     const statistic = pool.statistics.get(name)
     return typeof statistic === 'object' ? statistic.active : Number.MAX_SAFE_INTEGER
@@ -90,7 +90,7 @@ function drainSurplus (pool: PoolState, usable: readonly ScaledMachine[]): Decis
   return { change: { ...NO_CHANGE, drain }, reasons: [`${spares} spares, and ${allowed} are allowed`] }
 }
 
-/** The policy has not counted the spares. @returns null if the limits allow its decision all the same */
+/** Apply the limits again, with the spares counted. @returns null if they allow the decision as it is */
 function withinLimits (decision: Decision, pool: PoolState): Decision | null {
   const { change: { create, keep }, reasons: [why = ''] } = decision
   const limited = growBy(pool.policy, presentIn(pool), create, keep, why)

@@ -19,7 +19,10 @@ export const isOutdated = (
 
 const isServing = ({ state, reachable }: ScaledMachine): boolean => state === 'ready' && reachable !== false
 
-/** The one that has begun. If the old machine is lost or drained meanwhile, the new one is like any other. */
+/**
+ * The replacement that is in progress, or null. If the old machine is lost or drained, its successor is an ordinary
+ * machine.
+ */
 export function replacementIn (pool: PoolState): Replacement | null {
   const { policy, machines } = pool
   if (!isRunning(policy.refresh)) return null
@@ -40,7 +43,7 @@ export function refreshStep (pool: PoolState, replacement: Replacement | null): 
   const { policy, machines } = pool
   if (!isRunning(policy.refresh)) return null
   const outdated = machines.filter(machine => isServing(machine) && isOutdated(machine, policy))
-  // Spares come first: a bad image shows there without a client.
+  // Spares are replaced first, because a bad image then fails without harming a client.
   const [old] = outdated.filter(({ holdsData }) => holdsData !== true)
     .sort((one, other) => Number(other.spare ?? false) - Number(one.spare ?? false) || one.since - other.since)
   if (old === undefined)

@@ -51,13 +51,13 @@ export interface Proposal {
   readonly surplus?: number
 }
 
-/** A median is one of the requests in so many seconds before. */
+/** The time that a balancer's report covers. */
 export const REPORTED_MS = 6_000
 /** A new machine has helped if the median is lower, or more requests are answered, by so much. */
 const HELPED = 0.05
 /** If a route becomes slow so long after the last growth, it was fast meanwhile, so the machines have helped. */
 const JUDGED_MS = 600_000
-/** Part of the machines that are added at once: fewer could not help enough. */
+/** A slow pool grows by this share of its machines, because the effect of fewer could not be measured. */
 const STEP = 0.25
 /** A pool shrinks if its load for each machine stays below this part of the one at which it was slow. */
 export const SPARE = 0.7
@@ -73,7 +73,7 @@ export const isSlow = ({ medianMs, baselineMs }: Pick<Waits, 'medianMs' | 'basel
 
 /** Machines, counted by their weight. */
 export interface Supply {
-  /** Those that carry requests, and those that soon will. */
+  /** `ready` machines carry requests, and `arriving` machines soon will. */
   readonly ready: number
   readonly arriving: number
   /** When the newest one became ready. */
@@ -116,7 +116,7 @@ export function hasHelped (
   return (medianMs ?? 0) <= growth.medianMs * (1 - HELPED) || perSecond >= growth.perSecond * (1 + HELPED)
 }
 
-/** One machine at a time, so that a capacity which is too high shows before many are gone. */
+/** Shrink by one machine at a time, so that an overestimated capacity shows before many machines are gone. */
 function shrink ({ growth, perSecond, demand, outage }: Waits, ready: number, why: string): Proposal {
   if (outage !== undefined) return { more: 0, why: `${why}; it keeps its machines, because ${outage}` }
   const each = growth === null ? Infinity : growth.perSecond / growth.machines
@@ -143,7 +143,7 @@ export const demand = z.object({
   origin: z.enum(['measured', 'calibrated']),
   /** Nodes outside the pool that serve as well; each counts as a machine. */
   outside: z.int().min(0),
-  /** Only one that has been better than none. */
+  /** Present only if the forecast has been more accurate than assuming a constant load. */
   forecast: z.object({ method: z.enum(METHODS), perSecond: amount, minutes: amount, error: amount, naiveError: amount })
     .optional()
 })
@@ -171,7 +171,7 @@ function needOf ({ capacity, origin, outside, forecast }: Demand, load: number, 
   }
 }
 
-/** With fewer machines, the pool grows. */
+/** The machines that the present demand needs. A pool with fewer grows. */
 const leastFor = (known: Demand): Need => needOf(known, known.perSecond, GROW_AT)
-/** With more, it shrinks. */
+/** The machines that the recent peak justifies. A pool with more shrinks. */
 const mostFor = (known: Demand): Need => needOf(known, known.peak, SHRINK_AT)

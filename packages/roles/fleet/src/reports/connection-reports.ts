@@ -14,7 +14,7 @@ interface Arrival { readonly report: Report, readonly at: number, readonly isFir
 
 /** Missed reports after which a node counts as silent. */
 const MISSED_MAX = 3
-/** After so long without an update, this node does not know who was silent meanwhile. */
+/** If this node was itself paused for so long, it cannot know who was silent, and counts the silence from zero. */
 const PAUSE_MS = 60_000
 
 export class ReportLog {
@@ -71,7 +71,10 @@ export class ReportLog {
 
 type Seen = Pick<FleetView, 'pools' | 'poolNames' | 'machines' | 'nodes' | 'balancers' | 'reports'>
 
-/** Makes up reports for the machines of pools that do not scale by connections. Their roles need not report any, so a reachable node counts as a node without connections. */
+/**
+ * Makes up reports for the machines of pools that do not scale by connections. Their roles need not report any, so a
+ * reachable node counts as a node without connections.
+ */
 export class Presence {
   /** Names of such pools, also of removed ones while they have machines. */
   #pools: ReadonlySet<string> = new Set()
@@ -84,7 +87,7 @@ export class Presence {
     ])
     const names = new Set(machines.filter(({ pool }) => this.#pools.has(pool)).map(({ name }) => name))
     const added = nodes.filter(({ name }) => names.has(name)).flatMap(({ name: node, reachable, hasConnections }) => {
-      // It ages from the moment at which the node is lost.
+      // The version stops changing when the node is lost, so the report ages from then on.
       const made = { node, version: reachable ? String(now) : 'unreachable', active: 0, capacity: 0 }
       const report = reports.find(report => report.node === node) ?? (hasConnections ? null : made)
       const cpuPercent = balancers.find(balancer => balancer.node === node)?.cpuPercent
@@ -95,6 +98,7 @@ export class Presence {
 }
 
 /**
+ * The free connections on nodes outside all pools, such as voters, which take clients when the machines are full.
  * Reports do not say whose clients a node takes, so its room only counts while one pool follows connections.
  *
  * @returns null while a report is late

@@ -1,6 +1,6 @@
 /**
- * Tells an outage from a low demand. Both mean few answers, but after an outage the whole load returns at once, sooner
- * than machines can start. Pure.
+ * Tells an outage from low demand, so that a pool does not shrink during an outage. Both mean few answers, but after an
+ * outage the whole load returns at once, sooner than machines can start. Pure.
  */
 import { MINUTE_MS } from '../demand/load-history.ts'
 
@@ -19,7 +19,7 @@ const PER_SECOND_MIN = 1
 const STEADY_MS = 30 * MINUTE_MS
 const CEASED_PART = 0.02
 const RECENT_MS = 5 * MINUTE_MS
-/** Requests that do not arrive may be gone for good, so machines are not kept for them for longer. */
+/** Missing traffic may be gone for good, so it counts as an outage for at most this time. */
 const ABSENT_MS_MAX = 180 * MINUTE_MS
 
 export class OutageWatch {
@@ -37,7 +37,7 @@ export class OutageWatch {
     if (matters(failed)) this.#last = { sign: 'many requests have failed', at: now }
   }
 
-  /** What points to an outage within the idle time of the pool, in which clients come back; undefined for nothing. */
+  /** The latest sign of an outage, or undefined. It counts for the pool's idle time, in which clients may come back. */
   sign ({ idleSeconds }: { readonly idleSeconds: number }, now: number): string | undefined {
     return this.#last !== null && now - this.#last.at <= Math.max(1, idleSeconds) * 1_000 ? this.#last.sign : undefined
   }

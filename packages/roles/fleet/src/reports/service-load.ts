@@ -12,7 +12,7 @@ export interface ServiceLoad {
   readonly routes: readonly RouteReport[]
   /** Requests a second that other clusters answer. */
   readonly sentAway: number
-  /** Those that get requests, or finish them. */
+  /** The nodes that get requests for the service, or are finishing them. */
   readonly nodes: readonly string[]
 }
 
@@ -45,7 +45,7 @@ export function trafficOf (service: string, balancers: readonly Balancer[]): Tra
   return { answered: total('perSecond', true), failed: total('failed', true), unseen: total('perSecond', false) }
 }
 
-/** What a machine takes to start, until one has. */
+/** The assumed start time of a machine, until one has been measured. */
 export const START_MS = 120_000
 
 /** How long the machines of a pool usually took from their order until they were ready; null if none says. */
@@ -66,7 +66,10 @@ export function serviceProblem (
   return isServed ? null : `no balancer sends requests to its service ${service}: hivemind route list`
 }
 
-/** What all balancers say about one route. A baseline that one of them measured under load is too high. */
+/**
+ * Merge the reports of all balancers on a route. The lowest baseline counts, as the others may have been measured under
+ * load.
+ */
 function combine (reports: readonly RouteReport[]): RouteReport {
   const baselines = reports.flatMap(({ baselineMs }) => baselineMs ?? [])
   const requests = sum(reports.map(({ requests }) => requests))
@@ -76,7 +79,7 @@ function combine (reports: readonly RouteReport[]): RouteReport {
   }
 }
 
-/** The median of which at least half of the requests have no higher one. */
+/** The median of the balancers' medians, weighted by their numbers of requests. */
 function weightedMedian (reports: readonly RouteReport[]): number | null {
   const known = reports.flatMap(({ medianMs, requests }) => medianMs === null ? [] : [{ medianMs, requests }])
     .sort((one, other) => one.medianMs - other.medianMs)

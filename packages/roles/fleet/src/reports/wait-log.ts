@@ -1,4 +1,7 @@
-/** Remembers what a decision on response times needs besides the newest reports: since when a route has been slow. */
+/**
+ * Follows the balancers' reports on response times, and gives the policy its `Waits`. For each pool it remembers since
+ * when the service has been slow, at which load the pool last grew, and any signs of an outage.
+ */
 
 import { isLeaving } from '@hivemind/contracts'
 import type { LoadLog } from '../demand/load-log.ts'
@@ -70,9 +73,8 @@ export class WaitLog {
   }
 
   /**
-   * The reports of all nodes, with the open requests of machines behind a service, as all balancers count them. These
-   * machines need no report of their own, and their capacity is not known. One that was ready, and gets no requests any
-   * more, has no report.
+   * The connection reports of all nodes. A machine behind a service need not report itself: its connections are the
+   * open requests that the balancers count. A ready machine that no balancer lists gets no report.
    */
   addRequests (view: FleetView, now: number): readonly Report[] {
     const { balancers, pools, machines, reports } = view
@@ -114,7 +116,10 @@ export class WaitLog {
   }
 }
 
-/** Whether its pool was removed. The balancers cannot speak for a machine that owes a report of its own connections. */
+/**
+ * Whether the pool of a machine was removed, and its drain can be judged by the balancers' counts. That is not enough
+ * while the machine owes a report of its own connections.
+ */
 const isLeftOver = ({ name, pool }: MachineRow, { poolNames, nodes, reports }: FleetView): boolean =>
   !poolNames.includes(pool) && (reports.some(({ node }) => node === name) ||
     nodes.some(node => node.name === name && node.reachable && !node.hasConnections))

@@ -1,4 +1,7 @@
-/** The secret that clusters share, and the mark that is signed with it, as in `lua/marks.lua`. */
+/**
+ * Authenticates requests between clusters. Such a request carries a mark: a header that names the real client, signed
+ * with a secret that the clusters share. `lua/marks.lua` writes and checks the same format.
+ */
 import { createHmac } from 'node:crypto'
 import type { ProxyContext } from '../view.ts'
 
@@ -8,7 +11,11 @@ export const CLUSTERS_SECRET = 'nginx.clusters'
 const KEY = /^[!-~]{32,256}$/
 const KEYS_MAX = 4
 
-/** @returns its lines: the first one signs, and all are accepted @throws with what is wrong, never with a key */
+/**
+ * Read the keys, one from each line of the secret. The first key signs and all are accepted, so they can be rotated.
+ *
+ * @throws when the secret is malformed; the message never contains a key
+ */
 export async function readKeys ({ secret }: Pick<ProxyContext, 'secret'>): Promise<readonly string[]> {
   const keys = (await secret(CLUSTERS_SECRET)).split('\n').map(line => line.trim()).filter(line => line !== '')
   if (keys.length > 0 && keys.length <= KEYS_MAX && keys.every(key => KEY.test(key))) return keys
@@ -25,7 +32,7 @@ export interface MarkedRequest {
   readonly path: string
 }
 
-/** Pure. */
+/** The value of the header: an HMAC of the request, followed by the signed fields. Pure. */
 export function markOf (
   key: string,
   { kind, scheme, client, method, host, path }: MarkedRequest,

@@ -16,7 +16,7 @@ interface Exchanging {
 export const substitutesOf = ({ exchange }: Pick<Exchanging, 'exchange'>): string =>
   exchange?.clusters.filter(takesRequests).map(({ url }) => url).join(', ') ?? ''
 
-/** @param secret - why it cannot be read; empty if it can */
+/** @param secret - why the shared secret cannot be read; empty if it can */
 export const clusterProblems = (routes: readonly Exchanging[], secret: string): readonly Problem[] => [
   ...secret === '' ? [] : [{
     type: 'clusters-secret', object: `secret/${CLUSTERS_SECRET}`, severity: 'warning', cause: secret,

@@ -1,4 +1,7 @@
-/** Watches the other clusters that routes name, and gives nginx the secret and those that take requests. */
+/**
+ * Probes the other clusters that routes name. It then sends nginx the shared keys, and the balancers of those clusters
+ * that can take requests.
+ */
 import { askNginx } from '../control/client.ts'
 import type { Route } from '../routes/route.ts'
 import { poolOf } from '../routes/target.ts'
@@ -9,26 +12,26 @@ import { type ClusterState, clusterState, PROBES_KEPT, peerOf, usablePeers } fro
 import { type Probe, Prober } from './prober.ts'
 import { type Cluster, clustersOf, exchanges } from '../routes/clusters.ts'
 
-/** A voter may be reachable again. */
+/** Reading a secret needs a voter, so a failed read is repeated after this time. */
 const RETRY_MS = 10_000
-/** Somebody has taken the secret away, and it must not stay. */
+/** These errors mean that the secret was removed or denied on purpose, so nginx must forget the keys. */
 const WITHDRAWN = ['HIVE_SECRET_UNKNOWN', 'HIVE_SECRET_DENIED']
 
-/** What a route has to do with other clusters. */
+/** The state of the other clusters of one route. */
 export interface Exchange {
   readonly clusters: readonly ClusterState[]
-  /** Whether it has sent requests there in the last seconds. */
+  /** Whether the route has sent requests to another cluster in the last seconds. */
   readonly isSending: boolean
 }
 
 export class OtherClusters {
   readonly #prober: Prober
-  /** Null while this process has not read them: nginx goes on with what it has. */
+  /** Null until this process has read the secret. Meanwhile nginx keeps the keys that it has. */
   #keys: readonly string[] | null = null
-  /** By route, cluster and address. */
+  /** The latest probes, by route, cluster and address. */
   #probes: ReadonlyMap<string, readonly Probe[]> = new Map()
   #exchanges: ReadonlyMap<string, Exchange> = new Map()
-  /** Whether nginx is known to have no keys, so that there is nothing to do without routes. */
+  /** Whether nginx is known to have no keys. If no route needs any, `check` then has nothing to do. */
   #isClear = false
   /** Why the secret cannot be read; empty if it can. */
   problem = ''
@@ -39,7 +42,7 @@ export class OtherClusters {
   get exchanges (): ReadonlyMap<string, Exchange> { return this.#exchanges }
   exchangeOf ({ name }: Pick<Route, 'name'>): Exchange | undefined { return this.#exchanges.get(name) }
 
-  /** A secret that cannot be read now stays as it was. */
+  /** Read the keys. After a temporary failure, the previous keys stay in use. */
   async readSecret (routes: readonly Route[], context: Pick<ProxyContext, 'secret' | 'again'>): Promise<void> {
     try {
       this.#keys = routes.some(exchanges) ? await readKeys(context) : []

@@ -1,27 +1,31 @@
-/** What the probes of the balancers of another cluster, the peers, mean for a route. Pure. */
+/**
+ * A peer is a balancer of another cluster. This file derives from its latest probes whether it can take the requests of
+ * a route. Pure.
+ */
 import type { Instance } from '../routes/instance.ts'
 import type { Probe } from './prober.ts'
 import type { Cluster } from '../routes/clusters.ts'
 
-/** The latest probes that count. */
+/** The number of recent probes by which a peer is judged. */
 export const PROBES_KEPT = 5
 
-/** From the best to the worst. */
+/** The states of a peer, from the best to the worst. */
 const STATES = ['ready', 'overloaded', 'silent', 'this cluster', 'no instance', 'unknown', 'unusable'] as const
 
 export interface Peer extends Instance {
   readonly state: typeof STATES[number]
-  /** There and back, and what a request takes there. */
+  /** `wayMs` is the round-trip time to the peer, and `ms` the response time of the route in its cluster. */
   readonly wayMs: number
   readonly ms: number
   readonly failure: string
 }
 
 /**
- * One that has just stopped answering is `silent`: in an outage here it is still better than none.
+ * Judge a peer by its probes. A peer that has only just stopped answering is `silent`, and may still be used, because
+ * during an outage of this cluster it is better than no peer.
  *
- * @param probes - the latest last
- * @param own - the id of this cluster, so that all clusters can have the same list
+ * @param probes - the oldest first
+ * @param own - the ID of this cluster, which may be in the list, so that all clusters can have the same route
  */
 export function peerOf (instance: Instance, probes: readonly Probe[], own: string): Peer {
   const [last, said] = [probes.at(-1), probes.findLast(one => !('failure' in one && one.isSilent))]
@@ -38,15 +42,15 @@ export function peerOf (instance: Instance, probes: readonly Probe[], own: strin
 export const takesRequests = ({ state }: Pick<Peer, 'state'>): boolean =>
   STATES.indexOf(state) <= STATES.indexOf('silent')
 
-/** As `lua/clusters.lua` takes them. */
+/** The peers that take requests, in the format of `lua/clusters.lua`. */
 export const usablePeers = ({ id: cluster }: Cluster, peers: readonly Peer[]): readonly object[] =>
   peers.filter(takesRequests).map(({ id, address, port, wayMs, ms, state }) =>
     ({ id, cluster, address, port, wayMs, ms, isBusy: state !== 'ready' }))
 
-/** Another cluster as people see it. */
+/** Another cluster, as `route show` prints it. */
 export interface ClusterState extends Pick<Peer, 'state' | 'wayMs' | 'ms' | 'failure'> { readonly url: string }
 
-/** That of its best peer. */
+/** A cluster has the state of its best peer. */
 export function clusterState ({ url, host }: Cluster, peers: readonly Peer[]): ClusterState {
   const [best] = peers.toSorted((one, other) => STATES.indexOf(one.state) - STATES.indexOf(other.state))
   if (best === undefined) return { url, state: 'unusable', wayMs: 0, ms: 0, failure: `no address is known for ${host}` }

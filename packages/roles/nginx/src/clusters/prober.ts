@@ -1,4 +1,7 @@
-/** Asks a balancer of another cluster what a request of a route would meet there. Its nginx answers by itself. */
+/**
+ * Probes a balancer of another cluster: asks whether it has instances for a route, and how fast they answer. The nginx
+ * there answers the probe itself, so no application sees it.
+ */
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
 import type { Route } from '../routes/route.ts'
@@ -12,12 +15,12 @@ const ANSWER_MAX = 1_024
 /** An address for documentation (RFC 5737), since a probe has no client. */
 const CLIENT = '192.0.2.1'
 
-/** As `lua/visitors.lua` writes it. */
+/** The answer to a probe, as `lua/visitors.lua` writes it. */
 const report = z.object({ cluster: z.string(), instances: z.int(), ms: z.number().min(0), isOverloaded: z.boolean() })
 
 export type Probe =
   | z.output<typeof report> & { readonly wayMs: number }
-  /** `isSilent` if nothing came, which may pass. */
+  /** `isSilent` means that no answer came. Unlike a refusal, that may be temporary. */
   | { readonly failure: string, readonly isSilent: boolean }
 
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
@@ -32,7 +35,7 @@ export class Prober {
   /** @param authorities - the file with the certificates that nginx trusts */
   constructor (authorities?: string) { this.#pool = new ConnectionPool({ authorities }) }
 
-  /** Never rejects. */
+  /** Send one probe. A failure is part of the result, so this never rejects. */
   async probe (route: Pick<Route, 'host' | 'path'>, cluster: Cluster, peer: Endpoint, key: string): Promise<Probe> {
     if (!cluster.secure && !isPrivate(peer.host))
       return { failure: `its address ${peer.host} is not private, so it needs https://`, isSilent: false }

@@ -25,7 +25,7 @@ const historyInput = z.strictObject({
   lastSeconds: z.int().min(1).max(3_600).optional().describe('In place of lastHours, with slots of ten seconds.')
 })
 
-/** The slots of a route, or without a route the sums of all routes. */
+/** The time slots of one route, or, if the input names no route, one sum for each route. */
 async function readHistory (
   { route, lastHours, lastSeconds }: z.output<typeof historyInput>, proxy: WebProxy, context: ProxyContext
 ): Promise<readonly RouteHistoryRow[]> {

@@ -23,9 +23,9 @@ import type { TapQueue } from '../taps/tap-queue.ts'
 
 type Context = AskContext<Config, View>
 
-/** Until the end of an answer. */
+/** How long a replayed request may take, up to the end of its answer. */
 const REPLAY_TIMEOUT_MS = 60_000
-/** The smallest that a route can have. */
+/** The smallest capacity that the schema of a route accepts. */
 const CAPACITY_MIN = 0.01
 
 const NOT_MEASURED: Measured = { baselineMs: null, carried: null, limit: null, steps: [] }
@@ -33,7 +33,7 @@ const NOT_MEASURED: Measured = { baselineMs: null, carried: null, limit: null, s
 export function loadTestAsks (proxy: WebProxy, reservations: Reservations): RouteAsks {
   let replay: Replay | null = null
   let isBusy = false
-  /** Two at a time would measure each other. */
+  /** Run one load test at a time, because two would distort each other's measurements. */
   async function * alone<Value> ({ self }: Context, run: () => AsyncIterable<Value>): AsyncGenerator<Value> {
     if (isBusy) throw new Error(`${self.name} is sending another load test; wait for it, or choose a node with --on`)
     isBusy = true
@@ -58,7 +58,7 @@ export function loadTestAsks (proxy: WebProxy, reservations: Reservations): Rout
   }
 }
 
-/** @throws when this node does not serve it, or it takes no load test */
+/** @throws when this node does not serve the route, or the route cannot be load-tested */
 async function servedRoute (text: string, proxy: WebProxy, context: ProxyContext): Promise<Route> {
   const { id, name } = await findRow(text, context)
   const route = context.view.routes.find(one => one.id === id)

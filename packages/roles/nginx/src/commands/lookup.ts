@@ -1,4 +1,4 @@
-/** Finds a route as people name it. */
+/** What the commands share: their types, and finding a route by its name, or by its host and path. */
 import { matchText, parseMatch, ROUTE } from '@hivemind/contracts'
 import { type Ask, type Context, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -10,14 +10,17 @@ export type RouteAsks = Readonly<Record<string, Ask<Config, View>>>
 
 export const routeOption = z.string().min(1).max(1_024).describe('Name of the route, or its host and path.')
 
-/** Read what a person has typed. A SyntaxError would count as a mistake in the code of the role. */
+/**
+ * Run a parser on the user's input. Its SyntaxError would be reported as a bug of the role, so it becomes a plain
+ * Error.
+ */
 export function readInput<Value> (read: () => Value): Value {
   try {
     return read()
   } catch (error) { throw new Error((error as Error).message) }
 }
 
-/** @throws when there is none */
+/** @throws when there is no such route */
 export async function findRow (
   text: string, { resources, view }: Pick<Context<unknown, View>, 'resources' | 'view'>
 ): Promise<ResourceRow> {

@@ -1,4 +1,4 @@
-/** `hivemind route purge`: what is in the caches of all balancers is not used any more. */
+/** `hivemind route purge`: invalidates a path, and everything below it, in the caches of all balancers. */
 
 import { parseMatch, type Purge } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'

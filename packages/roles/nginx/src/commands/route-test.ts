@@ -14,14 +14,18 @@ const SIDES = { slow: 'the instances for slow paths', others: 'the instances tha
 /** Which instance nginx would choose now, and what each one costs. */
 interface Choice {
   readonly chosen: string | null
-  /** Among which instances, if slow paths are kept apart. */
+  /** If slow paths have instances of their own: the side from which the instance was chosen. */
   readonly side?: keyof typeof SIDES
   readonly instances: ReadonlyArray<{
     readonly id: string, readonly node: string, readonly cost: number, readonly ejected?: true, readonly group?: string
   }>
 }
 
-/** Only nginx knows which instance has the fewest connections. @param host - such as `tcp:5432` */
+/**
+ * Explain a TCP or UDP route. Only nginx knows which instance has the fewest connections, so this gives the rule.
+ *
+ * @param host - such as `tcp:5432`
+ */
 export function explainConnection (host: string, { view, self: { name: node } }: ProxyContext, tcp: TcpRoutes) {
   const route = view.routes.filter(isStream).find(one => one.host === host)
   if (route === undefined) return { node, route: null, reason: `no route matches ${host.slice(0, 80)}`, instance: null }

@@ -29,7 +29,9 @@ import { TURNED_OFF } from '../routes/defaults.ts'
 
 const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api; tcp:PORT; udp:PORT.')
 
-/** Options of a route: each can be left out. A flag could not be turned off again. */
+/**
+ * The options of `route add` and `route change`. Switches take on or off, because a flag could not be turned off again.
+ */
 const options = z.strictObject({
   ...settings.omit({ to: true }).partial().shape,
   streaming: z.enum(['on', 'off']).optional().describe(settings.shape.streaming.description ?? ''),
@@ -60,7 +62,7 @@ function fieldsFrom ({ streaming, spread, weights, directives, ...rest }: z.outp
 const withoutTurnedOff = (definition: Definition): Definition =>
   Object.fromEntries(Object.entries(definition).filter(([name, value]) => !isDeepStrictEqual(value, TURNED_OFF[name])))
 
-/** A definition after a command. It notes the targets that an admin has named. */
+/** The definition of a route with the fields of a command. Targets that an admin names are added to `adminTargets`. */
 function revised (before: Definition, fields: Definition, { caller, view }: RouteContext): Definition {
   const definition = withoutTurnedOff({ ...before, ...fields })
   const route = readRoute({ id: '', name: '', definition })
@@ -78,7 +80,7 @@ async function checkRoute (
   const route = readRoute(row)
   if (typeof route === 'string') throw new Error(route)
   const { config, view, caller } = context
-  // Whether its port is free differs between nodes.
+  // Whether the port of a TCP route is free differs between nodes, so that is not checked here.
   const problem = formatProblem(route, view) ?? pathProblem(route, config) ?? permissionProblem(route, config) ??
     (isStream(route) ? ownPortProblem(route, config) : await proxy.testRoute(route, context))
   if (problem !== null) throw new Error(problem)
@@ -93,7 +95,7 @@ const LISTS = {
   responseHeaders: 'response header'
 }
 
-/** What a list of a route had before a change, and has no more, as sentences. */
+/** An option replaces a whole list. This gives the user one note for each entry that is lost by that. */
 function removedBy (fields: ResourceRow['definition'], before: ResourceRow['definition']): readonly string[] {
   const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : []
   return Object.entries(LISTS).flatMap(([name, noun]) => listOf(before[name])
@@ -204,7 +206,7 @@ function reads (proxy: WebProxy): RouteAsks {
 
 const EXAMPLE = 'shop.example.com/api'
 const row = ['name', 'match', 'to', 'problem']
-/** `--timeout` is an option of every command. */
+/** Options whose names differ from their fields. `--timeout` cannot be used, because every command has it. */
 const SPELLING = {
   timeoutSeconds: { name: 'response-timeout' }, bodyMiB: { name: 'max-body' }, directives: { join: ';' },
   requestHeaders: { name: 'request-header', split: false }, responseHeaders: { name: 'response-header', split: false }

@@ -25,7 +25,11 @@ function summaryOf ({ name, definition, report }: SelectedShadow): ShadowSummary
   return { name, route, to: to.join(', '), isolated, until, state, verdict, reason, compared, differing }
 }
 
-/** Of several shadows of a route, the one that ends last. @throws when there is none */
+/**
+ * Find a shadow by its name or its route. If the route has several, this is the one that ends last.
+ *
+ * @throws when there is none
+ */
 async function findShadow (text: string, context: ProxyContext): Promise<SelectedShadow> {
   const { shadows } = context.view
   const named = shadows.find(({ name }) => name === text)
@@ -37,7 +41,7 @@ async function findShadow (text: string, context: ProxyContext): Promise<Selecte
   return found
 }
 
-/** The same for the same servers, also if an admin has chosen them. */
+/** A key that is equal for targets with the same instances, whether or not an admin has chosen them. */
 const placeOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
   targetPool({ targets: targets.map(target => ({ ...target, isExempt: false })) })
 
@@ -108,7 +112,8 @@ export const shadowAsks = (shadows: Shadows): RouteAsks => ({
     const shadow = await findShadow(text, context)
     return { ...summaryOf(shadow), ...shadow.report }
   }, { reads: true }),
-  // They have data of users. An operator could as well route the requests to a server of their own.
+  // Examples contain data of users. Operators may see it, because they could route the requests to their own server
+  // anyway.
   'shadow-examples': defineAsk(z.strictObject({ shadow: shadowOption }), async ({ shadow: text }, context) =>
     shadows.examplesOf((await findShadow(text, context)).id),
   { needs: 'operator', local: true, audit: ({ shadow }) => shadow })

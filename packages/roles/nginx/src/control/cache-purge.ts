@@ -13,10 +13,12 @@ import * as z from 'zod'
 import type { Config } from '../config.ts'
 import type { ProxyContext, View } from '../view.ts'
 
-/** Whether a path is below another one, or equal. */
+/** Whether `other` is equal to `path`, or below it. */
 const covers = (path: string, other: string): boolean => new RegExp(purgePattern(path)).test(other)
 
-/** Add a purge. What it covers is dropped; if there are too many, the whole route is purged. */
+/**
+ * Add a purge, and drop the earlier ones that it covers. If the list gets too long, the whole route is purged instead.
+ */
 export function addPurge (purges: readonly Purge[], path: string): Purge[] {
   const number = Math.max(0, ...purges.map(purge => purge.number)) + 1
   const others = purges.filter(purge => !covers(path, purge.path))
@@ -36,7 +38,7 @@ export const purgePatterns = (
 ): PurgePatterns => Object.fromEntries(routes.filter(({ purges }) => purges.length > 0).map(({ id, purges }) =>
   [id, purges.map(({ path, number }) => ({ pattern: purgePattern(path), number }))]))
 
-/** Whether any request can have both of two paths, as far as they go. */
+/** Whether some request lies below both paths. A `*` matches any segment. */
 export function overlap (one: string, other: string): boolean {
   const [ones, others] = [one, other].map(path => path.split('/').filter(segment => segment !== ''))
   return (ones ?? []).every((segment, at) => {

@@ -1,4 +1,7 @@
-/** Makes nginx load routes: tests the configuration, and keeps the last one that worked. */
+/**
+ * Makes nginx load changed routes: renders the configuration, tests it, and reloads nginx. If that fails, the last
+ * working configuration stays. A configuration is identified by its generation, a digest of its text.
+ */
 import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessControl } from '@hivemind/role'
@@ -13,18 +16,18 @@ import { askGeneration, askNginx } from './client.ts'
 import { FILES } from '../files.ts'
 import { endOldWorkers } from '../nginx/workers.ts'
 
-/** At least so long between two reloads: each one ends the idle connections of clients. */
+/** Each reload closes the idle connections of clients, so reloads are at least this far apart. */
 const RELOAD_MS = 1_000
 /** Time in which nginx must load a configuration that it has tested. */
 const LOADED_MS = 60_000
-/** Time in which a busy client gets another answer. */
+/** A reload is announced this long before, so that a busy client gets one more answer that closes its connection. */
 const ANNOUNCED_MS = 250
 const POLL_MS = 20
 
 export class ConfigLoader {
   readonly #refused = new RefusedRoutes()
   #nextReloadMs = 0
-  /** What nginx has loaded last; rendering thousands of routes takes longer than to compare them. */
+  /** What nginx has loaded last. Comparing with it is much faster than rendering thousands of routes again. */
   #last: { readonly routes: readonly Route[], readonly settings: string, readonly generation: string } | null = null
 
   /** Why nginx refuses a route; null when it does not. */
@@ -85,7 +88,7 @@ export class ConfigLoader {
   }
 
   async #replace ({ text, generation }: ConfigText, program: ProcessControl, signal: AbortSignal): Promise<void> {
-    // One that does not run may be unable to start with the file that it has, as when a port in it is taken.
+    // The old file is restored only for an nginx that runs. Otherwise that file may be the reason why it cannot start.
     const before =
       existsSync(FILES.config) && (await askGeneration()) !== null ? readFileSync(FILES.config, 'utf8') : null
     replaceFileSync(FILES.config, text)

@@ -1,4 +1,7 @@
-/** Sends instances to nginx, which needs no reload for them. */
+/**
+ * Sends the instances of all pools to the shared memory of nginx, so that they change without a reload. They are also
+ * saved in a file, which nginx reads when it starts.
+ */
 
 import { readFileSync } from 'node:fs'
 import { replaceFileSync } from '@hivemind/system'
@@ -9,12 +12,14 @@ import type { Instance, Pools } from '../routes/instance.ts'
 import { askNginx } from './client.ts'
 import { FILES } from '../files.ts'
 
-/** Orders the processes of the role: milliseconds since the machine has started. */
+/**
+ * When this process started, in milliseconds since boot. With it, nginx can ignore a late update of an earlier process.
+ */
 const WRITER = Math.round(Number(process.hrtime.bigint() / 1_000_000n))
 
 /**
- * Unknown is not zero: after a restart, the services of other nodes arrive one by one. Until then, their instances stay
- * as they were. Pure.
+ * After a restart of this agent, the services of other nodes arrive one by one. A node that has not reported yet has
+ * not lost its instances, so they are kept from before. Pure.
  */
 export function keepUnknown (pools: Pools, before: Pools, unknownNodes: readonly string[]): Pools {
   if (unknownNodes.length === 0) return pools
@@ -23,12 +28,12 @@ export function keepUnknown (pools: Pools, before: Pools, unknownNodes: readonly
     [name, [...instances, ...(before[name] ?? []).filter(isUnknown)]]))
 }
 
-/** Workers of the configuration before may accept requests for a moment. */
+/** After a reload, the old workers may still accept requests, so their pools are kept for this time. */
 const UNUSED_MS = 10_000
 
 /** Pools that no route names any more: nginx needs them until a moment after it has loaded the changed routes. Pure. */
 export class UnusedPools {
-  /** When they are not needed any more, by their names. */
+  /** When each unused pool may be dropped, by its name. */
   readonly #endMs = new Map<string, number>()
 
   /** @returns the pools, and those from before that are still needed */
@@ -39,7 +44,7 @@ export class UnusedPools {
     return { ...Object.fromEntries(unused), ...pools }
   }
 
-  /** nginx has loaded a configuration that names none but `used`. */
+  /** Call it when nginx has loaded a configuration with the pools `used`. All other pools then begin to expire. */
   loaded (used: Pools, before: Pools, nowMs: number): void {
     for (const name of Object.keys(before))
       if (!(name in used) && !this.#endMs.has(name)) this.#endMs.set(name, nowMs + UNUSED_MS)
@@ -73,13 +78,13 @@ export class InstanceSender {
   /** Whether nginx has confirmed the latest instances. */
   get isConfirmed (): boolean { return this.#sent !== '' }
 
-  /** What nginx has, or gets when it starts. */
+  /** The instances that nginx has, or will read when it starts. */
   get sent (): Pools { return this.#saved }
 
   /** nginx has loaded a configuration with these pools. */
   loaded (pools: Pools): void { this.#unused.loaded(pools, this.#saved, performance.now()) }
 
-  /** After a restart of nginx, which has read the file. */
+  /** Make the next `send` repeat everything. That is needed after a restart of nginx. */
   forget (): void { this.#sent = '' }
 
   async #send (pools: Pools, purges: PurgePatterns, held: readonly string[]): Promise<void> {

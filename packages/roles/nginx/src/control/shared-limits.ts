@@ -1,4 +1,7 @@
-/** Tells the other balancers what this one has admitted, so that a rate limit applies to all of them together. */
+/**
+ * Makes a rate limit apply to all balancers together. Each balancer broadcasts how much it has admitted from each
+ * client, and the others count that against the same client.
+ */
 
 import { parseRate } from '@hivemind/contracts'
 import type { Context, Self } from '@hivemind/role'
@@ -13,21 +16,21 @@ export const ADMITTED = 'route-admitted'
 /** As in `rate_limit.lua`: the clients of a report, and for how long requests wait to be reported. */
 const CLIENTS_MAX = 400
 const REPORTED_WITHIN_SECONDS = 2
-/** A node that has reported too much is named for so long. */
+/** How long a node stays in the problem `false-report` after an impossible report. */
 const NAMED_MS = 300_000
 
 /** Seconds of the limit that each client has used, by a digest of the client. */
 const report = z.record(z.string().regex(/^[0-9a-f]{16}$/), z.number().min(0))
 type Report = z.output<typeof report>
 
-/** A report that is lost, or refused as one too many, lets the others admit so much more once. */
+/** Broadcast the requests since the last report. A lost report is not repeated; the others then admit a little more. */
 export async function reportAdmitted ({ view, broadcast }: Context<unknown, View>): Promise<void> {
   if (!view.routes.some(({ rate }) => rate !== '')) return
   const { text } = await askNginx('GET', '/admitted')
   if (text !== '{}') await broadcast(ADMITTED, JSON.parse(text)).catch(() => {})
 }
 
-/** Seconds in which the slowest bucket of the routes becomes full; 0 if none has a limit. Pure. */
+/** The seconds in which the slowest token bucket of any route refills; 0 if no route has a rate limit. Pure. */
 export const longestBucket = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'>>): number =>
   routes.filter(({ rate }) => rate !== '').reduce((longest, { rate, burst }) => {
     const { count, seconds } = parseRate(rate)
@@ -35,14 +38,15 @@ export const longestBucket = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'
   }, 0)
 
 /**
- * Whether a balancer can have admitted so much. Its workers may each admit a last request, so it gets twice that. Pure.
+ * Whether an honest balancer could have sent a report. A forged one could lock clients out. Each worker may admit one
+ * last request beyond the limit, so twice the limit is accepted. Pure.
  */
 export function isPossible (admitted: Report, bucketSeconds: number): boolean {
   const used = Object.values(admitted)
   return used.length <= CLIENTS_MAX && used.every(seconds => seconds <= 2 * (bucketSeconds + REPORTED_WITHIN_SECONDS))
 }
 
-/** Takes the reports of other balancers, as far as they can be true. */
+/** Passes the reports of other balancers to nginx, unless they are impossible. */
 export class AdmittedElsewhere {
   /** When each node has last reported too much, by its name. */
   readonly #exaggeratedMs = new Map<string, number>()

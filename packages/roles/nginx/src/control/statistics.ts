@@ -10,7 +10,7 @@ import { learnsPaths, planOf } from '../nginx/upstreams.ts'
 export interface Counts {
   readonly requests: number
   readonly errors: number
-  /** Requests over the rate limit, which are not among the others. */
+  /** Requests over the rate limit. They are not counted in `requests`. */
   readonly limited: number
   /** Other nodes whose reports have counted against the last client that was limited. */
   readonly reporters?: string
@@ -18,7 +18,7 @@ export interface Counts {
   readonly away?: number
   readonly received?: number
   readonly ms: number
-  /** Number of requests by class of their times. */
+  /** A histogram of response times: the number of requests in each class of `Statistics.classes`. */
   readonly times: Readonly<Record<string, number>>
 }
 
@@ -28,7 +28,7 @@ export interface Statistics {
   readonly routes: Readonly<Record<string, Counts>>
 }
 
-/** The time in which a part of the requests was answered, as the upper end of a class. Pure. */
+/** A quantile of the response times, rounded up to the end of its class. Pure. */
 export function quantile ({ requests, times }: Counts, classes: readonly number[], part: number): number {
   let count = 0
   for (const [at, ms] of classes.entries()) {
@@ -57,7 +57,7 @@ export type RequestCounts = Pick<Counts, 'requests' | 'errors' | 'limited' | 'ms
 
 export const NO_COUNTS: RequestCounts = { requests: 0, errors: 0, limited: 0, ms: 0, times: {} }
 
-/** nginx forgets counts when its memory is full, so one may be lower than before. */
+/** The difference between two readings. It is never negative, although nginx forgets counts when its memory is full. */
 export function countsSince (before: RequestCounts, now: RequestCounts): RequestCounts {
   const more = (name: Exclude<keyof RequestCounts, 'times'>): number => Math.max(0, now[name] - before[name])
   const times = Object.entries(now.times).map(
@@ -85,28 +85,30 @@ const OBSTACLES = {
   'too-few': 'too few instances'
 }
 
-/** So many fit into a table. */
+/** The number of slow paths that fit into a cell of the table. */
 const NAMED_MAX = 3
 
 export interface SlowPaths {
   /** Milliseconds by method and path. */
   readonly paths: Readonly<Record<string, number>>
-  /** Their part of the work. */
+  /** The share of the route's work that the slow paths cause, from 0 to 1. */
   readonly share: number
-  /** Ids of the instances that get them. Lua gives an empty list as an object. */
+  /** The IDs of the instances that get the slow paths. Lua encodes an empty list as an object. */
   readonly apart: readonly string[] | Readonly<Record<string, never>>
   readonly instances: number
   readonly obstacle?: keyof typeof OBSTACLES
 }
 
-/** By the name of their route. There are none while nginx still has the configuration of an earlier release. */
+/**
+ * The slow paths by the name of their route. There are none while nginx has the configuration of an earlier release.
+ */
 async function readSlowPaths (routes: readonly Route[]): Promise<ReadonlyMap<string, SlowPaths>> {
   const plans = routes.filter(route => !isStream(route) && learnsPaths(route)).map(planOf)
   const { status, text } = await askNginx('PUT', '/slow-paths', `[${plans.join(',')}]`)
   return new Map(status === 200 ? Object.entries(JSON.parse(text) as Record<string, SlowPaths>) : [])
 }
 
-/** For people, and as lists for programs. The slowest path is first. Pure. */
+/** The columns of `route stats` about slow paths: as text for the table, and as lists for JSON. Pure. */
 function slowPathFields (found: SlowPaths | undefined) {
   const slow = Object.entries(found?.paths ?? {}).map(([path, ms]) => ({ path, ms: Math.round(ms) }))
     .sort((one, other) => other.ms - one.ms)

@@ -1,7 +1,8 @@
 /**
- * Tests instances before they get traffic, and keeps how long they took: the baseline of each route.
+ * Tests instances before they get traffic, and remembers their response times. The median of these times is the
+ * baseline of a route, by which the role `fleet` recognises that the route is slow.
  *
- * Every node with the role tests for itself, so this needs no quorum, and includes the way to the instance.
+ * Every balancer tests for itself. So the tests need no quorum, and include the network path to the instance.
  */
 
 import { readFileSync } from 'node:fs'
@@ -16,21 +17,21 @@ import { isWrongAnswer, measureInstance, medianOf } from './test-request.ts'
 
 /** Instances that are tested at a time. */
 const RUNNING_MAX = 16
-/** After a test that has failed. */
+/** The delay before a failed test is repeated. */
 const RETRY_MS = 2_000
-/** The same for an instance that somebody waits to admit. */
+/** The delay is shorter for an instance that a rollout is waiting for. */
 const AWAITED_RETRY_MS = 400
-/** One that was measured under load took too long, so it is measured again, and the shortest time counts. */
+/** An instance may have been under load during its test. So the test is repeated, and the shortest time counts. */
 const REPEAT_MS = 600_000
 
 const results = z.record(z.string(), z.object({
-  /** Median of its times; null when it has not passed. */
+  /** The median response time; null if the instance has never passed. */
   ms: z.number().nullable(),
   /** Why it did not pass the latest test; empty when it did. */
   problem: z.string(),
-  /** Whether it has answered that, and not as one that still starts. */
+  /** Whether the instance gave a wrong answer. Otherwise it may only be starting. */
   isWrong: z.boolean().default(false),
-  /** When that ended, in milliseconds since 1970. */
+  /** When the latest test ended, in milliseconds since 1970. */
   at: z.number()
 }))
 type Result = z.output<typeof results>[string]
@@ -40,11 +41,11 @@ interface Test {
   readonly route: Route
   readonly pool: string
   readonly instance: Instance
-  /** What its result is known by. A changed test has no result yet. */
+  /** The key of the result. It contains the test request, so a changed test has no result yet. */
   readonly key: string
 }
 
-/** What is known about an instance of a route, for its users. */
+/** The result of one instance, as `route show` prints it. */
 export interface TestedInstance {
   readonly instance: string
   readonly node: string
@@ -95,7 +96,7 @@ export class InstanceTests {
     const tests = testsOf(routes, pools)
     if (isComplete) this.#forget(new Set(tests.map(({ key }) => key)))
     if (!this.#isSaved) this.#save()
-    // The longest wait first: instances that cannot be reached would take all turns.
+    // The instance that has waited longest goes first. Otherwise unreachable instances would occupy all slots.
     const lastAt = ({ key }: Test): number => this.#results.get(key)?.at ?? 0
     this.#waiting = tests.filter(test => !this.#running.has(test.key) && this.#isDue(test))
       .sort((one, other) => lastAt(one) - lastAt(other))
@@ -144,7 +145,7 @@ export class InstanceTests {
     return ms !== null || !isTested(route) ? null : { state: isWrong ? 'failed' : 'waiting', problem }
   }
 
-  /** Without the instances that groups keep from the route, such as those of a release that is being tried. */
+  /** The results of the instances in the route's groups. A release that is only being tried does not count. */
   #resultsOfMembers (route: Route, pools: Pools): readonly TestedInstance[] {
     return this.resultsOf(route, { [targetPool(route)]: instancesOf(route, pools) })
   }
@@ -174,17 +175,17 @@ export class InstanceTests {
     for (const key of this.#results.keys()) if (!present.has(key) && this.#results.delete(key)) this.#isSaved = false
   }
 
-  /** Not after each test: there may be thousands. */
+  /** There may be thousands of results, so they are saved once in each `run`, and not after each test. */
   #save (): void {
     this.#isSaved = true
     replaceFileSync(FILES.baselines, JSON.stringify(Object.fromEntries(this.#results)), { durable: false })
   }
 }
 
-/** An instance that is admitted by name must at least take a connection before, where there are any. */
+/** Even without `--test`, an instance that is admitted by name must first accept a connection. UDP has none. */
 const isTested = (route: Route): boolean => route.test !== '' || (admitsByName(route) && !isUdp(route))
 
-/** A guest may get the address of one that was removed, but not its result. */
+/** A new guest may get the address of a removed one. The key has its name, so that it does not inherit the result. */
 const keyOf = (route: Route, { id, name }: Instance): string =>
   `${route.name} ${id} ${route.test}${admitsByName(route) ? ` ${name}` : ''}`
 

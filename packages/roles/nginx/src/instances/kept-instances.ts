@@ -1,6 +1,7 @@
 /**
- * Keeps instances while only their agent is away or starts: those that get traffic already, for as long as they take
- * connections, and for a limited time.
+ * Keeps sending traffic to instances whose agent is restarting or unreachable. Applications outlive their agent, so an
+ * upgrade of hivemind must not take them out of service. Such a kept instance stays only while it accepts connections,
+ * and for a limited time.
  */
 import { runProbe } from '@hivemind/system'
 import type { Route } from '../routes/route.ts'
@@ -8,9 +9,9 @@ import type { Agent, ServiceReport, View } from '../view.ts'
 import { instancesOf } from '../routes/groups.ts'
 import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 
-/** Longer than an upgrade of an agent takes. Meanwhile nobody runs the check of the instance. */
+/** How long an instance is kept. An upgrade of an agent fits in, but nobody runs the health check meanwhile. */
 const AWAY_MS = 900_000
-/** An agent that has started publishes the services of its roles one by one. */
+/** A restarted agent publishes its services one by one, so it gets this much time to publish the instance again. */
 const STARTING_MS = 30_000
 const PROBE_MS = 2_000
 
@@ -21,7 +22,7 @@ interface KnownInstance {
   readonly instance: Instance
   readonly boot: number | undefined
   readonly isStandby: boolean
-  /** Since when it is not confirmed, and since when its agent is back without it. */
+  /** Since when the agent has not confirmed the instance, and since when the agent is back without it. */
   keptSinceMs?: number
   startingSinceMs?: number
   isSilent?: boolean
@@ -71,17 +72,17 @@ export class KeptInstances {
   }
 }
 
-/** That of the view, so that a kept instance changes nothing for nginx. */
+/** Sort as the view does, so that nginx sees no change when an instance becomes a kept one. */
 const inOrder = (instances: readonly Instance[]): readonly Instance[] =>
   instances.toSorted((one, other) => one.node < other.node ? -1 : 1)
 
-/** Whether an instance stays that is not listed. It notes since when. */
+/** Whether to keep an instance that the view no longer lists. This also starts the timers in `known`. */
 function stays (known: KnownInstance, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
   known.keptSinceMs ??= nowMs
   const isReplaced = known.isStandby && !report.isStandby
   if (agent === undefined || isReplaced || known.isSilent || nowMs - known.keptSinceMs >= AWAY_MS) return false
   if (report.unconfirmed.includes(known.instance.id)) return true
-  // It fails, or has moved; or the agent that had confirmed it has withdrawn it.
+  // The instance fails its check or has moved, or the same process of the agent has withdrawn it.
   if (report.nodes.includes(known.instance.node) || agent.boot === known.boot) return false
   if (!agent.isReachable) return true
   known.startingSinceMs ??= nowMs

@@ -50,7 +50,7 @@ async function testObstacle (route: Route, instance: Instance): Promise<Admissio
 
 interface Choice { readonly instances: Readonly<Record<string, { readonly id: string, readonly ejected?: true }>> }
 
-/** A restart under load gets an instance ejected. */
+/** Whether nginx still sends no traffic to the instance. A restart under load gets an instance ejected for a while. */
 async function trafficObstacle (
   { name }: Route, pool: string, { id }: Instance, waitedMs: number
 ): Promise<Admission | null> {

@@ -10,7 +10,7 @@ import type { Server, View } from '../view.ts'
 import { type Instance, instanceAt, type Pools } from '../routes/instance.ts'
 import { closedProblem, type NamedServer, refusalText, type TargetRule } from '../routes/target-rule.ts'
 
-/** Addresses of one name that are used. */
+/** At most this many addresses of one name are used. */
 const ADDRESSES_MAX = 16
 
 /** @returns all addresses of a name */
@@ -55,7 +55,7 @@ export class ServerAddresses {
   }
 }
 
-/** As for services, IPv6 only where there is no IPv4: not every node can reach it. */
+/** Not every node can reach IPv6. So, as for services, IPv6 addresses are used only if there is no IPv4 address. */
 function usedAddresses (found: readonly string[]): readonly string[] {
   const ipv4 = found.filter(address => ipFamily(address) === 4)
   return [...new Set(ipv4.length > 0 ? ipv4 : found)].sort().slice(0, ADDRESSES_MAX)
@@ -67,7 +67,12 @@ function savedAddresses (saved: Pools): Map<string, readonly string[]> {
     [host, [...new Set(instances.map(({ address }) => address.replace(/^\[(.*)\]$/, '$1')))]]))
 }
 
-/** A name that is not found passes: each balancer checks the addresses that it finds. @throws for a closed address */
+/**
+ * Check the servers of a command against the target rule. A name that cannot be resolved passes, because each balancer
+ * checks again when it resolves the name.
+ *
+ * @throws for a closed address
+ */
 export async function checkServers (servers: readonly NamedServer[], rule: TargetRule): Promise<void> {
   await Promise.all(servers.map(async ({ host: name, port, text }) => {
     for (const host of await lookUp(name).catch(() => [])) {

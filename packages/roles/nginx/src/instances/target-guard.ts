@@ -1,9 +1,10 @@
 /**
- * Keeps closed addresses from the nginx of this node, and reports the routes that lead to them.
+ * Enforces the target rule (`routes/target-rule.ts`) on this node: withholds closed addresses from nginx, and reports
+ * the routes that lead to them.
  *
- * Routes of earlier releases do not say whether an admin has written them. So nothing is kept from nginx until the
- * upgrade is finished. Then each balancer lists the closed targets that it serves in `inheritedTargets` of their
- * routes, and notes in a file that the rule is in force.
+ * Routes of earlier releases do not say whether an admin has written them. So nothing is withheld until the upgrade is
+ * finished. Then each balancer lists the closed targets that it serves in `inheritedTargets` of their routes, and notes
+ * in a file that the rule is in force.
  */
 import { existsSync, rmSync } from 'node:fs'
 import { isStream } from '@hivemind/contracts'
@@ -20,7 +21,7 @@ const RETRY_MS = 2_000
 
 export interface GuardSources {
   readonly addressesOf: (host: string) => readonly string[]
-  /** What nginx has, also from an earlier process. */
+  /** The instances that nginx has, even if an earlier process of the role sent them. */
   readonly sent: () => Pools
 }
 
@@ -47,7 +48,7 @@ export class TargetGuard {
     return isServed || rule.behind === 'balancers' ? null : problem
   }
 
-  /** Put the rule in force as soon as all balancers can read what that needs. */
+  /** Put the rule in force as soon as all balancers can read `inheritedTargets`. */
   async update ({ routes, targetRule: rule }: View, { resources, log, again }: ProxyContext): Promise<void> {
     if (rule.behind === 'manifest' && this.#isInForce) { // A backup of an earlier release was restored.
       rmSync(FILES.targetRule, { force: true })

@@ -16,7 +16,7 @@ import { hostHeader } from '../routes/target.ts'
 
 const REQUESTS = 5
 const TIMEOUT_MS = 10_000
-/** As long as nginx waits. */
+/** This equals the connect timeout of nginx. */
 const CONNECT_MS = 3_000
 
 export function medianOf (values: readonly number[]): number | null {
@@ -25,7 +25,7 @@ export function medianOf (values: readonly number[]): number | null {
   return low === undefined || high === undefined ? null : (low + high) / 2
 }
 
-/** An instance has answered, and not as the test expects. */
+/** An instance has answered with another status than the test expects. */
 class WrongStatus extends Error {
   readonly status: number
 
@@ -43,7 +43,8 @@ const UNAVAILABLE = 503
 export const isWrongAnswer = (error: unknown): boolean => error instanceof WrongStatus && error.status !== UNAVAILABLE
 
 /**
- * One request after the other, so that none waits for another one. Without a test, the instance only has to connect.
+ * Measure the response time of an instance. The requests are sent one after the other, so that none waits for another.
+ * If the route has no test, the instance only has to accept a connection.
  *
  * @returns the median of the times in milliseconds
  * @throws when one fails
@@ -60,7 +61,7 @@ export async function measureInstance (instance: Instance, route: Route): Promis
 }
 
 /**
- * Send the test once; with the second set of headers too, if the instance may only dislike the first.
+ * Send the test once. If the instance may only have rejected the first set of `testHeaders`, try the second set.
  *
  * @returns its time in milliseconds
  * @throws {WrongStatus} or the error of the connection, for the first set
@@ -91,15 +92,15 @@ async function timeRequest (
   return response.responseMs
 }
 
-/** By their names in lower case. */
+/** The names are in lower case. */
 export type Headers = Readonly<Record<string, string>>
 
-/** They say where a message ends, and what happens to its connection. */
+/** These headers frame a message or control its connection, so only the sender may set them. */
 const FRAMING = /^(content-length|transfer-encoding|connection|upgrade|expect)$/i
 
 /**
- * The scheme of clients, and the name that they use for a wildcard, are guesses. So there may be a second set, with
- * plain HTTP and the address of the instance, which is what tests that were written for release 0.1.1 expect.
+ * The sets of headers to try. The first set guesses the scheme of clients, and the name that they use for a wildcard.
+ * The second set has plain HTTP and the instance's address, which tests that were written for release 0.1.1 expect.
  */
 export function testHeaders (route: Route, { id }: Pick<Instance, 'id'>): readonly [Headers, ...Headers[]] {
   const { host, https } = route
@@ -108,7 +109,7 @@ export function testHeaders (route: Route, { id }: Pick<Instance, 'id'>): readon
   return JSON.stringify(likely) === JSON.stringify(plain) ? [likely] : [likely, plain]
 }
 
-/** Later layers replace earlier ones, as in location.ts. Only nginx knows the values of its variables. */
+/** Later headers replace earlier ones, as in `nginx/location.ts`. Directives with variables of nginx are skipped. */
 function headersOf (
   { targets: [target], requestHeaders = [], directives }: Route,
   host: string,

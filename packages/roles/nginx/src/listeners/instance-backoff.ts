@@ -16,7 +16,8 @@ export class InstanceBackoff {
   #routes: ReadonlyMap<string, State> = new Map()
 
   /**
-   * The instances that nginx should have now. They go at once, and come at once to a route that has no other.
+   * The instances that nginx should have now. Removals are never delayed, nor are additions to a route without
+   * instances.
    *
    * @param wanted - ids by the name of their route
    */

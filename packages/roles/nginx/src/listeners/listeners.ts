@@ -22,7 +22,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { FILES } from '../files.ts'
 import { canonicalAddress, serverId } from '../routes/target.ts'
 
-/** A port may be free again, or a package installed. */
+/** A refused route is tried again after this time, because its port may be free by then, or a package installed. */
 const RETRY_MS = 5_000
 
 export interface ListenerPlan {
@@ -88,7 +88,7 @@ export class Listeners {
     this.#isUsable = (route, instance) => isUsable(route, instance, config, place, view)
     const planned = routes.map(route => this.usable(route, instancesOf(route)))
     const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => udp ? 'udp' : 'tcp')
-    // A change of the groups is no flapping, and somebody waits for it: it begins without a pause.
+    // A rollout waits for a change of the groups, and that is no flapping. The new key resets the backoff.
     const keyOf = ({ name, groups }: Route): string => JSON.stringify([name, groups])
     const wanted = new Map(routes.map((route, at) => [keyOf(route), (planned[at] ?? []).map(({ id }) => id)]))
     const chosen = this.#backoff.choose(wanted, performance.now())
@@ -120,7 +120,9 @@ function required (opened: Listener | PortProblem): Listener {
   throw new Error(`${opened.reason}${advice}`)
 }
 
-/** The settings without all that listens on the ports of some sockets. Pure. */
+/**
+ * The settings without any listener on the ports of these sockets. Loading them makes nginx close the sockets. Pure.
+ */
 export function withoutPorts (settings: Settings, sockets: readonly ListeningSocket[]): Settings {
   const stays = (endpoint: string): boolean => !sockets.some(({ port }) => endpoint.endsWith(`:${port}`))
   const { listen, grpcListen, closed = [], tls = null, tcp = [] } = settings
@@ -136,7 +138,12 @@ export class FloatingAddress {
   /** Why no client reaches nginx; empty if all is well. */
   problem = ''
 
-  /** @param port - that for HTTP */
+  /**
+   * Whether the setting `address` is a floating address. It still counts as one after it was removed from the cluster,
+   * because nginx could not bind it otherwise, and would load no configuration any more.
+   *
+   * @param port - the port for HTTP
+   */
   isFloating (address: string | undefined, port: number, floating: readonly string[]): boolean {
     const host = singleAddress(address)
     const isListed = floating.some(one => canonicalAddress(one) === host)
@@ -149,7 +156,7 @@ export class FloatingAddress {
   }
 }
 
-/** By the configuration of an earlier process: it serves the address, and has a wildcard for it. */
+/** Whether an earlier process treated the address as floating: its configuration serves it through a wildcard. */
 function wasLoadedAsFloating (host: string, port: number): boolean {
   const text = existsSync(FILES.config) ? readFileSync(FILES.config, 'utf8') : ''
   return text.includes(`listen ${serverId({ host, port })} default_server`) &&

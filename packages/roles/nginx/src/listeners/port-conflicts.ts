@@ -29,7 +29,10 @@ export interface LocalNode {
 const ownPorts = (config: Config): Readonly<Record<string, number | undefined>> =>
   ({ port: portOf(config), httpsPort: httpsPortOf(config), grpcPort: config.grpcPort })
 
-/** For roles that write routes, and cannot read the settings of this one. */
+/**
+ * The ports that the role uses and permits. They are published for roles that write routes and cannot read our
+ * settings.
+ */
 export const portFacts = (config: Config): { own: number[], permitted: string[] } => ({
   own: Object.values(ownPorts(config)).filter(port => port !== undefined),
   permitted: config.tcpPermitted.filter(entry => !entry.includes('/'))
@@ -42,8 +45,8 @@ export function ownPortProblem (match: Pick<Match, 'host'>, config: Config): str
 }
 
 /**
- * nginx never takes the place of a target. It would connect to itself, or two balancers to each other; and a database
- * that restarts would find its port taken.
+ * Why this node must not listen on the port of a route; null if it may. nginx never takes the port of a local target.
+ * It would connect to itself, or two balancers to each other, and a restarting database would find its port taken.
  */
 export function localProblem (
   match: Pick<Match, 'host'>, config: Config, node: LocalNode, module = STREAM_MODULE
@@ -54,7 +57,7 @@ export function localProblem (
     (target === undefined ? null : `${target.id} on this node belongs to a service, or to the target of a TCP route`)
 }
 
-/** Whether a target has the port at any address of this node. The wildcard would take it while that restarts. */
+/** Whether a target uses the port at any address of this node. A wildcard would take it while the target restarts. */
 export const isSharedPort = (port: number, node: LocalNode): boolean =>
   node.targets.some(one => one.port === port && leadsHere(one, { ...node, hosts: ['0.0.0.0'] }))
 
@@ -72,7 +75,10 @@ export function guestAddresses (
 
 type Place = Omit<LocalNode, 'targets'>
 
-/** Whether a TCP route may use an instance. Another node must neither reach into this one, nor make a route fail. */
+/**
+ * Whether a TCP route may use an instance. By registering an instance, another node must not be able to reach this
+ * node's local addresses, nor make the route lead back to this balancer.
+ */
 export function isUsable (
   route: Route, instance: Instance, config: Config, node: Place, view: Pick<View, 'routes' | 'agents'>
 ): boolean {
@@ -91,6 +97,6 @@ function leadsHere (instance: Instance, { name, hosts, floating, guests = [] }: 
   if (hosts.includes(host) || isWildcard(host)) return true
   if (!hosts.some(isWildcard)) return false
   const own = [...ownAddresses(), ...floating.map(canonicalAddress)]
-  // By its name too: behind NAT, no interface has the address of the node.
+  // The name of the node counts too, because behind NAT no interface has the node's address.
   return (instance.node === name && !guests.includes(host)) || host.startsWith('127.') || own.includes(host)
 }

@@ -18,7 +18,7 @@ export interface PortProblem {
   readonly isAbsent: boolean
 }
 
-/** Time in which workers of the configuration before close their listeners. */
+/** How long the old workers may take to close their listeners after a reload. */
 const RELEASE_MS = 5_000
 const POLL_MS = 10
 
@@ -37,12 +37,12 @@ export function hostsOf (address: string | undefined): readonly string[] {
   return existsSync('/proc/net/if_inet6') ? ['0.0.0.0', '::'] : ['0.0.0.0']
 }
 
-/** Whether only one of two can listen at a time. */
+/** Whether two endpoints conflict, so that only one of them can be bound at a time. */
 const overlap = (one: Endpoint, other: Endpoint): boolean =>
   one.port === other.port && isIpv6(one.host) === isIpv6(other.host) &&
   (one.host === other.host || isWildcard(one.host) || isWildcard(other.host))
 
-/** The ports of one protocol for one configuration. */
+/** Plans the ports of one protocol for one configuration. To open a port here means to check that nginx can bind it. */
 export class Ports {
   readonly #address: string | undefined
   readonly #isFloating: boolean
@@ -60,7 +60,7 @@ export class Ports {
     this.#known = sockets
   }
 
-  /** Read when the first port is opened: most nodes have none of UDP. */
+  /** The sockets are read only when a port is opened, because most nodes have no UDP routes. */
   get #sockets (): readonly ListeningSocket[] {
     this.#known ??= listeningSockets(this.#protocol)
     return this.#known
@@ -87,7 +87,7 @@ export class Ports {
     return { listen: [...listen], closed: at([wildcard]).map(serverId) }
   }
 
-  /** Without a wildcard in the place of a floating address. */
+  /** Open a port at exactly the configured addresses, even if one is floating. */
   async openExactly (port: number): Promise<Listener | PortProblem> {
     const served = this.hosts.map(host => ({ host, port }))
     return await this.#claim(served) ?? { listen: served.map(serverId), closed: [] }

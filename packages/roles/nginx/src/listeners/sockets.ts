@@ -18,7 +18,7 @@ export type Protocol = 'tcp' | 'udp'
 const LISTENING = /^ *\d+: (\w+):(\w+) \S+ 0A(?: +\S+){5} +(\d+) .*\n/gm
 /** The same for a socket of UDP without a peer. */
 const BOUND = /^ *\d+: (\w+):(\w+) \S+ 07(?: +\S+){5} +(\d+) .*\n/gm
-/** The other end of a socket that a program still has, also if one direction is closed. */
+/** Matches the remote address and port of a socket that a program still holds, even if it is half closed. */
 const OPEN = /^ *\d+: \S+ (\w+):(\w+) \w\w(?: +\S+){5} +[1-9]/gm
 const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
 const UDP_TABLES = ['/proc/net/udp', '/proc/net/udp6']
@@ -51,7 +51,9 @@ export async function countConnections (endpoints: readonly Endpoint[]): Promise
   return endpoints.map(({ host, port }) => counts.get(`${canonicalAddress(host)} ${port}`) ?? 0)
 }
 
-/** Listeners come first, and a balancer may have a hundred thousand connections. */
+/**
+ * Read a table only up to its first connection. Listeners come first, and a hundred thousand connections may follow.
+ */
 function readHead (path: string): string {
   const file = openSync(path, 'r')
   const buffer = Buffer.alloc(4_096)
@@ -66,14 +68,14 @@ function readHead (path: string): string {
   } finally { closeSync(file) }
 }
 
-/** The kernel prints words of 32 bits in the order of the machine. */
+/** The kernel prints an address as words of 32 bits, in the byte order of the machine. */
 function decodeAddress (hex: string): string {
   const bytes = Buffer.from(hex, 'hex')
   if (endianness() === 'LE') bytes.swap32()
   return bytes.length === 4 ? bytes.join('.') : canonicalAddress(bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:'))
 }
 
-/** The master. Without it, one that is starting, and the workers of one that was killed. */
+/** The pid of the master process. If the pid file is stale, those of a starting master and of orphaned workers. */
 function nginxProcesses (): readonly number[] {
   const master = attempt(() => Number(readFileSync(FILES.pid, 'utf8')), 0)
   return isOurNginx(master) ? [master] : processIds().filter(isOurNginx)
@@ -89,7 +91,7 @@ const openFiles = (pid: number): readonly string[] =>
 
 const linkAt = (path: string): string => attempt(() => readlinkSync(path), '')
 
-/** A process may end at any time, or belong to another account. */
+/** Read from /proc with a fallback, because a process may end at any time, or belong to another account. */
 function attempt<Value> (read: () => Value, otherwise: Value): Value {
   try {
     return read()

@@ -13,17 +13,17 @@ import { GroupWindows, type InstanceState } from './group-reports.ts'
 
 /** After a reload, the earlier workers take connections for another 100 ms. */
 const SETTLE_MS = 200
-/** How often figures are published while nobody compares them. */
+/** How often the figures of a route with a single group are renewed. No rollout is comparing them. */
 const STEADY_REPORT_MS = 10_000
 /** How often nginx is asked while it has no requests, and nothing happens at its routes. */
 const IDLE_MS = 3_000
-/** What the topic takes, less what the agent adds. */
+/** The limits of the feed's topic, less room for what the agent adds. */
 const [BYTES_MAX, FACTS_MAX] = [ROUTE_GROUPS.kiB * 800, ROUTE_GROUPS.kiB * 7]
 const TEXT_MAX = 300
 
 interface GroupCounts { readonly counts: Readonly<Record<string, number>>, readonly open: Readonly<Record<string, number>> }
 
-/** A route that has groups of its own. It is null if it cannot be read. */
+/** A route that has groups of its own. `route` is null if its definition is invalid. */
 export interface GroupedRoute {
   readonly id: string
   readonly version: number
@@ -44,13 +44,13 @@ export class GroupReporter {
   /** The routes of the last report, if nothing happened at them. */
   #idle: { readonly text: string, readonly untilMs: number } | null = null
 
-  /** Nothing is known while nginx does not answer. */
+  /** Withdraw all reports, so that no rollout relies on old ones while nginx does not answer. */
   withdraw (context: Pick<ProxyContext, 'publish'>): void {
     this.#idle = null
     this.#publish(context, {})
   }
 
-  /** @param routes - as nginx has them already, so that open requests are counted after the last one has begun */
+  /** @param routes - nginx must have them already, so that a withdrawn instance gets no new request after the count */
   async report (context: Pick<ProxyContext, 'publish'>, routes: readonly GroupedRoute[]): Promise<void> {
     const text = JSON.stringify(routes.map(({ route, ...rest }) => [route?.groups, rest]))
     if (text === this.#idle?.text && performance.now() < this.#idle.untilMs) return
@@ -76,7 +76,10 @@ export class GroupReporter {
     this.#publish(context, limitedFacts(routes.map(one => reportOf(one, this.#figures.get(one.id) ?? {}, all))))
   }
 
-  /** Counting reads all sockets of the node, which must not go on for ever because nothing listens at some port. */
+  /**
+   * Count the TCP connections to instances that get no new ones. That reads all sockets of the node, so an instance is
+   * not counted again once it has none.
+   */
   async #connectionsOf (idle: readonly Instance[]): Promise<ReadonlyMap<string, number>> {
     const doubtful = idle.filter(({ id }) => !this.#unconnected.has(id))
     const counts = await countConnections(doubtful.map(endpointOf))
@@ -100,7 +103,7 @@ export class GroupReporter {
     }))
   }
 
-  /** A cluster with the manifest of 0.1.1 has neither groups nor the topic, so nothing is published there. */
+  /** Publish only changes. A cluster with the manifest of 0.1.1 lacks the topic, but it has no groups either. */
   #publish ({ publish }: Pick<ProxyContext, 'publish'>, facts: Readonly<Record<string, unknown>>): void {
     const text = JSON.stringify(facts)
     if (text !== this.#published) publish(ROUTE_GROUPS.name, facts)
@@ -108,7 +111,10 @@ export class GroupReporter {
   }
 }
 
-/** While groups are compared, one that does not answer must not look like one without requests. */
+/**
+ * Whether the open requests of an instance are reported: while it drains, and while groups are compared, when a hanging
+ * group must not look like an idle one.
+ */
 const isCounted = ({ route }: GroupedRoute, { state }: InstanceState): boolean =>
   state !== 'serving' || (route?.groups?.length ?? 0) > 1
 
@@ -123,7 +129,7 @@ function reportOf (
   return { id, version, refusal: refusal.slice(0, TEXT_MAX), groups, instances: Object.fromEntries(instances) }
 }
 
-/** If not all routes fit, those come first at which something happens. */
+/** The reports as facts of the feed. If not all fit, routes in the middle of a rollout come first. */
 export function limitedFacts (reports: readonly GroupsReport[]): Readonly<Record<string, unknown>> {
   const isSteady = ({ groups, instances }: GroupsReport): number =>
     Number(Object.keys(groups).length < 2 && Object.values(instances).every(({ state }) => state === 'serving'))

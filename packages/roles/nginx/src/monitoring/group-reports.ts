@@ -16,7 +16,7 @@ export interface InstanceState extends Omit<InstanceReport, 'open'> { readonly i
 export interface Balancing {
   /** The instances of services that have passed their checks and tests. */
   readonly passed: Pools
-  /** Those that get the requests of a route. */
+  /** The instances that get the requests of a route. */
   readonly serving: (route: Route) => readonly Instance[]
   /** Whether a route may use an instance at all. */
   readonly isUsable: (route: Route, instance: Instance) => boolean
@@ -43,16 +43,16 @@ export function instanceStates (
   return [...new Map(all.map(one => [instanceKey(one), one])).values()].map(instance => ({ instance, ...stateOf(instance) }))
 }
 
-/** The facts of a lost node still have its guests when others have got their addresses. */
+/** A lost node still lists its guests after other guests have got their addresses, so the key also has the name. */
 const instanceKey = ({ id, name }: Instance): string => `${id} ${name}`
 
 const waiting = (problem: string): Omit<InstanceState, 'instance'> => ({ state: 'waiting', problem })
 
-/** Seconds with requests that count. */
+/** The length of a group's window. Only seconds with requests count. */
 const SECONDS_MAX = 60
 const ERRORS = 'errors'
 
-/** Attempts by the class of their time, or by `errors`. */
+/** The number of attempts in each class of response times, and of failed attempts under the key `errors`. */
 type Counts = Map<string, number>
 interface Window { readonly seconds: Array<{ readonly at: number, readonly counts: Counts }>, readonly total: Counts }
 

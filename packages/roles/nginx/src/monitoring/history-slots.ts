@@ -8,9 +8,9 @@ export interface Resolution { readonly slotMs: number, readonly spanMs: number }
 export const DAY: Resolution = { slotMs: HISTORY_SLOT_MS, spanMs: 86_400_000 }
 export const HOUR: Resolution = { slotMs: 10_000, spanMs: 3_600_000 }
 
-/** Of each slot: the busiest ones. */
+/** Each slot keeps only this many routes, the busiest ones. */
 export const ROUTES_KEPT = 200
-/** Rows of one answer. */
+/** The most rows that `sums` returns. */
 const SUMS_MAX = 1_000
 
 const amount = z.number().min(0)
@@ -19,9 +19,9 @@ const routeSlot = z.object({
   times: z.record(z.string(), amount), baselineMs: amount.nullable()
 })
 export const slot = z.object({
-  /** Counted from 1970. */
+  /** The number of the slot, counted from 1970. */
   number: z.int(),
-  /** For how long the balancer was watched in it. */
+  /** How many seconds of the slot were observed. */
   seconds: amount,
   /** Whether routes with requests were left out. */
   isCut: z.boolean(),
@@ -42,7 +42,7 @@ const byRoute = (all: readonly RouteSlot[]): readonly RouteSlot[] =>
 export class Slots {
   readonly #slots: Map<number, Slot>
   readonly #slotMs: number
-  /** Those of the span, and the slot that has not ended. */
+  /** The slots of the whole span, and one for the slot that has not ended. */
   readonly #slotsKept: number
 
   constructor (saved: readonly Slot[] = [], { slotMs, spanMs } = DAY) {
@@ -64,7 +64,7 @@ export class Slots {
     const isCut = before.isCut || all.length > ROUTES_KEPT
     const changed = { number, seconds: before.seconds + seconds, isCut, routes: all.slice(0, ROUTES_KEPT) }
     this.#slots.set(number, changed)
-    // Not by their age: a clock that is wrong for a moment would erase all.
+    // Slots are dropped by their count and not by their age, or a briefly wrong clock would erase all of them.
     const gone = [...this.#slots.keys()]
       .sort((one, other) => Math.abs(one - number) - Math.abs(other - number)).slice(this.#slotsKept)
     for (const old of gone) this.#slots.delete(old)

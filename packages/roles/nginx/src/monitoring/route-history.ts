@@ -10,7 +10,7 @@ import { FILES } from '../files.ts'
 import { countsSince, NO_COUNTS, readCounts, type Statistics } from '../control/statistics.ts'
 import { DAY, HOUR, type Resolution, type RouteSlot, type Slot, Slots, slot } from './history-slots.ts'
 
-/** However many people watch the charts. */
+/** nginx is read at most this often, however many people watch the charts. */
 const READ_MS_MIN = 1_000
 
 /** The baseline of a route by its name; null for none. */
@@ -18,7 +18,7 @@ export type Baselines = (route: string) => number | null
 
 interface Reading { readonly atMs: number, readonly pid: string, readonly routes: Statistics['routes'] }
 
-/** Slots with a folder, which has a file for each. */
+/** Slots that are saved in a folder, each in a file of its own. */
 class SavedSlots {
   readonly #folder: string
   readonly #resolution: Resolution
@@ -98,7 +98,11 @@ export class RouteHistory {
   }
 }
 
-/** A new nginx begins to count at 0. @returns null while none runs */
+/**
+ * Read the counters together with the pid, because a restarted nginx counts from 0.
+ *
+ * @returns null while nginx is down
+ */
 async function read (): Promise<Reading | null> {
   try {
     const { routes } = await readCounts()
@@ -106,7 +110,7 @@ async function read (): Promise<Reading | null> {
   } catch { return null }
 }
 
-/** A power cut may leave a file empty. */
+/** Read the saved slots, and remove damaged files, such as one that a power cut left empty. */
 function readSaved (folder: string): readonly Slot[] {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   return readdirSync(folder).map(name => join(folder, name)).flatMap(path => {

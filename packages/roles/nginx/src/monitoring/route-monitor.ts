@@ -9,7 +9,7 @@ import { type Errors, outage, type RouteStatus } from '../problems.ts'
 import type { Route } from '../routes/route.ts'
 import { endpointOf, type Pools } from '../routes/instance.ts'
 
-/** By route and id. */
+/** The ejected instances, by route and by the ID of the instance. */
 type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number, ejections: number }>>>>
 
 export class RouteMonitor {
@@ -20,11 +20,12 @@ export class RouteMonitor {
   /** @param pools - the instances that nginx has */
   async update (routes: readonly Route[], pools: Pools): Promise<void> {
     const names = JSON.stringify(routes.map(({ name }) => name))
-    // The agent reports an nginx that does not run.
+    // An error is ignored here, because the agent itself reports an nginx that does not run.
     const answer = await askNginx('PUT', '/errors', names).catch(() => null)
     if (answer?.status === 200) this.#errors.add(JSON.parse(answer.text) as Record<string, Errors>, performance.now())
     await this.#readEjections(routes)
-    // Servers outside the cluster have no check that could mislead.
+    // The probes find instances that pass their health check and yet cannot be reached. Only services have such a
+    // check.
     const endpoints = (some: readonly Route[]): readonly Endpoint[] => some
       .filter(({ targets: [target] }) => target?.type === 'service' && !target.udp)
       .flatMap(route => instancesOf(route, pools).map(endpointOf))
@@ -40,7 +41,7 @@ export class RouteMonitor {
       ...one,
       failure: one.udp ? '' : this.#probes.failureOf(endpointOf(one))
     }))
-    // One that answers its first probe was no problem.
+    // An instance that recovered after its first ejection is not reported.
     const ejected = instances.flatMap(one => {
       const { status = 0, ejections = 0 } = this.#ejections.get(route.name)?.[one.id] ?? {}
       return ejections > 1 ? [{ ...one, status }] : []
@@ -55,14 +56,17 @@ export class RouteMonitor {
   }
 }
 
-/** The window is as short as it can be with so many requests, so that a busy route shows a change at once. */
+/**
+ * The error rate is taken over the shortest window with this many requests, so that a busy route shows a change at
+ * once.
+ */
 const REQUESTS_MIN = 20
 const WINDOW_MS = 300_000
 
 interface Reading extends Errors { readonly atMs: number }
 
 export class ErrorWindow {
-  /** By route, the oldest first. Each has the last time at which the counts were so. */
+  /** The readings of each route, the oldest first. Of readings with equal counts, only the latest is kept. */
   #readings = new Map<string, readonly Reading[]>()
 
   /** @param counts - since nginx has started, by route; other routes are forgotten */
@@ -88,6 +92,6 @@ export class ErrorWindow {
     }
   }
 
-  /** Its errors until the next reading have a known cause, and must not outlast it. */
+  /** Forget errors that have a known cause, such as maintenance, so that they are not reported after it has ended. */
   forget (route: string): void { this.#readings.delete(route) }
 }

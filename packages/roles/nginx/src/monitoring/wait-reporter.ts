@@ -14,7 +14,7 @@ import { cpus } from 'node:os'
 
 interface WaitCounts { readonly counts: Readonly<Record<string, number>>, readonly open: Readonly<Record<string, number>> }
 
-/** An instance that the groups of no route admit takes no load, so it does not count. Pure. */
+/** The routes and instances of a service. An instance outside all groups takes no load, so it is left out. Pure. */
 export function scaledService (
   name: string, view: Pick<View, 'routes' | 'draining'>, pools: Pools, tests: Pick<InstanceTests, 'baselineOf'>
 ): ScaledService {
@@ -58,7 +58,7 @@ function readTimes (): CpuTimes {
 export class CpuLoad {
   #readings: ReadonlyArray<CpuTimes & { readonly ms: number }> = []
 
-  /** @returns the average since the calls of the last half minute; null at the first one */
+  /** @returns the average CPU load over the last half minute; null at the first call */
   percent (times = readTimes(), ms = performance.now()): number | null {
     this.#readings = [...this.#readings.filter(reading => ms - reading.ms <= WINDOW_MS), { ...times, ms }]
     const [first = times] = this.#readings

@@ -1,26 +1,26 @@
 /**
- * Reports how long requests to the services of pools take, and how many are open, so that the role `fleet` can scale
- * them.
+ * Builds the reports by which the role `fleet` scales a service: the response times of its routes, here called waits,
+ * its rate of requests, and the open requests of each node. Pure.
  */
 import { type RouteReport, slowness, type WaitReport } from '@hivemind/contracts'
 import type { Instance } from '../routes/instance.ts'
 
 /** A report covers the requests of so many seconds. */
 const WINDOW_SECONDS = 6
-/** Of one service: those whose requests take longest, compared with their baseline. */
+/** A report has at most this many routes of a service: those that are slowest compared with their baseline. */
 const ROUTES_MAX = 20
 /** Fewer answers have no meaningful median. */
 const ANSWERS_MIN = 3
 /** nginx measures whole milliseconds, so shorter baselines count as this. */
 export const BASELINE_MIN_MS = 5
 
-/** Numbers of answers by class of their times. */
+/** A histogram: the number of answers in each class of response times. */
 type Counts = ReadonlyMap<number, number>
 
 /** As in waits.lua: class n has the times up to 1.05 ^ n milliseconds. */
 const msOf = (answerClass: number): number => 1.05 ** (answerClass - 0.5)
 
-/** The time in which a part of the answers came; null if there are too few. */
+/** A quantile of the response times in milliseconds; null if there are too few answers. */
 export function quantileOfCounts (counts: Counts, part: number): number | null {
   const total = sumOf(counts)
   let seen = 0
@@ -32,7 +32,7 @@ export function quantileOfCounts (counts: Counts, part: number): number | null {
 }
 const sumOf = (counts: Counts): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
 
-/** The answers of the last seconds, from those that were counted since each earlier reading. */
+/** A sliding window over the histograms that were read from nginx in the last seconds. */
 export class AnswerWindow {
   #readings: ReadonlyArray<{ readonly atMs: number, readonly counts: Readonly<Record<string, number>> }> = []
 
@@ -55,7 +55,7 @@ export class AnswerWindow {
 
 export interface ScaledService {
   readonly name: string
-  /** Those that get traffic, and those that are being drained. */
+  /** The instances that get traffic, and those that are being drained. */
   readonly instances: readonly Instance[]
   readonly routes: ReadonlyArray<{ readonly name: string, readonly baselineMs: number | null }>
 }
@@ -67,7 +67,7 @@ export function serviceReports (
   return Object.fromEntries(services.map(({ name, instances, routes }) => {
     const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
     const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
-    // As `clusters.lua` and `proxy.lua` count them.
+    // `clusters.lua` and `proxy.lua` count forwarded and failed requests under the key ROUTE#OUTCOME.
     const rateOf = (outcome: string): number =>
       routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
     const [away, failed] = [rateOf('away'), rateOf('failed')]

@@ -8,21 +8,21 @@ interface CachedRoute extends Readonly<Pick<RouteDefinition, 'path' | 'to' | 'ca
   readonly directives: readonly Directive[]
 }
 
-/** The call that finds the answer to a request, in Lua; empty for none. */
+/** The Lua call that looks a request up in the cache; empty for a route without a cache. */
 export function cacheCheck ({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
   const seconds = cacheSeconds(cache)
   if (seconds === 0) return ''
-  // All that changes what an instance is asked, or how long its answer is kept.
+  // The digest covers every setting that changes the request or the lifetime, so such a change invalidates the cache.
   const digest = createHash('sha256').update(JSON.stringify([id, path, to, seconds, requestHeaders, directives]))
     .digest('hex').slice(0, 16)
-  // A variable in a directive could pass them on after all.
+  // Headers that the route replaces cannot affect the answer, unless a variable in a directive passes them on.
   const replaced = directives.flat().some(word => word.includes('$')) ? []
     : requestHeaders.flatMap(header => /^\s*([\w-]+)/.exec(header)?.[1]?.toLowerCase() ?? [])
   const isBucket = to[0]?.startsWith('bucket:') === true
   return `require('cache').look_up('${id}', '${digest}', ${seconds}, ${isBucket}, '${replaced.join(' ')}')`
 }
 
-/** The call that sees the head of each answer, in Lua; empty for none. */
+/** The Lua call that decides from the headers of an answer whether it is cached; empty for a route without a cache. */
 export const cacheFilter = ({ cache }: Pick<CachedRoute, 'cache'>): string =>
   cacheSeconds(cache) === 0 ? '' : "require('cache').filter()"
 

@@ -17,7 +17,7 @@ const awayName = ({ name }: Route, { id }: Cluster): string => `@hive_away_${sho
 
 const isOneOf = (line: Line, names: RegExp): boolean => typeof line !== 'string' && names.test(line[0])
 
-/** What Lua knows about the route. Clients that stay for long, or at one instance, move only in an outage. */
+/** The part of a route's plan that is about clusters. Sticky and streaming clients are sent away only in an outage. */
 export function clustersPlan (route: Route): object {
   const { sticky, streaming, cache } = route
   return {
@@ -37,17 +37,21 @@ export const clusterUpstreams = (routes: readonly Route[]): string =>
   }
 `).join('')
 
-/** For a server, before its redirect to HTTPS. @param routes - those of its host */
+/**
+ * Lines that check the mark of a visitor. They must come before the server's redirect to HTTPS.
+ *
+ * @param routes - those of its host
+ */
 export const visitorLines = (routes: readonly Route[]): string => !routes.some(exchanges) ? ''
   : `    set_by_lua_block $hive_visit { return require('visitors').check() }
     location @hive_visitor { access_log off; content_by_lua_block { require('visitors').answer() } }
 `
 
-/** The call before the page of an error, in Lua; empty for none. */
+/** The Lua call that may try a failed request elsewhere before the error page is sent; empty without other clusters. */
 export const recoveryCall = (routes: readonly Route[]): string =>
   routes.some(exchanges) ? "require('clusters').recover() " : ''
 
-/** The first call for a request, in Lua; empty for none. It gives the rate limit its `client`. */
+/** The first Lua call for a request; empty without other clusters. It sets `client`, which the rate limit uses. */
 export const visitorCheck = (route: Route): string =>
   exchanges(route) ? "local client = require('visitors').admit()" : ''
 
@@ -55,8 +59,9 @@ export const visitorCheck = (route: Route): string =>
 export const clusterChoice = (route: Route): string => exchanges(route) ? "require('clusters').choose()" : ''
 
 /**
- * For a route that takes no requests of other clusters. `lua/proxy.lua` refuses those that would reach an instance,
- * but files and the cache need none: the sender's clients would read what only its balancer can reach.
+ * Lines that refuse visitors at a route which takes none. `lua/proxy.lua` refuses them on the way to an instance, but
+ * files and cached answers need no instance. Without these lines, the clients of the other cluster could read what is
+ * open only to the address of its balancer.
  */
 export function refusalLines (route: Route): readonly Line[] {
   const { clusters = [], allow = [], directives, targets, cache } = route
@@ -66,15 +71,18 @@ export function refusalLines (route: Route): readonly Line[] {
   return isNeeded && !exchanges(route) ? ['if ($http_x_hivemind_cluster) { return 421; }'] : []
 }
 
-/** For the location of the route. Anybody may name the client, since `visitorCheck` lets only a valid mark pass. */
+/**
+ * Lines that take the client's address from the mark. Every sender is trusted, since `visitorCheck` refuses a forged
+ * mark.
+ */
 export const exchangeLines = (route: Route): readonly Line[] => !exchanges(route) ? [] : [
   ['set_real_ip_from', '0.0.0.0/0'], ['set_real_ip_from', '::/0'], ['real_ip_header', MARK],
   ['real_ip_recursive', 'off'], ['proxy_pass_header', 'X-Accel-Buffering'],
-  // A page of the route's own could fail again and again.
+  // A custom error page could itself fail again and again, so it gets no recursion.
   ...route.directives.some(line => isOneOf(line, /^error_page$/)) ? [] : [['recursive_error_pages', 'on'] as const]
 ]
 
-/** They also apply on the way to another cluster. The route there does all the rest. */
+/** These directives also apply on the way to another cluster. All others are left to the route in that cluster. */
 const CARRIED = /^(client_\w+|proxy_(read|send)_timeout|proxy_(request_)?buffering|send_timeout)$/
 
 /**
@@ -94,7 +102,7 @@ export function namedLocations (route: Route, own: readonly Line[]): ReadonlyArr
 
 const awayLines = (route: Route, { id, secure, host }: Cluster): readonly Line[] => [
   ...REQUEST_HEADERS, ['proxy_set_header', MARK, '$hive_mark'],
-  // Only this declares the variable, which Lua has set already.
+  // Lua has set the variable already, but nginx needs a `set` that declares it.
   ['set', '$hive_mark', '$hive_mark'],
   ['proxy_hide_header', 'X-Request-Id'], ['add_header', 'X-Request-Id', '$hive_id', 'always'],
   ...headerLines({ ...route, requestHeaders: [] }),

@@ -34,10 +34,10 @@ export async function testConfig (text: string, file: string = FILES.next): Prom
 }
 
 /**
- * Find what a test refuses, by halves. Pure, apart from the test.
+ * Find the items that make a test fail, by bisection.
  *
  * @returns the reasons by item
- * @throws when it refuses even nothing
+ * @throws when the test fails even without any item
  */
 export async function findRefused<Item> (
   items: readonly Item[], test: (items: readonly Item[]) => Promise<string | null>
@@ -61,7 +61,7 @@ export async function findRefused<Item> (
   }
 }
 
-/** The cause may be gone, such as a missing file of certificates. */
+/** A refused route is tested again after this time, because the cause may be gone, such as a missing file. */
 const RETEST_MS = 300_000
 
 export class RefusedRoutes {

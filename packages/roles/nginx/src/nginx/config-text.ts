@@ -28,7 +28,7 @@ export interface Settings extends ForwardingSettings {
   readonly grpcListen: readonly string[]
   /** Whether nginx has the directive `http2`, and so warns of that option of `listen`. */
   readonly hasHttp2Directive?: boolean
-  /** Wildcards that nginx binds for a floating address, and at which it serves no other. */
+  /** Wildcard addresses that are bound only for a floating address. Connections to other addresses are closed there. */
   readonly closed?: readonly string[]
   /** The TCP routes that this node serves. */
   readonly tcp?: readonly TcpServer[]
@@ -43,7 +43,9 @@ export interface Settings extends ForwardingSettings {
   readonly tls?: TlsSettings | null
 }
 
-/** Replaced by a digest of the whole text, by which the role recognises what nginx has loaded. */
+/**
+ * A placeholder for the digest of the whole text. nginx serves it, so the role can see which configuration is loaded.
+ */
 const GENERATION = '@generation@'
 
 /** The combined format, then the request id, the route, the instances that were tried, and the seconds it took. */
@@ -79,7 +81,9 @@ events { worker_connections 8192; }`
 const httpPart = (settings: Settings): string => `${luaPart(settings)}
 ${requestsPart(settings)}`
 
-/** All code is read at the start: a worker may outlive its files. */
+/**
+ * All Lua modules are loaded at the start, because the files of an old version are removed while its workers still run.
+ */
 const luaPart = ({ lua, loopName }: Settings): string => `  lua_package_path "./${lua}/?.lua;;";
   lua_shared_dict hive_instances 16m;
   lua_shared_dict hive_loads 4m;
@@ -129,7 +133,7 @@ ${forwardingPart(settings)}
 ${HEADER_VARIABLES}
 ${[...UPSTREAM_DEFAULTS, ...REQUEST_HEADERS, ...ANSWER_HEADERS].map(one => `  ${directiveText(one)}\n`).join('')}`
 
-/** How the role talks to nginx. */
+/** The server on the control socket, which `control/client.ts` calls. */
 const controlServer = (): string => `  server {
     listen unix:${FILES.control};
     access_log off;
@@ -156,7 +160,10 @@ const controlServer = (): string => `  server {
     location = /groups { content_by_lua_block { require('groups').take() } }
   }`
 
-/** See `lua/interim.lua`. The route has checked and counted the request, and has added headers to it. */
+/**
+ * An internal server that drops interim responses such as 103 (`lua/interim.lua`). It has no limits and no log, because
+ * the route has already checked and counted the request.
+ */
 const RELAY_SERVER = `  server {
     listen unix:${FILES.relay};
     access_log off;
@@ -208,13 +215,16 @@ ${errorLocationsOf(routes)}${locations.join('')}${root}  }
 }
 
 export interface TlsSettings {
-  /** `address:port` as nginx takes it. Empty if this node cannot have HTTPS: it answers the CA nevertheless. */
+  /** Each as `address:port`. Empty if this node cannot serve HTTPS; it still answers the challenges of the CA. */
   readonly listen: readonly string[]
   /** The port that clients are sent to. */
   readonly port: number
 }
 
-/** The certificate in the files is the last resort; all others are chosen by Lua. Protocols as of Mozilla. */
+/**
+ * Lua chooses the certificate of each connection, and the files are the fallback. The protocols follow Mozilla's
+ * advice.
+ */
 export const tlsHttpPart = (tls: TlsSettings | null): string => tls === null || tls.listen.length === 0 ? '' : `
   ssl_certificate ${FILES.defaultCertificate};
   ssl_certificate_key ${FILES.defaultKey};
@@ -237,7 +247,10 @@ const redirects = ({ https, protocol }: HttpsRoute): boolean => https === 'redir
 /** Lines of a server, and of the locations of a route. */
 export interface HttpsLines { readonly server: string, readonly redirect: (route: HttpsRoute) => string }
 
-/** An `if` in each location would slow down reloads, so there is one for the whole host when its routes agree. */
+/**
+ * The lines that answer ACME challenges and redirect to HTTPS. An `if` in each location would slow down reloads, so
+ * there is one for the whole host when its routes agree.
+ */
 export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | null): HttpsLines {
   if (tls === null) return { server: '', redirect: () => '' }
   const port = tls.port === 443 ? '' : `:${tls.port}`

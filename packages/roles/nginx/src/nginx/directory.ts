@@ -1,4 +1,7 @@
-/** The directory of the role, in which nginx works: its Lua code, and files that grow. */
+/**
+ * Prepares and cleans the directory in which nginx works: its permissions, the copy of the Lua code, and the access
+ * log.
+ */
 import { createHash } from 'node:crypto'
 import {
   chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync
@@ -21,7 +24,7 @@ const WORKERS = 'www-data'
 export function prepareDirectory (config: Config, node: string, version = installedVersion()): Settings {
   const isRoot = process.getuid?.() === 0
   mkdirSync('temp', { recursive: true })
-  // nginx lets every account write to its sockets.
+  // nginx lets every account write to its sockets, so the control socket needs a private directory.
   mkdirSync(dirname(FILES.control), { recursive: true, mode: 0o700 })
   if (isRoot) for (const directory of ['.', 'temp']) letWorkersEnter(directory)
   const { cacheMiB, trustedProxies, proxyProtocol } = config
@@ -32,11 +35,14 @@ export function prepareDirectory (config: Config, node: string, version = instal
   }
 }
 
-/** It differs from that of a node with the same name in another cluster, and tells instances nothing. */
+/** The name of this balancer in `CDN-Loop`. The hash differs between clusters, and reveals nothing to instances. */
 const loopNameOf = (node: string): string =>
   `hivemind-${createHash('sha256').update(`${hostname()} ${process.cwd()} ${node}`).digest('hex').slice(0, 16)}`
 
-/** Workers reach files from their working directory. By their group, since the agent closes it to all others. */
+/**
+ * Let the workers of nginx enter a directory. That needs their group, because the agent closes it to all other
+ * accounts.
+ */
 export function letWorkersEnter (directory: string): void {
   const { gid, mode } = statSync(directory)
   if (gid !== 0 && (mode & 0o777) === 0o710) return
@@ -44,7 +50,10 @@ export function letWorkersEnter (directory: string): void {
   chmodSync(directory, 0o710)
 }
 
-/** A copy for this version, since a running nginx reads its code when it is reloaded or a worker starts. */
+/**
+ * Copy the Lua code into a folder that is named after its digest. nginx reads the code again at each reload, so an
+ * upgrade of the package must not change it underneath.
+ */
 function copyLua (): string {
   const digest = createHash('sha256')
   for (const file of readdirSync(LUA).sort()) digest.update(`${file}\0`).update(readFileSync(join(LUA, file)))
@@ -68,7 +77,7 @@ export function renameLargeLog ({ accessLogMiB }: Pick<Config, 'accessLogMiB'>):
   return true
 }
 
-/** The files of nginx; its logs and the history of routes stay. */
+/** Remove the files of nginx when the role is removed. The logs and the history of routes stay. */
 export function cleanUp (): void {
   const made = readdirSync('.').filter(name => /^(temp$|cache|lua-)|\.conf$/.test(name))
   const { instances, baselines, certificates, defaultCertificate, defaultKey } = FILES

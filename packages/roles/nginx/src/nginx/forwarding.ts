@@ -1,8 +1,11 @@
-/** What an instance is told about a request. None of it is the word of the client. Pure. */
+/**
+ * The forwarding headers, such as `X-Forwarded-For`, that tell an instance about the client. A client could forge them,
+ * so nginx sets them itself, and believes only trusted proxies. Pure.
+ */
 import type { Directive } from '../routes/directive.ts'
 
 export interface ForwardingSettings {
-  /** Networks of proxies whose word counts. */
+  /** The networks of proxies in front of nginx, whose forwarding headers are believed. */
   readonly trustedProxies: readonly string[]
   /** Whether they name the client by the PROXY protocol, and not in `X-Forwarded-For`. */
   readonly proxyProtocol: boolean

@@ -1,5 +1,6 @@
 /**
- * Becomes nginx, after it has removed what a killed one left: workers that still have the port, and its sockets.
+ * The program that the agent starts. It removes what a killed nginx has left, namely workers that still hold the port,
+ * the cache and the sockets, and then replaces itself with nginx.
  */
 import { rmSync } from 'node:fs'
 import { emptyCache } from './empty-cache.ts'

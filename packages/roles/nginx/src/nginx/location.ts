@@ -22,11 +22,12 @@ import { canHold } from '../routes/groups.ts'
 import type { View } from '../view.ts'
 
 /**
- * A path matches whole segments: `/api` and all below it, not `/apis`. nginx finds plain ones by a tree. With a `*` on
- * the same host, it tries all of them in order.
+ * The locations of a route. A path matches whole segments: `/api` and all below it, but not `/apis`. nginx finds plain
+ * paths quickly in a tree. If any route of the host has a `*`, all become regular expressions, which are tried in
+ * order.
  *
  * @param first - constant lines that each location begins with
- * @param keepsBodies - for taps
+ * @param keepsBodies - whether taps can capture the bodies of requests and answers
  */
 export function locationsOf (route: Route, usesPatterns: boolean, first = '', keepsBodies = true): string {
   const { path } = route
@@ -53,7 +54,7 @@ function ownLines (route: Route, rest: string, keepsBodies: boolean): readonly L
   return [...withCustom([target, headerLines(route), route.directives]), errorPage(errorHeaders(route))]
 }
 
-/** @param rest - what the directory of files is followed by */
+/** @param rest - for a route to files: what is appended to the directory */
 function location (where: string, route: Route, rest: string, first: string, keepsBodies: boolean): string {
   const all = ownLines(route, rest, keepsBodies)
   return locationText(where, [
@@ -86,7 +87,7 @@ function checkCalls (route: Route): string {
 const checks = (route: Route): readonly Line[] =>
   checkCalls(route) === '' ? [] : [`rewrite_by_lua_block { ${checkCalls(route)} }`]
 
-/** What Lua does with a request that has passed networks and passwords. Another cluster is better than a wait. */
+/** The Lua calls after the checks of networks and passwords. Another cluster is tried before a request is held. */
 function afterAccess (route: Route): readonly Line[] {
   const calls = [clusterChoice(route), holdCheck(route)].filter(call => call !== '').join(' ')
   return calls === '' ? [] : [`access_by_lua_block { ${calls} }`]
@@ -104,11 +105,11 @@ function filters (route: Route): readonly Line[] {
   return [`header_filter_by_lua_block { ${calls} }`]
 }
 
-/** nginx asks for a whole object to keep it, also for HEAD. */
+/** The Lua call that signs a request to a bucket. With a cache, nginx turns HEAD into GET, so GET must be signed. */
 const bucketCheck = ({ targets: [target], cache }: Route): string => target?.type !== 'bucket' ? ''
   : `require('bucket').prepare('${hostHeader(target)}'${cacheSeconds(cache) === 0 ? '' : ", 'GET'"})`
 
-/** Variables would be replaced in the text, so it is encoded. */
+/** nginx would expand variables in the text of the maintenance page, so the text is passed as base64. */
 const maintenance = ({ maintenance }: Route): readonly Line[] => [
   ['set', '$hive_maintenance', Buffer.from(maintenance).toString('base64')],
   "content_by_lua_block { require('error_page').maintenance() }"
@@ -144,7 +145,7 @@ function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Lin
 
 const STREAMING: readonly Directive[] = [['proxy_buffering', 'off'], ['proxy_request_buffering', 'off']]
 
-/** Only reads, with our credentials or none, not with those of clients. */
+/** The lines for a bucket. Only reads are allowed, and the credentials of clients are never passed on. */
 function bucket ({ path }: Route, target: BucketTarget): readonly Line[] {
   const [from, to] = [prefixPattern(path), target.base.replace(/\/$/, '')]
   return [
@@ -164,15 +165,16 @@ function bucket ({ path }: Route, target: BucketTarget): readonly Line[] {
 }
 
 const HEADERS: ReadonlySet<string> = new Set(['proxy_set_header', 'add_header', 'proxy_hide_header'])
-/** One of these does not replace another one. */
+/** These directives may occur several times, so a later one does not replace an earlier one. */
 const REPEATED: ReadonlySet<string> = new Set(['set', 'rewrite'])
 
-/** What a directive sets. */
+/** What a directive sets. Two directives with the same subject replace each other. */
 const subjectOf = ([name, first = '']: Directive): string =>
   HEADERS.has(name) ? `${name} ${first.toLowerCase()}` : REPEATED.has(name) ? '' : name
 
 /**
- * Directives replace those of earlier layers that set the same. Those of all routes are the first layer.
+ * Merge layers of lines: a directive replaces those of earlier layers with the same subject. A location that sets any
+ * header inherits no others, so the common headers are then repeated as the first layer.
  *
  * @param layers - those of the target, those of options, and custom ones
  */
@@ -192,7 +194,10 @@ function withCustom (layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
 /** Clients, and proxies in front of the balancers, rarely wait longer. */
 const HOLD_SECONDS_MAX = 60
 
-/** The call in Lua; empty for none. It does not depend on `hold`, so that a hold begins and ends without a reload. */
+/**
+ * The Lua call that lets requests wait while the instances of a route are being replaced (`lua/hold.lua`). It is there
+ * whether or not `hold` is set, so that a hold begins and ends without a reload.
+ */
 function holdCheck (route: Route): string {
   if (!canHold(route)) return ''
   const seconds = Math.min(route.timeoutSeconds, HOLD_SECONDS_MAX)
@@ -200,12 +205,12 @@ function holdCheck (route: Route): string {
   return route.cache === '' ? call : `if not require('cache').has_answer() then ${call} end`
 }
 
-/** An `if` takes as long to load as a location. */
+/** The `if` of `bodyLine` takes as long to load as a location, so all routes get it only up to this number. */
 const PREPARED_ROUTES_MAX = 200
 
 /**
- * Which routes can keep bodies. Without that, a tap gets no answer's body and no large body of a request, which only
- * an isolated shadow cannot do without. So only that, and only among very many routes, causes a reload.
+ * The routes whose taps can capture answers and large request bodies. Usually all can, so a shadow starts without a
+ * reload. Among very many routes, only those with an isolated shadow can, because it does not work without bodies.
  *
  * @returns their names; undefined for all
  */
@@ -214,8 +219,8 @@ export const routesWithBodies = ({ routes, shadows }: Pick<View, 'routes' | 'sha
     : shadows.flatMap(({ definition: { route, isolated, report } }) => isolated && report === undefined ? [route] : [])
 
 /**
- * A filter costs time for every answer of its location. An `if` is a location of its own, which only tapped requests
- * enter, and which inherits all else.
+ * The line that captures bodies for taps. A filter costs time for every answer of its location. An `if` is a location
+ * of its own, which only tapped requests enter, and which inherits all else.
  *
  * @param checks - the calls of the location's own `rewrite_by_lua`, which this one replaces
  */
@@ -226,11 +231,15 @@ const bodyLine = (checks: string): string =>
 /** Directives `proxy_*` that also exist as `grpc_*`. The others have no effect there. */
 const SHARED = /^proxy_(set_header|(hide|pass)_header|(connect|read|send)_timeout|next_upstream|ssl_|buffer_size$)/
 
-/** HTTP/2 forbids them. */
+/** HTTP/2 forbids the headers `Connection` and `Upgrade`. */
 const isConnectionHeader = ([name, header = '']: Directive): boolean =>
   name === 'proxy_set_header' && /^(connection|upgrade)$/i.test(header)
 
-/** @param lines - of the same location for HTTP */
+/**
+ * Translate the lines of a location for HTTP into those of nginx's module for gRPC.
+ *
+ * @param lines - of the same location for HTTP
+ */
 function forGrpc (lines: readonly Line[]): readonly Line[] {
   const hasHeaders = lines.some(line => typeof line !== 'string' && line[0] === 'proxy_set_header')
   return [...hasHeaders ? [] : REQUEST_HEADERS, ...lines].flatMap((line): Line[] => {

@@ -8,11 +8,14 @@ import { depthOf, prefixPattern } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied } from '../routes/target.ts'
 
-/** Buckets have rules of their own. */
+/** The base of the route's target; null for none. The paths of buckets are rewritten in `location.ts`. */
 const baseOf = ({ targets: [target] }: Route): string | null =>
   target !== undefined && isProxied(target) && target.type !== 'bucket' ? target.base : null
 
-/** nginx takes no variable for the path with gRPC, or beside `proxy_redirect default`. */
+/**
+ * Whether the path can keep the client's percent-encoding. That needs a variable in `proxy_pass`, which nginx does not
+ * allow with gRPC, or beside `proxy_redirect default`.
+ */
 const keepsSpelling = (route: Route): boolean => baseOf(route) !== null && route.protocol !== 'grpc' &&
   !route.directives.some(([name, value]) => name === 'proxy_redirect' && value === 'default')
 
@@ -34,7 +37,7 @@ export function prefixLines (route: Route): readonly Line[] {
 export const replacesPath = (line: Line): boolean =>
   typeof line === 'string' ? line.startsWith(SET_TARGET) : line[0] === 'rewrite'
 
-/** The call that corrects redirects, in Lua; empty if there is no base, or the route has rules of its own. */
+/** The Lua call that maps an instance's redirects back to the route's path; empty if the route has `proxy_redirect`. */
 export const prefixFilter = (route: Route): string =>
   !keepsSpelling(route) || route.directives.some(([name]) => name === 'proxy_redirect') ? ''
     : `require('prefix').restore('${baseOf(route)?.replace(/\/$/, '')}')`

@@ -20,26 +20,27 @@ export const STREAM_MODULE = `${MODULES}/ngx_stream_module.so`
 
 /** A TCP or UDP route on this node. */
 export interface TcpServer extends Listener {
-  /** Its name. */
+  /** The name of the route. */
   readonly route: string
   /** Each as `address:port`. */
   readonly instances: readonly string[]
-  /** By instance, if they are in several groups. */
+  /** The weight of each instance, if the instances are in several groups. */
   readonly weights?: Readonly<Record<string, number>> | undefined
 }
 
-/** A client that has vanished must not keep its locks in a database for a day. */
+/** TCP keepalive finds a client that has vanished, which would otherwise keep its locks in a database for a day. */
 const KEEP_ALIVE = 'so_keepalive=60s:10s:6'
 
-/** Of a route. Any datagram begins one, and each takes two of the connections that workers also need for HTTP. */
+/** The limit for one route. Any datagram begins a session, which takes two of the connections that HTTP needs too. */
 const UDP_SESSIONS_MAX = 2_048
 
-/** The columns of the log of HTTP. */
+/** The format has the same columns as the access log for HTTP. */
 const LOG_FORMAT = `'$remote_addr - - [$time_local] "$protocol $server_port" $status $bytes_sent "-" "-" - '
     '$hive_route "$upstream_addr" $session_time'`
 
 /**
- * Empty without servers of these routes. The log has another spelling, so that nginx keeps it apart from HTTP's buffer.
+ * The `stream` block; empty if this node serves none of these routes. The path of the log begins with `./`, so that
+ * nginx does not share the buffer of the same file with HTTP.
  */
 export function streamPart (routes: readonly Route[], servers: readonly TcpServer[]): string {
   const parts = servers.flatMap(server =>

@@ -14,7 +14,7 @@ import { headersOfRoute } from './forwarding.ts'
 /** Seconds without data after which a websocket ends, or a connection of a streaming route. */
 export const STREAMING_SECONDS = 3_600
 
-/** For all routes. The first buffer takes the head of an answer. */
+/** Defaults for all routes. The headers of an answer must fit into `buffer_size`. */
 export const UPSTREAM_DEFAULTS: readonly Directive[] = [
   ['proxy_http_version', '1.1'],
   ...['proxy', 'grpc'].flatMap((module): Directive[] => [
@@ -29,7 +29,10 @@ export const UPSTREAM_DEFAULTS: readonly Directive[] = [
 const isBufferSize = ([name, size]: Directive): boolean =>
   /^proxy_(buffer_size|buffers|busy_buffers_size|max_temp_file_size)$/.test(name) && size !== '0'
 
-/** nginx checks these sizes against each other, and people choose theirs to fit its own defaults. */
+/**
+ * nginx checks the sizes of buffers against each other. Users choose theirs to fit the defaults of nginx, so a route
+ * that sets any size gets those defaults back.
+ */
 export const bufferLines = ({ directives }: Route): readonly Directive[] =>
   directives.some(isBufferSize) ? [['proxy_buffer_size', '4k'], ['proxy_buffers', '8', '4k']] : []
 
@@ -52,22 +55,25 @@ const upstream = (name: string): string => `  upstream ${name} {
   }
 `
 
-/** Lua reads one variable much sooner than three. */
+/** The outcome of a request in one variable, because Lua reads that much faster than three. */
 const ANSWER =
   '  map "" $hive_answer { volatile; default $upstream_status|$upstream_header_time|$upstream_http_server_timing; }\n'
 
 export const upstreamsPart = (routes: readonly Route[]): string =>
   ANSWER + [...new Set(['hive', ...routes.map(upstreamOf)])].map(upstream).join('') + clusterUpstreams(routes)
 
-/** A store answers requests side by side, and its paths are the names of objects. */
+/** Whether nginx looks for slow paths. That is pointless for a bucket, where no request waits for another. */
 export const learnsPaths = ({ slowPaths, targets }: Route): boolean =>
   slowPaths !== 'off' && targets.every(target => isProxied(target) && target.type !== 'bucket')
 
 /**
- * It has no quote or backslash. `idle` is the time without data of a websocket, unless the route has its own. `grouped`
- * is the pool that groups are taken from; they are not in it, so that they change without a reload. `learns` is the
- * timeout of a route whose slow paths are learned. Requests of a `direct` route cannot pass the relay of
- * `lua/interim.lua`, which speaks no TLS and needs a header.
+ * The plan of a route: the JSON that tells `lua/proxy.lua` how to balance it. It has no single quote or backslash, so
+ * it can stand in a string of Lua.
+ *
+ * `idle` is the idle timeout of websockets, unless the route has its own. `grouped` is the pool from which groups are
+ * taken; the groups themselves are left out, so that they change without a reload. `learns` is the timeout of a route
+ * whose slow paths are learned. A `direct` route cannot use the relay of `lua/interim.lua`, which speaks no TLS and
+ * needs a header.
  */
 export function planOf (route: Route): string {
   const { name, groups, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
@@ -90,8 +96,8 @@ export function planOf (route: Route): string {
 }
 
 /**
- * The first line of a route with instances. A variable is the cheapest way into Lua, which also makes the id of the
- * request, unless a directive must get the same one as `$request_id`.
+ * The line that hands a request and its plan to Lua; `set_by_lua` is the cheapest hook for that. The call also returns
+ * an ID for the request. That ID is not used if a custom directive reads `$request_id`, because both must be equal.
  */
 export function entryLine (route: Route): string {
   const variable = route.directives.flat().some(word => /request_id/i.test(word)) ? '$hive_unused_id' : '$hive_id'

@@ -1,14 +1,16 @@
-/** Worker processes of the nginx in this directory (proc(5)). */
+/**
+ * Finds and ends the worker processes of this role's nginx, which are recognised by their working directory (proc(5)).
+ */
 import { readdirSync, readlinkSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { commandLineOf, processIds, sendSignal, statOf } from '@hivemind/system'
 
 /**
- * Workers of earlier configurations keep their websockets and other connections for as long as those last. Each has the
- * memory of its configuration, and each configuration has one for each core.
+ * After a reload, each core has an old worker that lives until its last connection ends, such as a websocket. Each
+ * holds a whole configuration in memory, so their number is limited.
  */
 const DRAINING_MAX = 32 * cpus().length
-/** The youngest ones may still have requests that end soon. */
+/** This many of the youngest old workers are never ended, because their requests may finish soon. */
 const SPARED = DRAINING_MAX / 2
 
 /** Pids of workers, the oldest first. @param title - how their titles begin */

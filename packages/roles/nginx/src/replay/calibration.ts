@@ -1,4 +1,7 @@
-/** One calibration: chooses the instance, keeps users away from it, and raises its load until it is slow. */
+/**
+ * `route calibrate` finds how many requests a second one instance carries. This file runs one calibration: it chooses
+ * the instance, keeps users away from it, and raises its load until it gets slow.
+ */
 import {
   type Calibration, type CalibrationStep, type calibrationInput, isStream, parseTestRequest
 } from '@hivemind/contracts'
@@ -25,7 +28,7 @@ export interface CalibrationPlan extends Pick<StepSettings, 'requests' | 'isExpe
   readonly instance: Instance
 }
 
-/** The first load keeps one slot of the instance busy for this part of the time. */
+/** The first load would keep an instance that handles one request at a time busy for this share of the time. */
 const FIRST_LOAD = 0.25
 
 /** @throws when the route has nothing to calibrate */
@@ -49,7 +52,10 @@ export function planCalibration (
   return { route, instance, requests, isExpected: status => status < 400 }
 }
 
-/** One on another node does not share its processors with the sender. One that gets no requests can be named. */
+/**
+ * Prefer an instance on another node, which shares no CPU with the sender. The user may also name one outside all
+ * groups.
+ */
 function chooseInstance (route: Route, wanted: string | undefined, pools: Pools, self: string): Instance {
   const all = wanted === undefined ? instancesOf(route, pools) : pools[targetPool(route)] ?? []
   const fitting = all.filter(({ id, node, name }) => wanted === undefined || [id, node, name].includes(wanted))
@@ -59,7 +65,11 @@ function chooseInstance (route: Route, wanted: string | undefined, pools: Pools,
     'hivemind route show lists them')
 }
 
-/** Yields what it does. @throws when users are not safe, or the instance answers no request */
+/**
+ * Run a calibration, and yield lines of progress.
+ *
+ * @throws when users would be harmed, or the instance answers no request
+ */
 export async function * calibrate (
   { route, instance, requests, isExpected }: CalibrationPlan, input: Input, reservations: Reservations,
   context: ProxyContext
@@ -88,7 +98,7 @@ export async function * calibrate (
 async function * measure (load: LoadSteps, { multiplier, maxRate }: Input): AsyncGenerator<string, Measured> {
   yield 'measuring the instance without load'
   const { medianMs, meanMs } = await load.baseline()
-  // As the balancers have it when they tell a pool that a route is slow.
+  // The baseline is rounded as in the reports to the role `fleet`, so that both agree on what is slow.
   const baselineMs = Math.max(BASELINE_MIN_MS, Math.round(medianMs * 10) / 10)
   const search = searchCapacity(FIRST_LOAD * 1_000 / Math.max(baselineMs, meanMs), maxRate)
   const steps: CalibrationStep[] = []

@@ -1,12 +1,12 @@
 /** Finds the highest load that an instance carries: doubles the load, and then halves the gap. Pure. */
 import type { Calibration, CalibrationStep, StepVerdict } from '@hivemind/contracts'
 
-/** What one load has shown. */
+/** The measurements of one step, in which the load is constant. */
 export interface StepFigures {
   readonly sent: number
   readonly failed: number
   readonly medianMs: number | null
-  /** It was ended early, since the open requests piled up. */
+  /** Whether the step was ended early, because open requests piled up. */
   readonly hasPiledUp: boolean
   /** The median of how late requests were sent. Their answers are read about as late. */
   readonly lateMs: number
@@ -19,7 +19,11 @@ export interface StepFigures {
 const BUSY_MAX = 0.8
 const FAILED_MAX = 0.01
 
-/** @param slowMs - the median above which the instance is slow */
+/**
+ * Judge one step. `sender` means that this node was the bottleneck, so the step says nothing about the instance.
+ *
+ * @param slowMs - the median above which the instance is slow
+ */
 export function verdictOf (figures: StepFigures, baselineMs: number, slowMs: number): StepVerdict {
   const { sent, failed, medianMs, hasPiledUp, lateMs, busy, isExhausted } = figures
   if (isExhausted || busy > BUSY_MAX || lateMs > (slowMs - baselineMs) / 2) return 'sender'
@@ -27,7 +31,7 @@ export function verdictOf (figures: StepFigures, baselineMs: number, slowMs: num
   return hasPiledUp || medianMs === null || medianMs > slowMs ? 'slow' : 'carried'
 }
 
-/** The search ends when the lowest load that was too much is so near to the highest that was carried. */
+/** The search ends when the lowest load that failed is within this factor of the highest load that was carried. */
 const GAP = 1.1
 /** An instance that does not carry this part of the first load carries none. */
 const LOWEST_PART = 1 / 4
@@ -42,7 +46,7 @@ export function * searchCapacity (first: number, maxRate: number): Generator<num
   let tooMuch: Pick<CalibrationStep, 'perSecond'> & { readonly limit: Found['limit'] } | null = null
   for (let rate = Math.min(rounded(first), maxRate); ;) {
     let verdict = yield rate
-    // A pause for garbage collection, or a cache that is still cold, is no limit.
+    // A failed load is tried again, because the cause may have been a garbage collection or a cold cache.
     if (verdict !== 'carried') verdict = yield rate
     if (verdict === 'carried') carried = rate
     else tooMuch = { perSecond: rate, limit: verdict }

@@ -11,14 +11,14 @@ export type Outgoing = Pick<RecordedRequest, 'method' | 'path' | 'headers' | 'bo
 /** A status and the time until the first byte of the answer, or why there is none. */
 export type Outcome = { readonly status: number, readonly ms: number } | { readonly cause: string }
 
-/** Instances can tell these requests from those of people. */
+/** By this header, instances can tell a load test from the requests of users. */
 const MARK = { 'x-hivemind-replay': '1' }
 const CAUSES: Readonly<Record<string, string>> = { ECONNREFUSED: 'refused', ECONNRESET: 'reset', EPIPE: 'reset' }
-/** What only this node can lack. */
+/** These errors mean that this node has run out of something, so they are not the instance's fault. */
 export const OWN_CAUSES: readonly string[] = ['EMFILE', 'ENFILE', 'EADDRNOTAVAIL', 'ENOBUFS', 'ENOMEM']
-/** As nginx takes from instances. */
+/** The limit for the headers of an answer. It is no lower than that of nginx. */
 const HEADER_BYTES_MAX = 65_536
-/** Of all open requests. Each is in memory until its answer has ended. */
+/** The limit for the size of all open requests, each of which stays in memory until its answer has ended. */
 const OPEN_CHARACTERS_MAX = 32 * 1_024 * 1_024
 
 const charactersOf = ({ path, headers = {}, body = '' }: Outgoing): number =>
@@ -79,9 +79,9 @@ export class LoadGenerator {
 
 /** Statuses and times of any number of requests. */
 export class Tally {
-  /** By the status, or the cause. */
+  /** The number of requests for each status, or for each cause of a failure. */
   readonly statuses: Record<string, number> = {}
-  /** By class, as in waits.lua. */
+  /** A histogram of response times, with the same classes as in `lua/waits.lua`. */
   readonly #times = new Map<number, number>()
   #maxMs = 0
 

@@ -1,17 +1,20 @@
-/** Puts one load after the other on an instance, with requests at random times, as those of many clients come. */
+/**
+ * The steps of a calibration. Each step sends requests to an instance at a fixed average rate, but at random times, as
+ * many independent clients would.
+ */
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import { medianOf } from '../instances/test-request.ts'
 import type { StepFigures } from './capacity-search.ts'
 import { type Outcome, type Outgoing, OWN_CAUSES, type LoadGenerator, Tally } from './load-generator.ts'
 
-/** Fewer have no reliable median. */
+/** A median of fewer requests is not reliable. */
 const REQUESTS_MIN = 30
-/** For those, a step may take so many times its time. */
+/** To reach `REQUESTS_MIN`, a step may last up to this many times longer than planned. */
 const LONGER_MAX = 6
 /** The times of the first requests do not count: they find a queue that is still empty. */
 const SETTLING_PART = 1 / 3
 const BASELINE_REQUESTS_MAX = 300
-/** Open requests that are never a pile, and those that the sender can have. */
+/** Up to `OPEN_MIN` open requests never count as piling up. `OPEN_MAX` is the limit of the sender. */
 const [OPEN_MIN, OPEN_MAX] = [20, 5_000]
 const BURST = 20
 
@@ -40,7 +43,11 @@ export class LoadSteps {
     return await sender.send(requests[this.#count++ % requests.length] as Outgoing)
   }
 
-  /** One request after the other. @throws when most of them are refused or fail */
+  /**
+   * Measure the response time without load, by sending one request after the other.
+   *
+   * @throws when most of them are refused or fail
+   */
   async baseline (): Promise<Baseline> {
     const { stepMs, maxRate, signal, isExpected } = this.#settings
     const [tally, times, startMs] = [new Tally(), [] as number[], performance.now()]
@@ -60,9 +67,10 @@ export class LoadSteps {
   }
 
   /**
-   * Resolves when all its requests have ended.
+   * Send requests at one rate, and wait until all have ended.
    *
-   * @param slowMeanMs - the mean time of an instance that is just slow; four times as many open requests are a pile
+   * @param slowMeanMs - the mean response time of an instance that is just slow. The step ends early with four times as
+   *   many open requests as such an instance would have.
    */
   async step (rate: number, slowMeanMs: number): Promise<StepFigures> {
     const { sender, stepMs, signal } = this.#settings
@@ -95,9 +103,9 @@ export class LoadSteps {
   }
 }
 
-/** So many times in milliseconds, spread at random over the time that they take at that rate, in their order. */
+/** Yield `count` random times in milliseconds, in ascending order, with `rate` of them in an average second. */
 function * randomTimes (count: number, rate: number): Generator<number> {
-  // The earliest of the remaining ones, each time (Bentley and Saxe 1980).
+  // Drawing the minimum of the remaining times needs no sorting (Bentley and Saxe 1980).
   for (let [left, rest] = [count, 1]; left > 0; left--) {
     rest *= Math.random() ** (1 / left)
     yield (1 - rest) * count / rate * 1_000

@@ -7,15 +7,18 @@ import type { Route } from '../routes/route.ts'
 import type { Instance } from '../routes/instance.ts'
 import type { Outgoing } from './load-generator.ts'
 
-/** They are about the connection of that time, or what a balancer has said of it. */
+/** These headers describe the original connection, or were added by a balancer, so they are not replayed. */
 const NOT_REPEATED = new RegExp('^(host|connection|keep-alive|proxy-.*|te|trailer|transfer-encoding|upgrade|expect|' +
   'content-length|cdn-loop|forwarded|x-forwarded-.*|x-real-ip|x-request-id|x-hivemind-(cluster|shadow))$')
 /** Frameworks let these headers turn any request into a write. */
 const OTHER_METHOD = /^x[-_](http[-_]method([-_]override)?|method[-_]override)$/i
-/** Anybody can put a request into a log, and a load test would send it again with its own address and credentials. */
+/**
+ * Requests that were denied are skipped. Anybody can get a request into a log, and a load test would send it again with
+ * its own address and credentials.
+ */
 const DENIED = [401, 403]
 const DOT_SEGMENT = /^[^?]*(\/|%2f)(\.|%2e){2}(\/|%2f|[?#]|$)/i
-/** No route has this host, but that for all others. */
+/** Only the route for `*` matches this host. */
 const ANY_HOST = 'replay.invalid'
 
 /** Why a route takes no load test; null when it does. */
@@ -23,7 +26,7 @@ export const loadTestProblem = (route: Route): string | null =>
   isStream(route) || route.protocol === 'grpc' ? `route ${route.name} is not one for plain HTTP requests`
     : route.maintenance !== '' ? `route ${route.name} is in maintenance` : null
 
-/** As nginx has it when it chooses a location. */
+/** Decode and normalise a path, as nginx does before it chooses a location. */
 function normalPath (path: string): string {
   const bytes = path.replace(/[?#].*/s, '')
     .replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
@@ -32,10 +35,10 @@ function normalPath (path: string): string {
 
 export class RouteRequests {
   readonly #route: Route
-  /** Those that may get a request for its host. */
+  /** All routes that may get a request for the host of this route. */
   readonly #rivals: readonly Route[]
   readonly #allMethods: boolean
-  /** For requests that name none, or one of another site. */
+  /** The host for recorded requests that name no host, or that of another site. */
   readonly host: string
 
   constructor (route: Route, all: readonly Route[], allMethods: boolean) {
@@ -62,11 +65,13 @@ export class RouteRequests {
     return { method: name, path, headers: { ...Object.fromEntries(repeated), host }, ...body !== undefined && { body } }
   }
 
-  /** The same for an instance, which gets what the balancer would make of it. */
+  /**
+   * Like `toBalancer`, but for sending directly to an instance, with the headers and the path that nginx would give it.
+   */
   toInstance (request: RecordedRequest, instance: Instance): Outgoing | string {
     const outgoing = this.toBalancer(request)
     if (typeof outgoing === 'string') return outgoing
-    // The balancer may refuse or resolve it, and the instance may read it as a path outside of the route.
+    // nginx would refuse or resolve `..`, but the instance may read it as a path outside of the route.
     if (DOT_SEGMENT.test(outgoing.path)) return 'other route'
     const host = outgoing.headers?.['host'] ?? this.host
     const [{ 'user-agent': agent, ...set }] =

@@ -1,17 +1,22 @@
-/** One replay: takes requests in parts, and sends each when it is due, however long earlier ones take. */
+/**
+ * Runs one `route replay`. The client uploads the recorded requests in parts, and each request is sent at its recorded
+ * time, without waiting for earlier answers.
+ */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import type { RecordedRequest, ReplayProgress } from '@hivemind/contracts'
 import type { RouteRequests } from './outgoing.ts'
 import { type Outcome, type LoadGenerator, Tally } from './load-generator.ts'
 
-/** Parts that wait. They bridge the time in which the next one comes. */
+/** This many parts are buffered, so that the replay does not stall while the client uploads the next one. */
 const PARTS_AHEAD = 4
 const PROGRESS_MS = 1_000
 const POLL_MS = 10
-/** What is later than this is not made up for: all at once, it would be a peak that never was. */
+/**
+ * If the sender falls further behind, the schedule is shifted. Catching up would make a peak that was never recorded.
+ */
 const LATE_MS_MAX = 250
-/** Requests after which the other work of the role has its turn. */
+/** After this many requests the loop yields, so that the role's other work can run. */
 const BURST = 20
 
 export interface ReplayOptions {
@@ -22,11 +27,13 @@ export interface ReplayOptions {
   readonly maxOpen: number
 }
 
-/** A log has no headers for a cache or a range, and 499 says that the client has left. */
+/** An access log lacks the headers that led to 304 or 206, so 200 matches those. 499 means that the client had left. */
 const isSameStatus = (recorded: number, status: number): boolean =>
   recorded === status || recorded === 499 || (status === 200 && (recorded === 304 || recorded === 206))
 
-/** A redirect in place of an answer usually leads to the login. */
+/**
+ * Whether a request that once succeeded is refused. A new redirect counts too, because it usually leads to the login.
+ */
 const isRefusal = (recorded: number, status: number): boolean =>
   status < 500 && (status >= 400 ? recorded < 400 : status >= 300 && status !== 304 && recorded < 300)
 
@@ -47,7 +54,7 @@ export class Replay {
 
   constructor (options: ReplayOptions) { this.#options = options }
 
-  /** @throws when it has not asked for one */
+  /** Add the next part of the requests. @throws when the replay has not asked for a part */
   add (requests: readonly RecordedRequest[], isLast: boolean): void {
     if (!this.#isPartAwaited) throw new Error('the replay has not asked for more requests')
     this.#parts.push(requests)
@@ -55,7 +62,7 @@ export class Replay {
     this.#hasAll = isLast
   }
 
-  /** Ending it ends the open requests too. */
+  /** Send all requests, and yield the progress. If the caller stops early, the open requests are aborted. */
   async * run (signal: AbortSignal): AsyncGenerator<ReplayProgress> {
     const ended = new AbortController()
     const sent = this.#sendAll(AbortSignal.any([signal, ended.signal]))

@@ -1,7 +1,9 @@
 /**
- * Reserves an instance for a calibration at all balancers: they send users elsewhere, and report how those fare.
+ * Reserves an instance for a calibration. All balancers then send users to other instances, and report whether those
+ * users suffer from it.
  *
- * A reservation is broadcast again and again, and ends soon after that stops. So no crash leaves one behind.
+ * A reservation is a lease: it is renewed by a broadcast, and expires soon after that stops. So no crash leaves one
+ * behind.
  */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -20,11 +22,11 @@ export const reservationTopics = [ASKED, ANSWERED]
 
 const RENEW_MS = 500
 const RESERVED_SECONDS = 10
-/** The load ends before the reservation at a silent balancer does. */
+/** If a balancer is silent for this long, the load stops, which is before the reservation expires at that balancer. */
 const SILENT_MS = 7_000
-/** For requests that the instance has when it is reserved. */
+/** How long the instance may take to finish the requests that it had when it was reserved. */
 const DRAIN_MS = 30_000
-/** Reports of each balancer without a request to the instance, before the load begins. */
+/** The load begins when each balancer has reported this often that it has no open request at the instance. */
 const QUIET_REPORTS = 4
 
 const question = z.object({ id: z.uuid(), instance: z.string().max(300), isOver: z.boolean() })
@@ -38,9 +40,9 @@ export const routesUsing = (instance: string, routes: readonly Route[], pools: P
 
 export class Reservations {
   readonly #poolsOf: (view: View) => Pools
-  /** That which this balancer follows. */
+  /** The reservation that this balancer obeys, whichever node has made it. */
   #followed: { readonly id: string, readonly watch: UserWatch, untilMs: number } | null = null
-  /** That which this node has made, with the reports by the names of balancers. */
+  /** The reservation that this node has made, with the latest report of each balancer. */
   #own: { readonly id: string, readonly reports: Map<string, Report> } | null = null
 
   constructor (poolsOf: (view: View) => Pools) { this.#poolsOf = poolsOf }
@@ -70,11 +72,11 @@ export class Reservations {
       this.#followed = { id, watch: new UserWatch(), untilMs: Infinity }
     }
     const followed = this.#followed
-    // A renewal may be overtaken by the end.
+    // A renewal may arrive after the message that ended the reservation.
     if (followed.untilMs === 0) return null
     followed.untilMs = isOver ? 0 : nowMs + RESERVED_SECONDS * 1_000
     const routes = routesUsing(instance, view.routes, this.#poolsOf(view))
-    // A client that is moved loses its session.
+    // A client of a sticky route would lose its session if it were moved, so then the instance is only watched.
     const seconds = isOver ? 0 : routes.some(({ sticky }) => sticky !== 'none') ? undefined : RESERVED_SECONDS
     const body = JSON.stringify({ instance, seconds, routes: routes.map(({ name }) => name) })
     const reading = JSON.parse((await askNginx('PUT', '/reservation', body)).text) as Reading
@@ -82,7 +84,7 @@ export class Reservations {
   }
 
   /**
-   * Keep an instance until `stop` is aborted. It aborts that itself, with an error, when users are not safe.
+   * Reserve an instance until `stop` is aborted. If users are harmed, this method aborts `stop` with an error.
    *
    * @returns `drained` resolves when the load may begin, and `ended` when the balancers have been told of the end
    */
@@ -111,7 +113,7 @@ export class Reservations {
     }
     this.#own = own
     const ended = renew().catch((error: unknown) => stop.abort(error)).then(async () => {
-      // Without it, the reservation ends a little later.
+      // If this message is lost, the reservation expires a little later.
       await context.broadcast(ASKED, { id: own.id, instance, isOver: true }).catch(() => {})
     })
     return { drained: drain(), ended }

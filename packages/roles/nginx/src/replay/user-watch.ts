@@ -3,11 +3,11 @@ import { quantileOfTimes } from '@hivemind/contracts'
 import { BASELINE_MIN_MS } from '../monitoring/wait-reports.ts'
 import { countsSince, type RequestCounts } from '../control/statistics.ts'
 
-/** Requests whose median is compared. */
+/** The median of this many recent requests is compared with the usual one. */
 const WINDOW = 20
 const SLOWER_MAX = 2
 const ERRORS_MIN = 3
-/** Beyond the usual part of errors. */
+/** The share of errors that is tolerated, on top of the route's usual share. */
 const ERRORS_PART = 0.05
 
 /** What reservation.lua answers. */
@@ -18,12 +18,14 @@ export interface Reading {
 }
 
 export class UserWatch {
-  /** By route: its requests since nginx has started, until the instance was reserved, or until there were enough. */
+  /**
+   * The reference for each route: its counts up to the reservation, or up to the time when there were enough requests.
+   */
   readonly #usual = new Map<string, RequestCounts>()
   /** By route: its counts when the present window began. */
   readonly #from = new Map<string, RequestCounts>()
   #readings = 0
-  /** Requests that the instance had got at the second reading: workers learn of the reservation after the first. */
+  /** How many requests the instance had got at the second reading. By then all workers know of the reservation. */
   #started = Infinity
 
   /** @returns what has happened to users; empty for nothing */

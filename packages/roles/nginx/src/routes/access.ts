@@ -36,7 +36,8 @@ const isProtected = (route: Access): boolean => accessLines(route).length > 0
 const DOT_SEGMENT = String.raw`^[^?]*([/\x5c]|%2f|%5c)(\.|%2e){2}([/\x5c;?#]|%2f|%5c|%3b|$)`
 
 /**
- * Lines for a server. nginx chooses the route of `/admin/..%2fx` as that of `/x`, and an application may not.
+ * Lines that refuse `..` on a host with a protected route. nginx routes `/admin/..%2fx` as `/x`, and so asks for no
+ * password, but an application may still take it for a path below `/admin`.
  *
  * @param routes - those of its host
  */

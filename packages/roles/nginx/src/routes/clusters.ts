@@ -11,7 +11,7 @@ import { parseTargetOf, type ServerTarget } from './target.ts'
 
 export const MARK = 'X-Hivemind-Cluster'
 
-/** In place of addresses: the route takes requests of other clusters, and sends none. */
+/** With this value in place of addresses, the route takes requests of other clusters, and sends none. */
 const RECEIVE_ONLY = 'receive-only'
 
 /** The balancers of another cluster. */
@@ -45,7 +45,7 @@ function parseCluster (url: string, route: Clusters): Cluster {
 
 type Clusters = Pick<Route, 'clusters' | 'adminTargets' | 'inheritedTargets'>
 
-/** Each once. @throws {SyntaxError} */
+/** The other clusters of a route, without duplicates. @throws {SyntaxError} */
 export function clustersOf (route: Clusters): readonly Cluster[] {
   const { clusters = [] } = route
   if (clusters.length === 0 || clusters.join() === RECEIVE_ONLY) return []

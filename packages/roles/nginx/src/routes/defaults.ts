@@ -1,7 +1,7 @@
 /** The values that `route add`, `route change` and `apply` leave out of the definition of a route. */
 import type { ResourceRow } from '@hivemind/role'
 
-/** Fields without a default, as they are turned off. */
+/** These fields have no default in the schema. Setting one to the value here turns it off, and removes the field. */
 export const TURNED_OFF: ResourceRow['definition'] = {
   protocol: 'http', allow: [], auth: '', hsts: '', requestHeaders: [], responseHeaders: [], spread: false,
   slowPaths: 'apart', clusters: [], groups: undefined, capacity: 0

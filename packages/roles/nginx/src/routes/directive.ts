@@ -24,7 +24,7 @@ const LENGTH_MAX = 1_024
 /** The name of a directive, and its arguments without quotes. */
 export type Directive = readonly [name: string, ...values: string[]]
 
-/** A directive, or constant text for what is none. */
+/** A line of a location: a directive, or literal text such as a block of Lua. */
 export type Line = Directive | string
 
 type Buffering = Pick<RouteDefinition, 'streaming' | 'protocol'> & { readonly directives: readonly Directive[] }
@@ -50,7 +50,7 @@ export function parseDirective (text: string): Directive {
   return [name, ...values]
 }
 
-/** A word in quotes, or one without that has no sign with a meaning. A backslash takes the next character with it. */
+/** Matches a quoted word, or a bare word without special characters. A backslash escapes the next character. */
 const WORD = / *(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|((?:[^ "'{};\\]|\\.)(?:[^ {};\\]|\\.)*))(?= |$)/y
 
 /** @returns the words, or what is wrong */
@@ -76,6 +76,6 @@ export function splitDirectives (text: string): readonly string[] {
 /** A directive as text for nginx. */
 export const directiveText = ([name, ...values]: Directive): string => `${[name, ...values.map(quote)].join(' ')};`
 
-/** Plain words stay readable. */
+/** Quote a word only if it needs that, so that the configuration stays readable. */
 const quote = (word: string): string =>
   /^[A-Za-z0-9_./:=@%+*-]+$/.test(word) ? word : `"${word.replace(/["\\]/g, '\\$&')}"`

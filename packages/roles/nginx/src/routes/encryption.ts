@@ -1,4 +1,4 @@
-/** How a route encrypts to its instances. Pure. */
+/** Whether a route uses TLS towards its instances, and for which name their certificates are checked. Pure. */
 import { CERTIFICATES } from '../files.ts'
 import type { Directive } from './directive.ts'
 import type { ServerTarget, Target } from './target.ts'

@@ -19,7 +19,7 @@ export const targetPool = ({ targets }: Pick<Route, 'targets'>): string => poolO
 export const balancedPool = (route: Route): string =>
   route.groups === undefined ? targetPool(route) : `groups:${route.name}`
 
-/** Whether somebody admits each instance by its name, as the deployer of applications does. */
+/** Whether all groups list their instances by name, as the deployer does. A new instance then needs to be admitted. */
 export const admitsByName = ({ groups }: Grouped): boolean =>
   groups?.every(({ instances }) => instances !== undefined) === true
 
@@ -42,7 +42,10 @@ export function withGroups (pools: Pools, routes: readonly Route[]): Pools {
   return { ...pools, ...Object.fromEntries(grouped) }
 }
 
-/** An instance that one route has not admitted must not get the requests of another. So that takes the same groups. */
+/**
+ * An instance that the deployer has not admitted must get no requests through another route either. So a route without
+ * groups inherits those of a route that admits the same service's instances by name.
+ */
 export function inheritGroups (routes: readonly Route[]): readonly Route[] {
   const named = new Map(routes.filter(admitsByName).map(route => [targetPool(route), route]))
   return named.size === 0 ? routes : routes.map(route => {
@@ -51,7 +54,9 @@ export function inheritGroups (routes: readonly Route[]): readonly Route[] {
   })
 }
 
-/** nginx takes whole weights, and makes 160 points of its hash for each unit. */
+/**
+ * The sum of the weights. nginx needs integers, and puts 160 points on its hash ring for each unit, so it stays small.
+ */
 const TCP_WEIGHTS = 1_000
 
 /** The weights of the instances of a TCP route by their ids; undefined while they are all in one group. */
@@ -95,7 +100,10 @@ export function instancesOf (route: Pick<Route, 'targets' | 'groups'>, pools: Po
   return route.groups === undefined ? all : membersOf(route, all)
 }
 
-/** With `satisfy any`, nginx would take the end of the wait for a permission, and ask for no password. */
+/**
+ * Whether requests can wait while the route has no instance. With `satisfy any`, nginx would take the end of the wait
+ * for a permission, and ask for no password.
+ */
 export const canHold = (route: Route): boolean =>
   route.groups !== undefined && route.maintenance === '' && !route.directives.some(([name]) => name === 'satisfy')
 

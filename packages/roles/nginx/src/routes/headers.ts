@@ -4,7 +4,9 @@ import type { RouteDefinition } from '@hivemind/contracts'
 import { parseDuration } from '@hivemind/role'
 import type { Directive } from './directive.ts'
 
-/** For the `http` block. nginx has no way to quote a dollar, but `geo` replaces no variables. */
+/**
+ * Variables for the `http` block. nginx cannot escape a dollar sign, so one is defined by `geo`, which expands nothing.
+ */
 export const HEADER_VARIABLES = `  geo $hive_dollar { default "$"; }
   map $hive_scheme $hive_hsts { default ""; https $hive_hsts_policy; }
   map "" $hive_hsts_policy { default ""; }`
@@ -12,7 +14,7 @@ export const HEADER_VARIABLES = `  geo $hive_dollar { default "$"; }
 export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$hive_id', 'always']]
 
 const HEADER = /^\s*([A-Za-z0-9][A-Za-z0-9_-]{0,127})\s*:([^\p{Cc}\p{Cs}]*)$/u
-/** They say where a message ends, and what happens to its connection. */
+/** These headers frame a message or control its connection, so a route must not set them. */
 const FRAMING = /^(content-length|transfer-encoding|connection|upgrade)$/i
 
 /** @returns its name, and its value as nginx must get it @throws {SyntaxError} */
@@ -40,7 +42,11 @@ function hstsPolicy (text: string): string {
 
 type Headers = Pick<RouteDefinition, 'requestHeaders' | 'responseHeaders' | 'hsts'>
 
-/** It must come before `rewrite ... break`, after which nginx sets no variables. @throws {SyntaxError} */
+/**
+ * Sets the HSTS policy. The line must come before `rewrite ... break`, after which nginx sets no variables.
+ *
+ * @throws {SyntaxError}
+ */
 export const hstsLines = ({ hsts = '' }: Headers): readonly Directive[] =>
   hsts === '' ? [] : [['set', '$hive_hsts_policy', hstsPolicy(hsts)]]
 
@@ -55,7 +61,9 @@ export function headerLines ({ requestHeaders = [], responseHeaders = [], hsts =
   ]
 }
 
-/** They describe the content of the application. A cache must not keep an error for as long. */
+/**
+ * These headers describe the application's content, so error pages omit them. A cache would keep the error otherwise.
+ */
 const NOT_ON_ERRORS =
   /^((.+-)?cache-control|surrogate-control|expires|etag|retry-after|content-(type|encoding|disposition))$/i
 

@@ -8,15 +8,15 @@ import { hostText } from './target.ts'
 export interface Instance {
   /** Address and port: one process has one id, whatever pools it is in. */
   readonly id: string
-  /** As nginx takes it: an IPv6 address in brackets. */
+  /** The address in the syntax of nginx, with brackets around IPv6. */
   readonly address: string
   readonly port: number
   /** Its node, or the name of a server outside the cluster. */
   readonly node: string
-  /** What groups know it by, if a route to its service has any. */
+  /** The name and tags by which groups select the instance. They are set only if a route to its service has groups. */
   readonly name?: string
   readonly tags?: readonly string[]
-  /** It takes datagrams, so no connection shows whether it works. */
+  /** Set for an instance of UDP, which cannot be probed by connecting to it. */
   readonly udp?: true
 }
 

@@ -20,7 +20,10 @@ export const prefixPattern = (path: string): string =>
  */
 export const pathPattern = (path: string): string => `^${prefixPattern(path)}(?:/(?<hive_rest>[\\s\\S]*))?$`
 
-/** The more specific path first: where two differ first, a text comes before `*`, and that before the end. */
+/**
+ * Sorts the more specific path first. At the first segment that differs, a literal wins over `*`, and `*` over no
+ * segment.
+ */
 export function bySpecificity ({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
   const [ones, others] = [one.split('/').slice(1), other.split('/').slice(1)]
   const rank = (segment = ''): number => segment === '' ? 2 : segment === '*' ? 1 : 0

@@ -24,7 +24,9 @@ export function pathProblem ({ targets: [target] }: Pick<Route, 'targets'>, path
   return null
 }
 
-/** No route of TCP has ever reached one without a permit, so none is exempt. */
+/**
+ * Whether an address is local to the balancer. TCP routes have always needed a permit for those, even from an admin.
+ */
 export const isLocalAddress = (host: string): boolean => closedRangeOf(host)?.kind === 'local'
 
 /**

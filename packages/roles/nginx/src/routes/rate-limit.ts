@@ -19,8 +19,8 @@ export function limitCheck ({ rate, rateBy, burst, limitsLiftedUntil }: LimitFie
 }
 
 /**
- * Lines for a server with limits. The page of a directory, or of an error, is asked for by nginx itself, and is not
- * counted. That has to be known before a path is replaced, because nginx then takes every request for its own.
+ * Lines for a server with rate limits. Internal requests, as for an index or error page, must not be counted. They are
+ * recognised here, before any rewrite, because nginx calls every rewritten request internal.
  */
 export const limitLines = (routes: ReadonlyArray<Pick<LimitFields, 'rate'>>): string =>
   routes.every(({ rate }) => rate === '') ? ''

@@ -21,7 +21,7 @@ import { headerLines, hstsLines } from './headers.ts'
 import { isProxied, parseTargetOf, type Target, targetsProblem } from './target.ts'
 import { isDeepStrictEqual } from 'node:util'
 
-/** What a route may say besides its match, as options of commands. */
+/** The settings of a route besides its host and path. They are the options of the commands. */
 export const settings = z.strictObject(withoutDefaults(routeSettings))
 
 /** A route with a field that this release does not know is not served: the field may restrict it. */
@@ -82,12 +82,14 @@ export function definitionText (
   return { match, to: Array.isArray(to) ? to.join(', ').slice(0, 200) : '' }
 }
 
-/** Whether it passes requests of HTTP to instances. */
+/**
+ * Whether requests can be copied for a shadow or a recording. That needs a route that passes plain HTTP to instances.
+ */
 export const canBeTapped = ({ host, targets, protocol }: Route): boolean => !isStream({ host }) &&
   protocol !== 'grpc' && targets.every(target => isProxied(target) && target.type !== 'bucket')
 
 const DEFAULTS: Readonly<Record<string, unknown>> = ROUTE.schema.parse({ host: '*', to: [''] })
-/** The other fields are for HTTP, also those of later releases. */
+/** The fields that a TCP or UDP route may have. Any other field counts as one for HTTP. */
 const FOR_TCP = [
   'id',
   'name',
@@ -122,12 +124,14 @@ const TEXT = 'This address is not available at the moment.'
 
 type Definition = Readonly<Record<string, unknown>>
 
-/** A field that this release does not know may restrict it as well. */
+/** Whether a route restricts who may use it. A field that this release does not know may be such a restriction. */
 const isProtected = (definition: Definition): boolean =>
   Object.keys(definition).some(name => name === 'auth' || name === 'allow' || !(name in ROUTE.schema.shape)) ||
   /\bdeny\b/.test(String(definition['directives']))
 
-/** @returns a route that answers 503; none if the other is open to all, or its match cannot be read */
+/**
+ * @returns the route that answers 503 in place of an invalid one; none if that is public, or its match cannot be read
+ */
 export function closedRoute (id: string, name: string, definition: Definition): readonly Route[] {
   if (!isProtected(definition)) return []
   const [host, path] = [String(definition['host']), String(definition['path'] ?? '/')]

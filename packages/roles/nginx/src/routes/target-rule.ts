@@ -19,7 +19,7 @@ export interface TargetRule {
   /** The setting `tcpPermitted`. */
   readonly permitted: readonly string[]
   readonly networks: readonly AdminNetwork[]
-  /** What is still of an earlier release, so that `adminTargets` cannot be written; null for nothing. */
+  /** What still has an earlier release, so that `adminTargets` cannot be written; null once the upgrade is finished. */
   readonly behind: 'manifest' | 'balancers' | null
 }
 
@@ -45,7 +45,7 @@ export const serversOf = (one: Targets): readonly NamedServer[] => [
   ...clustersOf(one).map(cluster => ({ ...cluster, text: cluster.url }))
 ]
 
-/** Those that a write adds, and that no admin has chosen. What is there already does not stop other changes. */
+/** The servers that a write adds, and that no admin has chosen. Existing servers must not block unrelated changes. */
 export function addedServers (after: Targets, before: Targets | undefined): readonly NamedServer[] {
   const present = before === undefined ? [] : serversOf(before).map(({ text }) => text)
   return serversOf(after).filter(({ text, isExempt }) => isExempt !== true && !present.includes(text))
@@ -63,7 +63,7 @@ export function writeProblem (after: Targets, before: Targets | undefined, rule:
 type Definition = ResourceRow['definition']
 
 /**
- * The definition of a route or shadow whose lists of targets have no entry that is gone.
+ * The definition with updated `adminTargets` and `inheritedTargets`. Targets that the route no longer has are dropped.
  *
  * @param chosen - entries that an admin has just named
  */

@@ -1,4 +1,7 @@
-/** Where a route sends requests, as text such as `service:api`. Pure. */
+/**
+ * Parses the targets of a route, which say where its requests go, such as `service:api` or `https://example.com`. It
+ * also names the pool of instances behind them. Pure.
+ */
 import { createHash } from 'node:crypto'
 import { ipFamily, NAMES } from '@hivemind/role'
 import { SocketAddress } from 'node:net'
@@ -22,7 +25,7 @@ export interface ServerTarget extends Proxied {
   readonly port: number
   /** Whether it is for a TCP route. */
   readonly tcp?: true
-  /** Whether it may lead to a closed address. */
+  /** Whether the target is exempt from the target rule (`target-rule.ts`), and so may lead to a closed address. */
   readonly isExempt?: boolean
 }
 /** Objects of an S3-compatible store, which everybody may read. */
@@ -46,7 +49,7 @@ export type Target = ProxiedTarget | FilesTarget | RedirectTarget
 const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, tcp://HOST:PORT, unix:/SOCKET, ' +
   'bucket:https://HOST/PREFIX, files:/DIRECTORY, redirect:URL or temporary-redirect:URL'
 
-/** Only characters without a meaning for nginx. */
+/** Paths are written into `nginx.conf`, so they may have only characters without a meaning there. */
 const BASE = /^(\/[A-Za-z0-9._~@+-]+)*\/?$/
 const DIRECTORY = /^(\/[A-Za-z0-9._~@+ -]+)+\/?$/
 /** The kernel takes paths of 107 bytes. */
@@ -65,7 +68,7 @@ interface Exemptions {
   readonly inheritedTargets?: readonly string[] | undefined
 }
 
-/** A target of a route or shadow, which says whether it is exempt. @throws {SyntaxError} */
+/** Parse a target of a route or shadow, and mark it if it is exempt from the target rule. @throws {SyntaxError} */
 export function parseTargetOf (text: string, { adminTargets = [], inheritedTargets = [] }: Exemptions): Target {
   const target = parseTarget(text)
   const isExempt = 'host' in target && [...adminTargets, ...inheritedTargets].includes(text)
@@ -129,12 +132,12 @@ export const isProxied = (target: Target): target is ProxiedTarget =>
 /** How the names of pools of servers begin. */
 export const SERVERS_PREFIX = 'servers:'
 
-/** Name of the instances that targets send requests to, in the memory of nginx. */
+/** The name of the pool that holds the instances of these targets in the shared memory of nginx. */
 export function poolOf (targets: readonly ProxiedTarget[]): string {
   const [first] = targets
   if (first?.type === 'service') return `service:${first.service}${first.udp ? '/udp' : ''}`
   if (first?.type === 'socket') return `unix:${first.path}`
-  // The route of an operator must not get the addresses that the same name has for an admin.
+  // An exempt server gets a pool of its own, so that an operator's route to the same name gets no closed addresses.
   const ids = targets.map(target => 'host' in target ? `${serverId(target)}${target.isExempt ? '!' : ''}` : '').sort()
   return `${SERVERS_PREFIX}${createHash('sha256').update(ids.join()).digest('hex').slice(0, 16)}`
 }

@@ -1,4 +1,4 @@
-/** Keys of private buckets: a secret of the role, which nginx gets in memory only. */
+/** Reads the access keys of private buckets from a secret, and sends them to nginx. They are never written to disk. */
 import type { Context } from '@hivemind/role'
 import * as z from 'zod'
 import { askNginx } from '../control/client.ts'
@@ -26,9 +26,9 @@ export function parseBucketKeys (text: string): z.output<typeof bucketKeys> {
 }
 const EXPECTED = '{"HOST":{"accessKeyId":"...","secretAccessKey":"...","region":"..."}}'
 
-/** Not an error: all buckets are public. */
+/** A missing secret is no error: it means that all buckets are public. */
 const NOT_SET = 'HIVE_SECRET_UNKNOWN'
-/** No voter may be reachable now. */
+/** Reading a secret needs a voter, so a failed read is repeated after this time. */
 const RETRY_MS = 10_000
 
 export class BucketKeySender {

@@ -13,7 +13,7 @@ import { X509Certificate } from 'node:crypto'
 import { askNginx } from '../control/client.ts'
 import { byName, type Certificate, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
 
-/** A voter may be reachable again, or a port free. */
+/** After a failure, HTTPS is tried again after this time. A voter may be reachable by then, or the port free. */
 const RETRY_MS = 10_000
 
 export class Https {
@@ -25,10 +25,10 @@ export class Https {
   /** What does not work, for `hivemind role show`; empty for nothing. */
   get problem (): string { return this.#listenerProblem || this.#sender.problem }
 
-  /** What nginx has: the log index of the certificates that it knows. */
+  /** The log index up to which nginx has the certificates. It is published for the role `certificates`. */
   get facts (): { readonly index: number } { return { index: this.#index } }
 
-  /** After a restart of nginx, which has read the certificates from its file. */
+  /** Send the certificates again next time. That is needed after a restart of nginx. */
   forget (): void { this.#sender.forget() }
 
   /**
@@ -46,7 +46,7 @@ export class Https {
     return typeof prepared === 'string' ? { listen: [], port: httpsPortOf(context.config) } : prepared
   }
 
-  /** nginx has loaded a configuration, and the certificates of a view. */
+  /** Call it when nginx has loaded the configuration for this view. */
   loaded ({ certificatesIndex }: ProxyContext['view']): void { if (this.#hasAll) this.#index = certificatesIndex }
 }
 
@@ -64,7 +64,7 @@ function prepareTls (config: Config, listen: readonly string[] | string): TlsSet
   return { listen, port: httpsPortOf(config) }
 }
 
-/** nginx needs one for clients that ask for no name, or for one without a certificate. */
+/** Create the self-signed certificate for clients that ask for no name, or for a name without a certificate. */
 export function createDefaultCertificate (): void {
   if (existsSync(FILES.defaultCertificate)) return
   runSync('openssl', [
@@ -84,11 +84,11 @@ export class CertificateSender {
   /** Why nginx has not got all certificates; empty when it has. */
   problem = ''
 
-  /** After a restart of nginx, which has read the file. */
+  /** Make the next `send` repeat everything. */
   forget (): void { this.#sent = '' }
 
   /**
-   * A failure is only a `problem`: routes work without certificates.
+   * Send the certificates if they have changed. A failure only sets `problem`, because routes also work without HTTPS.
    *
    * @returns whether nginx has what was sent, or reads it when it starts
    */
@@ -116,7 +116,7 @@ export class CertificateSender {
     }
   }
 
-  /** A key that cannot be read now stays as it was. */
+  /** Read the keys of new and renewed certificates. If a secret cannot be read, its previous key stays in use. */
   async #readKeys (certificates: readonly Certificate[], secret: ProxyContext['secret']): Promise<void> {
     const used = certificates.filter(one => one.secret !== '')
     for (const name of this.#keys.keys()) if (!used.some(one => one.secret === name)) this.#keys.delete(name)
@@ -133,7 +133,7 @@ export class CertificateSender {
   }
 }
 
-/** Of the first certificate, as its resource has it. */
+/** The fingerprint of the first certificate in a chain, in the format of the resource `certificate`. */
 function fingerprintOf (pem: string): string {
   const certificate = new X509Certificate(pem.slice(pem.indexOf('-----BEGIN CERTIFICATE-----')))
   return certificate.fingerprint256.replaceAll(':', '').toLowerCase()

@@ -10,9 +10,9 @@ import { letWorkersEnter } from '../nginx/directory.ts'
 import { FILES } from '../files.ts'
 import type { ProxyContext } from '../view.ts'
 
-/** A voter may be reachable again. */
+/** Reading a secret needs a voter, so a failed read is repeated after this time. */
 const RETRY_MS = 10_000
-/** Somebody has taken the users away, and they must not stay. */
+/** These errors mean that the secret was removed or denied on purpose, so its users must lose their access. */
 const WITHDRAWN = ['HIVE_SECRET_UNKNOWN', 'HIVE_SECRET_DENIED']
 
 /** @returns the lines for nginx @throws with what is wrong, never with a password */
@@ -23,7 +23,11 @@ export async function readUsers (name: string, { secret }: Pick<ProxyContext, 's
   } catch (error) { throw new Error(`secret ${name}: ${(error as Error).message}`) }
 }
 
-/** A secret that cannot be read now keeps its file. @returns why secrets cannot be read, by their names */
+/**
+ * Write the file of each secret that routes name. After a temporary failure, the previous file stays.
+ *
+ * @returns why secrets cannot be read, by their names
+ */
 export async function writeUserFiles (
   context: Pick<ProxyContext, 'secret' | 'again'> & { readonly view: Pick<ProxyContext['view'], 'routes'> }
 ): Promise<ReadonlyMap<string, string>> {
@@ -50,7 +54,7 @@ function writeUsers (name: string, lines: string): void {
   if (existsSync(path) && readFileSync(path, 'utf8') === lines) return
   mkdirSync(FILES.users, { recursive: true, mode: 0o700 })
   if (process.getuid?.() === 0) letWorkersEnter(FILES.users)
-  // Workers must be able to read it as soon as it has its name.
+  // The file gets its group before the rename, so that there is no moment in which workers cannot read it.
   const written = `${path}~`
   replaceFileSync(written, lines, { mode: 0o640 })
   chownSync(written, -1, statSync(FILES.users).gid)

@@ -43,10 +43,10 @@ export interface NamedCertificates {
 export const fingerprintFor = (host: string, { names }: NamedCertificates): string | undefined =>
   (names[host] ?? names[host.replace(/^[^.]+\./, '*.')])?.[0]
 
-/** Seconds that nginx can keep beside a value (a signed number of 32 bits): until 2038. */
+/** nginx stores the expiry as a signed number of 32 bits, which ends in 2038. */
 const SECONDS_MAX = 2 ** 31 - 1
 
-/** Of several certificates for a name, an imported one counts if it is valid, and then the one that lasts longest. */
+/** Choose a certificate for each name: a valid imported one if there is one, or else the one that expires last. */
 export function byName (
   certificates: readonly Certificate[], keys: ReadonlyMap<string, KeyPair>, nowMs: number
 ): NamedCertificates {

@@ -1,4 +1,7 @@
-/** What the pools and machines of the role `fleet` mean for a balancer. Pure. */
+/**
+ * Selects what a balancer must know of the role `fleet`: the nodes that are leaving or spare, and what to report to it.
+ * Pure.
+ */
 import { isLeaving, MACHINE, POOL, pickFields, readRows } from '@hivemind/contracts'
 import type { RoleState } from '@hivemind/role'
 

@@ -15,7 +15,7 @@ import type { Config } from '../config.ts'
 import { closedProblem, type TargetRule } from '../routes/target-rule.ts'
 import { isOldBalancer } from '../compat.ts'
 
-/** The tag of the instance as which the role offers itself. */
+/** The tag by which balancers recognise their own service. */
 export const BALANCER_TAG = 'hivemind-balancer'
 
 export type OwnOffer = Pick<Config, 'service' | 'port' | 'address'>
@@ -24,7 +24,7 @@ export type OwnOffer = Pick<Config, 'service' | 'port' | 'address'>
 export interface Offer {
   readonly service: string
   readonly node: string
-  /** That of its node, unless that may have several. */
+  /** The name of the instance. It is that of the node, unless a node can have several, as with guests. */
   readonly name: string
   readonly tags: readonly string[]
   readonly host: string
@@ -32,11 +32,11 @@ export interface Offer {
   readonly udp: boolean
   /** `unconfirmed` while its agent is away, or has not checked it yet; null when it fails. */
   readonly state: 'active' | 'standby' | 'unconfirmed' | null
-  /** Why this balancer does not connect to its address once the upgrade is finished; null if it does. */
+  /** Why the target rule forbids this address; null if it does not. That takes effect when the upgrade is finished. */
   readonly refusal: string | null
 }
 
-/** By the name of their node. */
+/** The offers of all nodes, sorted by the name of the node. */
 export function selectOffers (
   { members, feeds, self }: RoleState, config: OwnOffer, rule: TargetRule
 ): readonly Offer[] {
@@ -67,9 +67,9 @@ export function selectOffers (
 }
 
 /**
- * Whether a node may offer a service at a closed address. Only a guest is in the network of an application. Any other
- * such address means this machine or its link, so it counts from this node, where only an admin registers it, and from
- * a node that has such an address itself, as in a lab.
+ * Whether a node may offer a service at a closed address. An address in an application's network is accepted only for a
+ * guest. Any other closed address leads to this machine or its link. It is accepted from this node, where only an admin
+ * can register it, and from a node whose own address is of the same kind, as in a lab.
  */
 function ownsAddress (
   { address, instance }: PublishedService, ofNode: readonly string[], isSelf: boolean, { networks }: TargetRule

@@ -59,7 +59,9 @@ function candidateProblem (
     ? 'isolated: writes have the cookies and passwords of users, so a URL gets them only with --credentials' : null
 }
 
-/** With them, the instance gets another request than the client has sent, perhaps a write for a read. */
+/**
+ * With these directives, an instance gets another request than the client has sent, perhaps a write in place of a read.
+ */
 const ALTERING = ['proxy_method', 'proxy_pass_request_body', 'proxy_pass_request_headers']
 
 /** Why the requests of a route cannot be copied; null when they can. */

@@ -1,5 +1,6 @@
 /**
- * The instances of a shadow's target that get copies: those that have passed the route's test, and are no real ones.
+ * Chooses the candidates that get a shadow's copies: the instances of its target that have passed the route's test, and
+ * that serve no real clients.
  */
 import { lookup } from 'node:dns/promises'
 import type { Endpoint } from '@hivemind/system'
@@ -9,7 +10,7 @@ import { refusalText } from '../routes/target-rule.ts'
 import { endpointOf, type Instance, instanceAt } from '../routes/instance.ts'
 
 export class Candidates {
-  /** By the id of an instance: it with the address that has passed, or why it has not; empty while it is tested. */
+  /** By the ID of an offered instance: the instance with its resolved address if it has passed, or else the reason. */
   readonly #results = new Map<string, Instance | string>()
   readonly #testing = new Set<string>()
   #offered: readonly Instance[] = []
@@ -17,7 +18,8 @@ export class Candidates {
   #refusalOf: (found: Instance) => string | null = () => null
 
   /**
-   * Test those that have not passed yet. One that has stays, since its failures are what a shadow is to find.
+   * Test the instances that have not passed yet. One that has passed stays, because the shadow is meant to see its
+   * failures.
    *
    * @param route - with the targets of the shadow
    * @param real - instances that must get no copies
@@ -60,7 +62,7 @@ export class Candidates {
       : 'the instances of the target get the requests of real clients'
   }
 
-  /** A name is looked up once, so that it cannot lead to a real instance unnoticed. */
+  /** Test an instance. Its name is resolved only here, so that it cannot later lead to a real instance unnoticed. */
   async #test (instance: Instance, route: Route): Promise<void> {
     this.#testing.add(instance.id)
     try {

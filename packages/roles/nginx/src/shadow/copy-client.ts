@@ -5,19 +5,19 @@ import { type Answer, BODY_BYTES_MAX, readAnswer, TOO_LARGE } from './comparison
 import type { Copy } from './copy.ts'
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 
-/** As nginx keeps its connections, and as large as the head that it takes. */
+/** The idle time of connections and the limit for headers are those of nginx. */
 const [IDLE_MS, HEAD_BYTES_MAX] = [1_000, 32 * 1_024]
 
 export interface Delivery {
   readonly instance: Instance
   readonly encryption: Encryption | null
   readonly copy: Copy
-  /** A read may be sent again if an idle connection was closed. So a write gets a new connection. */
+  /** If a reused connection fails, a read is sent again. A write must not be repeated, so it gets a new connection. */
   readonly isRead: boolean
   readonly timeoutMs: number
 }
 
-/** `ms` is the time until its head. */
+/** `ms` is the time until the headers of the answer arrived. */
 export interface TimedAnswer extends Answer { readonly ms: number }
 
 export class CopyClient {

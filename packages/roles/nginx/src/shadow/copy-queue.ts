@@ -1,7 +1,9 @@
 /**
- * The order in which one balancer sends the copies of a shadow. Reads run side by side. A write runs alone, after all
- * that has ended before it, so that a clone goes through the same states as the old instances. The candidate alone is
- * asked again for a difference, which tells a lasting one from chance and from a write that was still on its way.
+ * Schedules the copies of a shadow on one balancer. Reads run in parallel. A write runs alone, after all requests that
+ * ended before it, so that a clone goes through the same states as the old instances.
+ *
+ * A read whose answer differs becomes a suspect, and is sent to the candidate several more times. That tells a lasting
+ * difference from a random one, and from the effect of a write that was still on its way.
  */
 import { NO_ANSWER_FIELD } from '@hivemind/contracts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
@@ -13,7 +15,9 @@ const READS_AT_ONCE = 8
 /** A read is dropped when so much waits, and a write when four times as much does. */
 const [WAITING_MAX, WAITING_BYTES_MAX] = [1_000, 8 * 1_024 * 1_024]
 const WRITES_FACTOR = 4
-/** A field that is one of two values by chance passes them once in 64 times. */
+/**
+ * How often a suspect is repeated. A field that has one of two values at random is confirmed wrongly once in 64 times.
+ */
 const [REPEATS, REPEAT_MS] = [6, 200]
 const SUSPECTS_MAX = 50
 
@@ -25,7 +29,7 @@ interface Suspect {
   readonly lasting: readonly string[]
   readonly repeats: number
   readonly dueMs: number
-  /** Whether the verdict must wait for it. */
+  /** Whether one of its fields is not known as noise. The verdict of the shadow waits for such a suspect. */
   readonly isNew: boolean
 }
 
@@ -80,7 +84,7 @@ export class CopyQueue {
     this.#bytes = this.#waiting.reduce((sum, request) => sum + sizeOf(request), 0)
   }
 
-  /** Start what is due. While it is closed, requests only wait. */
+  /** Start the copies that are due. While `isOpen` is false, requests only wait in the queue. */
   run (isOpen: boolean): void {
     this.#isOpen = isOpen
     while (this.#isOpen && !this.#isWriting && this.#reading < READS_AT_ONCE) {
@@ -97,7 +101,10 @@ export class CopyQueue {
     }
   }
 
-  /** The writes that overlapped its request come first. Later ones do not, since a busy clone always has some. */
+  /**
+   * A suspect waits for the writes that overlapped its request. It cannot wait for later ones: a busy clone always has
+   * some.
+   */
   #isDue ({ dueMs, endMs }: Suspect): boolean {
     return dueMs <= Date.now() && this.#waiting.every(({ isRead, startMs }) => isRead || startMs > endMs)
   }
@@ -135,7 +142,10 @@ export class CopyQueue {
     await this.#schedule({ finding, lasting, isNew, repeats: 0, endMs: request.endMs })
   }
 
-  /** A clone is asked before the next write changes its data, unless that write may be what it lacks. */
+  /**
+   * Repeat a read at a clone at once, before the next write changes its data, unless the clone may lack that very
+   * write.
+   */
   async #schedule (suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
     if (this.isIsolated && !suspect.finding.mayHaveRaced) await this.#repeat(suspect)
     else this.#suspects.push({ ...suspect, dueMs: Date.now() + REPEAT_MS })

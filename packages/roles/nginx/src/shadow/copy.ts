@@ -1,4 +1,7 @@
-/** Makes the request that an instance has got out of what nginx has tapped, and reads the answer that it gave. Pure. */
+/**
+ * Rebuilds from a tapped request what nginx sent to the instance, so that a copy can be sent, and what the instance
+ * answered. Pure.
+ */
 import { SHADOW_HEADER } from '@hivemind/contracts'
 import { REQUEST_HEADERS } from '../nginx/forwarding.ts'
 import { hostHeader, type Target } from '../routes/target.ts'
@@ -10,7 +13,7 @@ import { hasCertificate } from '../routes/encryption.ts'
 import type { OwnIds } from './clone/own-ids.ts'
 import { type Answer, readAnswer } from './comparison/answers.ts'
 
-/** In its texts, each character stands for one byte. */
+/** A request to send. Its strings are latin1, so that each character is one byte. */
 export interface Copy {
   readonly method: string
   readonly path: string
@@ -20,7 +23,7 @@ export interface Copy {
 
 const VARIABLE = /\$(?:\{(\w+)\}|(\w+))/g
 
-/** What nginx sets, with variables. Later ones replace earlier ones, as in location.ts. */
+/** The headers that nginx sets, with their variables unexpanded. Later ones replace earlier ones. */
 const templatesOf = (route: Route): ReadonlyArray<readonly [name: string, value: string]> =>
   [...REQUEST_HEADERS, ...headerLines(route), ...route.directives]
     .filter(([directive]) => directive === 'proxy_set_header')
@@ -29,7 +32,10 @@ const templatesOf = (route: Route): ReadonlyArray<readonly [name: string, value:
 
 const variableOfHeader = (name: string): string => `upstream_http_${name.replaceAll('-', '_')}`
 const READ_HEADERS = ['content-type', 'content-encoding', 'etag']
-/** Each release has its own ETags and times of files, so one side would answer 304, and the other 200. */
+/**
+ * Conditions are removed from reads. Each release has its own ETags and times of files, so one side would answer 304,
+ * and the other 200.
+ */
 const CONDITION = /^if-(match|modified-since|none-match|range|unmodified-since)$/
 
 /** The variables of nginx that the functions below need. @param headers - those of answers that are compared */
@@ -56,7 +62,7 @@ export function copyOf (tapped: TappedRequest, route: Route, target: Target | un
   return { method: tapped.method, path: tapped.path ?? tapped.target, headers, body: tapped.body ?? '' }
 }
 
-/** The copy with the ids that an isolated clone knows. */
+/** The copy for an isolated clone, with the client's IDs and cookies replaced by those that the clone has issued. */
 export function translated ({ method, path, headers, body }: Copy, ids: OwnIds): Copy {
   const ownValue = (name: string, value: string): string =>
     name === 'cookie'
@@ -68,14 +74,14 @@ export function translated ({ method, path, headers, body }: Copy, ids: OwnIds):
   return { method, path: ids.translate(path), headers: Object.fromEntries(entries), body: ids.translate(body) }
 }
 
-/** The balancer adds it (`lua/sticky.lua`). */
+/** The balancer adds this cookie (`lua/sticky.lua`), so it is not part of the instance's answer. */
 const STICKY_COOKIE = /^hive_[0-9a-f]{8}=/
 
 /** Whether clients get other cookies than the instance has set. A tap sees only those of the clients. */
 export const editsCookies = (route: Route): boolean => [...headerLines(route), ...route.directives]
   .some(([directive = '', name = '']) => directive.startsWith('proxy_cookie_') || name.toLowerCase() === 'set-cookie')
 
-/** Whether the client may need something of the answer for a later write. */
+/** Whether the answer may contain a session or token that the client needs for a later write. */
 export const givesToken = ({ answer }: TappedRequest): boolean =>
   answer?.cookies !== undefined || /csrf|token/i.test(answer?.body ?? '')
 
@@ -85,7 +91,7 @@ export function answerOf (
 ): Answer | null {
   if (answer === undefined) return null
   const { body: sent = method === 'HEAD' || status === 204 ? '' : null, cookies = [] } = answer
-  // Copies have no conditions, so what answers one cannot stand for the answer to them.
+  // Copies have no conditions, so the answer to a conditional request cannot be compared with theirs.
   const body = status === 304 || status === 412 ? null : sent
   return readAnswer({
     status, cookies: [cookies].flat().filter(line => !STICKY_COOKIE.test(line)),
@@ -94,6 +100,9 @@ export function answerOf (
   })
 }
 
-/** A stream of events has no end, and a long poll would take as long again. */
+/**
+ * Whether a request lasts too long to be copied: a stream of events has no end, and a long poll would block as long
+ * again.
+ */
 export const lasts = ({ variables, startMs, endMs }: TappedRequest): boolean =>
   endMs - startMs > 10_000 || variables[variableOfHeader('content-type')]?.startsWith('text/event-stream') === true

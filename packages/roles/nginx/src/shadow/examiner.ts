@@ -1,9 +1,10 @@
 /**
- * Judges the candidate's answer to one request. An old answer is taken before it and one after it, so that whatever
- * changes with time differs between those two, and counts as noise (the method of Twitter's Diffy).
+ * Judges the candidate's answer to one request. One answer of the old release is taken before it, and one after it.
+ * Whatever changes with time differs between those two, and counts as noise (the method of Twitter's Diffy).
  *
- * A clone has the data that the first old answer saw, while later writes may have changed the second. So there, a
- * field is noise only if it also changes between two answers in a row.
+ * A clone is a candidate with its own copy of the data. It has the data that the first old answer saw, while later
+ * writes may have changed the second. So for a clone, a field is noise only if it also changes between two answers in a
+ * row.
  *
  * If the candidate gets no credentials, neither do the old instances, and a copy that they refuse counts as dropped.
  */
@@ -23,26 +24,28 @@ import { excusing, type Finding, findingOf, isBeyondRaces, isIgnoredPath } from 
 import type { TimedAnswer } from './copy-client.ts'
 import type { Tally } from './tally.ts'
 
-/** By which the clocks of two machines, and the moments of two answers, may differ. */
+/** Times in two answers count as equal within this tolerance, which covers the clocks of two machines and the delay. */
 const CLOCK_SECONDS = 5
 const BAD_GATEWAY = 502
 /** What frameworks answer to a wrong CSRF token. */
 const TOKEN_REFUSALS = [400, 403, 419, 422]
-/** The old instances get at most so many requests for each copied read, and so many more in all. */
+/**
+ * The budget of extra requests to the old instances: it begins at `EXTRA_AT_FIRST`, and grows with each copied read.
+ */
 const [EXTRA_PER_READ, EXTRA_AT_FIRST] = [1.1, 10]
 const FIELDS_MAX = 2_000
-/** Of one answer. */
+/** At most this many pairs of IDs are learned from one answer. */
 const PAIRS_MAX = 200
 
 export interface Sides {
   readonly definition: () => ShadowDefinition
-  /** Each returns the answer, or why there is none. The turns of one request go to different old instances. */
+  /** Both functions return the answer, or why there is none. Each `turn` of a request goes to another old instance. */
   readonly askOld: (request: TappedRequest, turn: number) => Promise<TimedAnswer | string>
   readonly askCandidate: (request: TappedRequest, ids: OwnIds) => Promise<TimedAnswer | string>
   readonly route: () => Route
 }
 
-/** The finding of a read, and how to ask the candidate again where it differs from the same old answers. */
+/** The finding of a read. `repeat` asks the candidate again, and compares its answer with the same old answers. */
 export interface Reading extends Finding { readonly repeat: () => Promise<Differences> }
 
 interface Answers { readonly before: Answer, readonly candidate: Answer, readonly after: Answer }
@@ -58,7 +61,7 @@ export class Examiner {
   readonly #constants = new Constants()
   /** By field: how much more often two answers in a row have differed than agreed. */
   readonly #variations = new Map<string, number>()
-  /** The times that a clone has stored are later by as much as its writes were. */
+  /** The longest delay of a copied write. Timestamps in the clone's data are later by up to that much. */
   #lagSeconds = 0
   /** Requests that the old instances may still get. */
   #budget = EXTRA_AT_FIRST
@@ -83,7 +86,7 @@ export class Examiner {
     // Without their credentials, all copies may end at the login, which says nothing about what is behind it.
     if (typeof before === 'string' || (request.status < 300 && before.status >= 300)) return 'dropped'
     const candidate = await this.#sides.askCandidate(request, this.#ids)
-    // Only what the client has got can come back in its next request.
+    // IDs are learned only from the answer that the client got, because only those can come back in its next request.
     if (original !== null && typeof candidate !== 'string') this.#learn(original, candidate, false)
     const after = await this.#askOld(request, 1)
     if (typeof after === 'string') return 'dropped'
@@ -106,7 +109,11 @@ export class Examiner {
     return { ...this.#withoutOwnData(finding, request, before, candidate), repeat }
   }
 
-  /** It never goes to an old instance again, so its noise is what reads have shown. @returns null for no verdict */
+  /**
+   * Send a write to the clone. It cannot be repeated at an old instance, so its noise is known only from earlier reads.
+   *
+   * @returns null for no verdict
+   */
   async write (request: TappedRequest): Promise<Finding | null> {
     const { counts } = this.#tally
     const definition = this.#sides.definition()
@@ -132,7 +139,10 @@ export class Examiner {
     return this.#withoutOwnData(finding, request, original, candidate)
   }
 
-  /** Without an answer, nobody knows whether that side has written. A refusal may be for a token that has no pair. */
+  /**
+   * Whether the two sides may have different data after a write. That is so if either gave no answer, or if the clone
+   * may have refused a token that could not be translated.
+   */
   #isLost ({ answer, status }: TappedRequest, candidate: Answer | string): boolean {
     if (typeof candidate === 'string' || (answer === undefined && status >= BAD_GATEWAY)) return true
     const mayLackToken = this.hasSkippedReads || this.#tally.counts.dropped > 0
@@ -174,7 +184,7 @@ export class Examiner {
     const fromAfter = this.#differences(request, after, candidate)
     const mayHaveRaced = request.overlapsWrite === true
     const unclear = [...found.keys()].filter(field => !odd.has(field))
-    // In these, the clone agrees with the second old answer.
+    // In these fields, the clone agrees with the second old answer.
     const early = unclear.filter(field => changed.includes(field) && !fromAfter.has(field))
     const again = unclear.length === 0 ? candidate : await this.#sides.askCandidate(request, this.#ids)
     const varying = typeof again === 'string' ? found : this.#compare(candidate, again, 'old')
@@ -196,7 +206,10 @@ export class Examiner {
     }
   }
 
-  /** A field may be steady in one instance and differ in the next, as a host name does. */
+  /**
+   * Ask one more old instance, because a field may be steady in one instance and differ in the next, as a host name
+   * does.
+   */
   async #probeOld (request: TappedRequest, after: Answer, fields: readonly string[]): Promise<void> {
     const next = this.#spend(1) ? await this.#askOld(request, 2) : ''
     if (typeof next === 'string') return
@@ -211,7 +224,7 @@ export class Examiner {
 
   #varies (field: string): boolean { return (this.#variations.get(field) ?? 0) > 0 }
 
-  /** What reads have shown to be noise only has to keep its shape. */
+  /** Drop the fields that reads have shown to be noise, unless their shape has changed. */
   #withoutKnownNoise (found: Differences): Differences {
     const odd: Differences = new Map()
     const hasEditedCookies = editsCookies(this.#sides.route())
@@ -248,7 +261,8 @@ export class Examiner {
     const [tolerance, nowMs] = [CLOCK_SECONDS + (hasOwnIds ? this.#lagSeconds : 0), Date.now()]
     const found = compareAnswers(old, other, comparedHeaders(definition), (one, own) => {
       if (areCloseTimes(one, own, tolerance, nowMs) || (hasOwnIds && this.#ids.isPair(one, own))) return true
-      // Also between old answers: what a clone may do freely must not count as noise for it.
+      // Random IDs are also ignored between old answers. Otherwise their fields would become noise, and hide real
+      // differences.
       const isPair = definition.isolated && lookGenerated(one, own, kind === 'write')
       if (isPair) pairs.push([one, own])
       return isPair
@@ -276,7 +290,9 @@ export class Examiner {
   }
 }
 
-/** A few milliseconds are within what the balancer's own load adds. */
+/**
+ * Whether the candidate took twice as long. A few milliseconds do not count, because the balancer's load adds as much.
+ */
 const isSlower = (oldMs: number, candidateMs: number): boolean => candidateMs > Math.max(2 * oldMs, oldMs + 5)
 
 const noAnswer = ({ status }: Answer, why: string): Differences =>

@@ -11,10 +11,10 @@ import type { Differences, Weighed } from './comparison/differences.ts'
 const REQUEST_MAX = 300
 
 export interface Finding extends Weighed {
-  /** As the report names it, and as the client has sent it. */
+  /** `path` is the template for the report, and `request` the method and target as the client sent them. */
   readonly path: string
   readonly request: string
-  /** The odd fields that differed again each time. */
+  /** The odd fields that differed again in every repetition. */
   readonly confirmed: readonly string[]
   /** Fields that have differed, perhaps through no fault of the release. */
   readonly unjudged: readonly string[]
@@ -24,7 +24,7 @@ export interface Finding extends Weighed {
   readonly isSlower: boolean
 }
 
-/** That of a request in which nothing differs. */
+/** The finding of a request in which nothing differs. */
 export const findingOf = (request: TappedRequest, route: Route): Finding => ({
   path: templateOf(request, route),
   request: `${request.method} ${request.target}`.slice(0, REQUEST_MAX),
@@ -45,7 +45,11 @@ const SETTING =
 export const isBeyondRaces = (field: string, odd: Differences): boolean => field === NO_ANSWER_FIELD ||
   (field === STATUS_FIELD && Number(odd.get(field)?.candidate) >= 500) || SETTING.test(field)
 
-/** The finding after a race: differences that it may explain are not judged. @param lasting - those that it does not */
+/**
+ * Move the differences that a race of writes may explain from `odd` to `unjudged`.
+ *
+ * @param lasting - fields that stay odd
+ */
 export function excusing (finding: Finding, lasting: readonly string[]): Finding {
   const { odd, unjudged } = finding
   const excused = [...odd.keys()].filter(field => !lasting.includes(field) && !isBeyondRaces(field, odd))
@@ -68,7 +72,10 @@ const HEALTH_CHECK =
 
 const segmentsOf = (path: string): readonly string[] => path.replace(/\?.*/s, '').split('/').filter(one => one !== '')
 
-/** Such as `GET /people/*`, for every viewer. nginx has already replaced the segments that are no words. */
+/**
+ * The path as the report shows it, such as `GET /people/*`. Every viewer sees it, so words that may name a user are
+ * masked. nginx has already masked the segments that are no words.
+ */
 export function templateOf ({ name }: RequestHead, route: Pick<Route, 'path'>): string {
   const [method, path = ''] = name.split(' ')
   const first = segmentsOf(route.path).length
@@ -79,7 +86,7 @@ export function templateOf ({ name }: RequestHead, route: Pick<Route, 'path'>): 
   return `${method} /${shown.join('/')}`
 }
 
-/** A route whose test asks for the home page has no path of its own for checks. */
+/** Whether a request is a health check, by its name or by the route's test. The home page never counts as one. */
 export function isHealthCheck ({ target, isRead }: RequestHead, route: Pick<Route, 'path' | 'test'>): boolean {
   const segments = segmentsOf(target)
   const below = segments.slice(segmentsOf(route.path).length).join('/')

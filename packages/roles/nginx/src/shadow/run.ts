@@ -1,4 +1,10 @@
-/** One shadow on one balancer: its tap, the two sides that get its copies, and its tally. */
+/**
+ * Runs one shadow on one balancer. A shadow sends copies of a route's requests to a candidate, and compares its answers
+ * with those of the old instances, which serve the clients.
+ *
+ * Requests come from a tap in nginx, wait in the `CopyQueue`, are judged by the `Examiner`, and are counted in the
+ * `Tally`. Writes are copied only to an isolated candidate, a clone, which has its own copy of the data.
+ */
 import { crc32 } from 'node:zlib'
 import type { ShadowExample, ShadowTally } from '@hivemind/contracts'
 import type { Endpoint } from '@hivemind/system'
@@ -17,17 +23,17 @@ import { hasEnded, routeProblem, type SelectedShadow } from '../selection/shadow
 import { CopyClient, type TimedAnswer } from './copy-client.ts'
 import { Tally } from './tally.ts'
 
-/** An answer may take so long, and so many times as long as the client has waited. */
+/** A copy may take `TIMEOUT_MS`, plus a multiple of the time that the original request took. */
 const [TIMEOUT_MS, TIMEOUT_FACTOR] = [10_000, 3]
 const PROBLEM_MAX = 300
 
 export interface ShadowPlan {
   readonly shadow: Omit<SelectedShadow, 'report'>
-  /** Undefined if there is none of that name. */
+  /** Undefined if the route of the shadow does not exist. */
   readonly route: Route | undefined
   /** The instances of the route. */
   readonly old: readonly Instance[]
-  /** Those of all routes. */
+  /** The instances of all routes. */
   readonly serving: readonly Instance[]
   /** Why a server that no admin has chosen must not have an address. */
   readonly refusal: (at: Endpoint) => string | null
@@ -45,7 +51,7 @@ export class ShadowRun {
   /** The version of the shadow for each tap that was made, and the one that nginx follows. */
   readonly #versions = new WeakMap<Tap, number>()
   #version = -1
-  /** Before that, reads that nobody can take do not count as dropped. */
+  /** Whether a candidate has ever been ready. Until then, reads that cannot be copied do not count as dropped. */
   #hasBegun = false
   #isTapping = false
   #candidateTurn = 0
@@ -73,7 +79,7 @@ export class ShadowRun {
     this.#plan = plan
     const { shadow: { id, version, definition, targets, offered }, route, old, serving } = plan
     if (route === undefined || routeProblem(route) !== null || hasEnded(definition, Date.now())) {
-      // Writes may go on while the route cannot be copied.
+      // Clients may go on writing while the route cannot be copied, so the clone may miss writes.
       if (this.#isTapping && definition.isolated && !hasEnded(definition, Date.now())) this.#tally.counts.lostWrites++
       this.#isTapping = false
       this.#taps.close(id)
@@ -118,7 +124,7 @@ export class ShadowRun {
     return routeProblem(route) ?? (definition.held ? '' : this.#candidates.problem)
   }
 
-  /** @throws if it was removed while a copy was on its way, which then counts as dropped */
+  /** @throws if the route was removed while a copy was on its way; the copy then counts as dropped */
   get #route (): Route {
     if (this.#plan.route === undefined) throw new Error(this.problem)
     return this.#plan.route
@@ -126,7 +132,7 @@ export class ShadowRun {
 
   get #isReady (): boolean { return !this.#plan.shadow.definition.held && this.#candidates.usable.length > 0 }
 
-  /** The data of the clone has the writes that have ended before it was copied. */
+  /** Whether a request ended after the clone's data was copied. Earlier writes are in that data already. */
   #isAfterCopy ({ endMs }: TappedRequest): boolean {
     const { since } = this.#plan.shadow.definition
     return since === undefined || endMs >= Date.parse(since)
@@ -178,7 +184,10 @@ export class ShadowRun {
     })
   }
 
-  /** In turn, so that what differs between old instances is noise. On a sticky route, they have their own sessions. */
+  /**
+   * Old instances take turns, so that differences between them count as noise. A sticky client must stay at its
+   * instance.
+   */
   #oldFor ({ instance }: TappedRequest, turn: number): Instance | undefined {
     const { route, old } = this.#plan
     const at = old.findIndex(({ id }) => id === instance)
@@ -191,5 +200,5 @@ export class ShadowRun {
   }
 }
 
-/** For its cache, nginx asks an instance otherwise than the client has asked. */
+/** With a cache, nginx changes the request to the instance, so the tapped answer cannot be compared. */
 const withoutAnswer = ({ answer: _answer, ...rest }: TappedRequest): TappedRequest => rest

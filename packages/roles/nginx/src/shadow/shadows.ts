@@ -15,13 +15,15 @@ import { instancesOf } from '../routes/groups.ts'
 import type { Pools } from '../routes/instance.ts'
 import { ShadowRun } from './run.ts'
 
-/** The agent forgets the facts of a role that it has paused. */
+/**
+ * Unchanged tallies are published again this often, because the agent forgets the facts of a role that it has paused.
+ */
 const REPUBLISH_MS = 10_000
 
 export class Shadows {
   readonly #taps: TapQueue
   readonly #runs = new Map<string, ShadowRun>()
-  /** Of shadows that have their final report. They are data of users, so they go into no log and no file. */
+  /** The examples of finished shadows. They contain data of users, so they are kept only in memory. */
   readonly #lastExamples = new Map<string, readonly ShadowExample[]>()
   #saved: Readonly<Record<string, ShadowTally>> | null = null
   #published = { text: '{}', atMs: 0 }
@@ -29,6 +31,8 @@ export class Shadows {
   constructor (taps: TapQueue) { this.#taps = taps }
 
   /**
+   * Start, update and stop runs, so that there is one for each unfinished shadow.
+   *
    * @param poolsOf - the instances that get traffic
    * @param refusal - why a server that no admin has chosen must not have an address
    */
@@ -58,7 +62,9 @@ export class Shadows {
     }
   }
 
-  /** A cluster with the manifest of 0.1.1 has neither shadows nor the topic, so nothing is published there. */
+  /**
+   * Publish and save the tallies. Without shadows nothing is published, because the manifest of 0.1.1 lacks the topic.
+   */
   publish ({ publish }: Pick<ProxyContext, 'publish'>): void {
     const facts = Object.fromEntries([...this.#runs].map(([id, { fact }]) => [shadowFactName(id), fact]))
     const text = JSON.stringify(facts)
@@ -70,7 +76,7 @@ export class Shadows {
     else replaceFileSync(FILES.shadows, text, { mode: 0o600, durable: false })
   }
 
-  /** A later start goes on from the file. */
+  /** Stop all runs. When the role starts again, they continue with the saved tallies. */
   stop (): void {
     this.follow({ routes: [], shadows: [] }, () => ({}), () => null)
     this.#saved = null

@@ -1,4 +1,7 @@
-/** What one balancer has found for a shadow: counts for everybody, and examples for those who may see them. Pure. */
+/**
+ * The results of a shadow on one balancer. The counts by path and field are published for every viewer. The examples
+ * contain data of users, and are given only to operators. Pure.
+ */
 import {
   evidenceOf, type FieldTally, firstWithin, fittingPaths, jsonBytesOf, mergeFieldTallies, OTHER_PATHS, type PathTally,
   SHADOW_COUNTS, type ShadowCounts, type ShadowExample, type ShadowTally, timeClassOf
@@ -6,7 +9,7 @@ import {
 import type { Finding } from './finding.ts'
 
 const [ROWS_MAX, EXAMPLES_MAX] = [2_000, 100]
-/** Noise leaves room for differences, which would otherwise go unseen. */
+/** Noise has a lower limit than differences, so that it cannot fill the table and hide them. */
 const [NOISY_ROWS_MAX, ODD_ROWS_MAX] = [2 * ROWS_MAX, 3 * ROWS_MAX]
 /** A fact has at most 8 KiB. */
 const FACT_BYTES_MAX = 8_000
@@ -29,7 +32,7 @@ export class Tally {
     for (const { field, noise } of saved?.fields ?? []) if (noise > 0) this.#noisy.add(field)
   }
 
-  /** Only in pairs, so that both sides have the times of the same requests. */
+  /** Times are added only in pairs, so that both sides are measured on the same requests. */
   addTimes (oldMs: number, candidateMs: number): void {
     for (const [times, ms] of [[this.#times.oldTimes, oldMs], [this.#times.candidateTimes, candidateMs]] as const)
       times[timeClassOf(ms)] = (times[timeClassOf(ms)] ?? 0) + 1
@@ -66,7 +69,10 @@ export class Tally {
     }
   }
 
-  /** Whether old answers have ever differed in a field; with a path, more often than the candidate there. */
+  /**
+   * Whether old answers have ever differed in a field. With a path: whether they did so there more often than the
+   * candidate.
+   */
   isNoisy (field: string, path?: string): boolean {
     if (path === undefined) return this.#noisy.has(field)
     const { noise = 0, differing = 0 } = this.#rows.get(`${path}\n${field}`) ?? {}
@@ -88,7 +94,10 @@ export class Tally {
     return row
   }
 
-  /** Beyond the limit, paths are not told apart, and then fields. */
+  /**
+   * Find or add a row. When the table is large, new paths share one row for each field; when it is full, nothing is
+   * added.
+   */
   #rowOf (path: string, field: string, rowsMax = NOISY_ROWS_MAX): FieldTally {
     const known = this.#rows.get(`${path}\n${field}`)
     if (known !== undefined) return known
@@ -101,8 +110,9 @@ export class Tally {
 }
 
 /**
- * Half of the rows are for the paths that speak most against the candidate; the other rows are added up by field. A
- * field stays or goes with all its rows, since its differences mean nothing without its noise.
+ * Shrink the rows to a size in bytes. Half of it is for the paths with the most evidence against the candidate, and the
+ * other rows are added up by field. A field stays or goes with all its rows, since its differences mean nothing without
+ * its noise.
  */
 function fitting (rows: readonly FieldTally[], bytes: number): FieldTally[] {
   const byEvidence = (one: FieldTally, other: FieldTally): number =>

@@ -1,7 +1,9 @@
-/** Removes from a request what could identify its user to a server. Pure. */
+/**
+ * Removes the credentials from a tapped request, before it is recorded or copied to a server that is not trusted. Pure.
+ */
 import type { TappedRequest } from './tap-queue.ts'
 
-/** An application may take any header for a key, so only those stay that are known to be none. */
+/** An application may use any header for a credential, so only headers that are known to be harmless stay. */
 const HARMLESS = new RegExp('^(accept(-(charset|encoding|language))?|cache-control|content-(encoding|language|type)|' +
   'if-(match|modified-since|none-match|range|unmodified-since)|origin|pragma|range|sec-(ch|fetch)-[a-z-]+|user-agent|' +
   'x-requested-with)$')
@@ -29,7 +31,7 @@ export function withMaskedQuery (target: string, kept: readonly string[]): strin
   return target.replace(/\?(.*)/s, (_, query: string) => `?${query.split('&').flatMap(mask).join('&')}`)
 }
 
-/** A body may be a form with a password, so it goes as well. */
+/** The request without secret headers and parameters. A body may be a form with a password, so it is removed too. */
 export function withoutCredentials (request: TappedRequest): TappedRequest {
   const { headers, variables, target, path, body, answer: _answer, ...rest } = request
   const isOfClient = (variable: string): boolean => /^(http_|cookie_|arg|query_|request(_uri|_body)?$)/.test(variable)

@@ -1,4 +1,4 @@
-/** A stream of the requests that one balancer gets for a route. */
+/** The balancer's side of `route record`: taps a route, and streams its requests to the caller. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
@@ -12,9 +12,9 @@ import { headersOfClient, withMaskedQuery, withoutCredentials } from './credenti
 import type { TapBatch, TappedRequest, TapQueue } from './tap-queue.ts'
 
 const WAIT_MS = 100
-/** Of requests that the caller has not read yet. */
+/** The limit for requests that the caller has not read yet. Further requests are counted as dropped. */
 const WAITING_CHARACTERS_MAX = 16 * 1_024 * 1_024
-/** A value of a stream has at most 300,000. */
+/** One value of a streamed answer may have at most 300,000 characters. */
 const REQUEST_CHARACTERS_MAX = 280_000
 
 interface RecordingOptions {
@@ -45,7 +45,7 @@ export async function * recordRequests (
   let [waiting, characters, isOpen]: [RecordingValue[], number, boolean] = [[], 0, false]
   const receive = ({ requests, dropped: { reads, writes } }: TapBatch): void => {
     let dropped = reads + writes
-    // nginx samples only reads.
+    // nginx samples only reads, so writes are sampled here.
     for (const tapped of requests.filter(({ isRead }) => isRead || Math.random() * 100 < percent)) {
       const hasRoom = characters < WAITING_CHARACTERS_MAX
       const request = hasRoom ? recordedOf(credentials ? tapped : masked(tapped, keepQuery)) : null

@@ -1,4 +1,8 @@
-/** Tells nginx which requests to tap, and takes them from its queue (`lua/taps.lua`) while there are taps. */
+/**
+ * A tap is a subscription to the requests of a route, for a shadow or a recording. nginx puts each tapped request into
+ * a queue when it has ended (`lua/taps.lua`). This file tells nginx the open taps, and polls that queue while there are
+ * any.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { askNginx } from '../control/client.ts'
 import type { Route } from '../routes/route.ts'
@@ -6,40 +10,40 @@ import type { Route } from '../routes/route.ts'
 const POLL_MS = 100
 
 export interface Tap {
-  /** Nobody outside the cluster can guess it. */
+  /** An ID that nobody outside the cluster can guess. */
   readonly id: string
   readonly route: Route
-  /** Which GET and HEAD requests it gets. */
+  /** The sample of GET and HEAD requests that the tap gets: a share, and a limit for each second. */
   readonly percent: number
   readonly perSecond?: number
-  /** Whether it gets all other requests. */
+  /** Whether the tap also gets all requests with other methods. */
   readonly writes: boolean
-  /** Whether it also gets those that reached no instance, such as hits of the cache. */
+  /** Whether the tap also gets requests that reached no instance, such as hits of the cache. */
   readonly unsent: boolean
   /** Whether its requests are numbered as they go to their instances. */
   readonly ordered?: boolean
-  /** Whether it gets the heads of the requests that reach an instance and are not chosen for it. */
+  /** Whether the tap gets a `RequestHead` for each request that reaches an instance and is not in its sample. */
   readonly skipped?: boolean
   /** Variables of nginx whose values it gets. */
   readonly variables: readonly string[]
 }
 
-/** In its texts, each character stands for one byte. */
+/** A finished request, as nginx has captured it. Its strings are latin1, so that each character is one byte. */
 export interface TappedRequest {
   readonly method: string
   readonly isRead: boolean
   /** Method and path without what looks like an ID. */
   readonly name: string
   readonly host: string
-  /** Path and query as the client has sent them, and as `instance` has got them, if any has. */
+  /** `target` is the path and query that the client sent. `path` is what `instance` got, if the request reached one. */
   readonly target: string
   readonly path?: string
   readonly instance?: string
-  /** Its number at each tap that is ordered. */
+  /** The sequence number of the request, by the ID of each ordered tap. */
   readonly turns: Readonly<Record<string, number>>
   /** Whether a write other than itself ran at the same time. Only taps that are ordered find that out. */
   readonly overlapsWrite?: boolean
-  /** Those of the client, by their names in lower case. */
+  /** The headers of the client, by their names in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>
   /** Absent if it was too large. */
   readonly body?: string
@@ -47,7 +51,7 @@ export interface TappedRequest {
   readonly status: number
   readonly startMs: number
   readonly endMs: number
-  /** If the client has got that of the instance. A body that is large or incomplete is absent. */
+  /** Present if the client got the answer of an instance. A large or incomplete body is left out. */
   readonly answer?: { readonly body?: string, readonly cookies?: string | readonly string[] }
 }
 
@@ -58,13 +62,13 @@ interface Line extends TappedRequest { readonly taps?: readonly string[], readon
 export interface Dropped { readonly reads: number, readonly writes: number }
 
 export interface TapBatch {
-  /** What nginx follows now. */
+  /** The version of the tap that nginx has just confirmed. */
   readonly tap: Tap
-  /** About in the order in which they have ended. */
+  /** The requests, roughly in the order in which they ended. */
   readonly requests: readonly TappedRequest[]
   readonly skipped: readonly RequestHead[]
   readonly dropped: Dropped
-  /** Whether nobody knows how many more are missing, as after a restart of nginx. */
+  /** Whether an unknown number of requests is missing, as after a restart of nginx. */
   readonly hasGap: boolean
 }
 

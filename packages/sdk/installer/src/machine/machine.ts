@@ -10,13 +10,17 @@ export interface Surveyed { readonly destination: string, readonly survey: Surve
 
 export interface Tools { readonly ssh: Ssh, readonly reporter: Reporter }
 
-/** Root may have a context of another cluster, which the option overrides. */
+/**
+ * Runs commands against the machine's own agent. `--data-dir` overrides a context that root may have for another
+ * cluster.
+ */
 const OWN_AGENT = `hivemind() { command hivemind --data-dir ${DATA_DIR} --timeout 60s -o json "$@"; }`
 const REPORT = 'hivemind: '
 
 /**
- * Steps go on to their end when the connection is lost, so that no package stays half installed. They write to a log,
- * and a report that nobody reads does no harm. Descriptor 3 is for a result that must not be in the log.
+ * Wrap steps into a script that holds the lock and has the installer's functions. It runs to its end even if the
+ * connection is lost, so that no package stays half installed; its output therefore goes to a log on the machine.
+ * Descriptor 3 is for a result that must not be in that log.
  */
 const withInstaller = (steps: string): string => `${INSTALL_STEPS}
 ${OWN_AGENT}
@@ -65,13 +69,13 @@ export class Machine implements Surveyed {
     return await this.run(withInstaller(lines.join('\n')), { input, onLine })
   }
 
-  /** Run a command of hivemind there. One that prints a result has answered, whatever its exit code says of it. */
+  /** Run a command of hivemind on the machine. If it prints a result, its exit code is ignored. */
   async ask<Answer> (words: readonly string[], schema: z.ZodType<Answer>): Promise<Answer> {
     const script = `${OWN_AGENT}\nanswer=$(hivemind ${quoted(...words)}) || [ -n "$answer" ]; printf %s "$answer"`
     return this.read(await this.run(script), schema)
   }
 
-  /** The error does not quote the output, which may contain a key. */
+  /** Parse the JSON of a command. The error does not quote the output, which may contain a key. */
   read<Answer> (output: Buffer, schema: z.ZodType<Answer>): Answer {
     const answer = parsed(output.toString(), schema)
     if (answer === undefined) throw failure(`${this.destination}: hivemind gave an answer that this release cannot read`)
@@ -84,7 +88,7 @@ const showReports = (destination: string, { reporter }: Tools) => (line: string)
   if (line.startsWith(REPORT) && !line.includes('attempt 1 of')) reporter.hint(`${destination}: ${readable(line)}`)
 }
 
-/** One machine after the other, because ssh may have a question about each. */
+/** Survey the machines one after the other, because ssh may ask for a password or about the host key of each. */
 export async function surveyMachines (
   destinations: readonly string[], tools: Tools
 ): Promise<{ readonly machines: Machine[], readonly failures: string[] }> {

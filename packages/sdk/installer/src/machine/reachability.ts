@@ -20,7 +20,10 @@ export interface Link {
   readonly state: 'open' | 'filtered' | 'silent'
 }
 
-/** It greets with its argument, because the same private address may be another host's in another network. */
+/**
+ * A listener that sends its argument as a greeting. That identifies it, since another host may have the same private
+ * address.
+ */
 const LISTEN = String.raw`use IO::Socket::INET; use IO::Select;
 $SIG{PIPE} = "IGNORE";
 alarm 120;

@@ -24,7 +24,7 @@ export interface ScriptOptions {
   readonly onLine?: (line: string) => void
 }
 
-/** Words for a shell, which stay as they are. */
+/** Quote words, so that a shell takes them literally. */
 export const quoted = (...words: readonly string[]): string =>
   words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
 
@@ -32,7 +32,7 @@ export const quoted = (...words: readonly string[]): string =>
 const READ_SCRIPT = 'read -r script && eval "$(echo "$script" | base64 -d)"'
 /** The script gets `SSH_CONNECTION` as `$0`, because sudo drops variables. */
 const AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] || set sudo -n; exec "$@" sh -c "$0" "$SSH_CONNECTION"' '${READ_SCRIPT}'`
-/** Login scripts may print something before it. */
+/** This line marks the start of the script's output, because login scripts may print something before it. */
 const BEGIN = 'hivemind-output-begins'
 const PREAMBLE = `set -eu; cd /; echo ${BEGIN}
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8`

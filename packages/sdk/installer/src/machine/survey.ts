@@ -1,17 +1,22 @@
-/** What a machine is like. The script changes nothing, and needs only Debian's base system with iproute2. */
+/**
+ * The survey of a machine: a script that reports its system, addresses, packages and agent, and the parser of that
+ * report. The script changes nothing, and needs only Debian's base system with iproute2.
+ */
 import { isIPv4 } from 'node:net'
 
 export const DATA_DIR = '/var/lib/hivemind'
-/** Whatever changes a machine holds it. Such a script outlives a lost connection, so the next run must wait for it. */
+/**
+ * Every script that changes a machine holds this lock. It outlives a lost connection, so the next run must wait for it.
+ */
 export const LOCK = '/run/hivemind-setup.lock'
-/** What one run leaves for the next. */
+/** The directory in which a run leaves the files that let the next run continue. */
 export const STATE_DIR = '/var/lib/hivemind-setup'
 
 export interface Survey {
   /** Equal only if two destinations lead to one machine. Clones of a disk image may share a machine ID. */
   readonly identity: string
   readonly hostName: string
-  /** `debian 13`. */
+  /** The distribution and its version, such as `debian 13`. */
   readonly system: string
   /** As dpkg names it; empty without dpkg. */
   readonly architecture: string
@@ -32,7 +37,7 @@ export interface Survey {
   readonly hasDocker: boolean
   /** Installed packages, and the names that they provide. */
   readonly packages: ReadonlySet<string>
-  /** Of hivemind; empty unless it is completely installed. */
+  /** The version of hivemind; empty unless it is completely installed. */
   readonly version: string
   /** Null until `init` or `join`. The IDs are empty as long as they are unknown. */
   readonly agent: { readonly cluster: string, readonly node: string } | null

@@ -4,7 +4,7 @@ import { quoted } from '../machine/ssh.ts'
 
 export const API_PORT = 7443
 export const WEB_PORTS: readonly number[] = [80, 443]
-/** Those of agents, and between hypervisors: images, live migration, VXLAN and WireGuard. */
+/** The ports between members: for agents, and for the hypervisors' images, live migration, VXLAN and WireGuard. */
 export const MEMBER_PORTS = { tcp: `${AGENT_PORT},7456,49152:49215`, udp: '4789,7457' } as const
 
 /** Steps that open the cluster's ports to other members. ufw skips a rule that it has. */

@@ -13,7 +13,7 @@ import { linkRefusals, type NodePlan } from './plan.ts'
 import { TOKEN_DAYS } from './plan-text.ts'
 import { probeCluster, type Setup } from './prepare.ts'
 
-/** Takes what must stay on this computer, as soon as it exists. */
+/** Stores results on the user's computer as soon as they exist, so that an interrupted run does not lose them. */
 export interface SetupKeeper {
   readonly recoveryKey: (key: string, which: 'first' | 'new') => void
   readonly nodes: (cluster: string, destinations: Readonly<Record<string, string>>) => void
@@ -74,7 +74,7 @@ async function openFirewalls ({ inventory, plan: { firewalls, nodes } }: Setup, 
     const steps = [...admitMembers(peers), ...inventory.named.includes(machine) ? ADMIT_APPLICATIONS : []]
     if (steps.length > 0) await machine.change(steps)
   })
-  // Until now, ufw has hidden whether something else is in the way.
+  // Probe again, because ufw may have hidden another firewall.
   const links = await probeCluster(inventory.named, inventory.cluster)
   const closed = linkRefusals(nodes, { ...inventory, links }, false)
   if (closed.length > 0) throw failure(`rules were added to ufw, and nothing was installed: ${closed.join('; ')}`)

@@ -53,7 +53,7 @@ export interface NodePlan<One extends Surveyed = Surveyed> {
 }
 
 export interface SetupPlan<One extends Surveyed = Surveyed> {
-  /** If there is one, nothing may be done. */
+  /** The reasons against the setup. If there is any, no machine is changed. */
   readonly refusals: readonly string[]
   readonly notes: readonly string[]
   readonly nodes: ReadonlyArray<NodePlan<One>>
@@ -178,7 +178,8 @@ function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
     ]
   }
   if (agent !== null && agent.node !== '') return ['its node was removed from the cluster; run hivemind agent reset --yes there']
-  // As a second node, a reinstalled voter would hide that the cluster survives no failure any more.
+  // A reinstalled voter must not join beside its dead entry, which would hide that the cluster survives no further
+  // failure.
   const former = inventory.cluster?.members.find(one => !isUp(one) && hostsOf(one).includes(node.address))
   if (former !== undefined && agent === null) {
     const commands = [...(former.wanted === 'voter' ? ['cp remove'] : []), 'node remove'].map(

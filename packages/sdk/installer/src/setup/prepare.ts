@@ -15,7 +15,7 @@ import { planSetup, type SetupPlan, type Inventory } from './plan.ts'
 export interface SetupRequest {
   /** Random, and the same for all runs on this computer. The first node keeps it, so a later run knows its cluster. */
   readonly id: string
-  /** Of the cluster and its context. */
+  /** The name of the cluster and of its context. */
   readonly name: string
   readonly destinations: readonly string[]
   /** The cluster to which the machines are added; null for a new one. */

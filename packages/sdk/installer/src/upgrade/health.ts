@@ -24,7 +24,7 @@ export interface Health {
   readonly problems: z.output<typeof problems>['items']
 }
 
-/** As in `upgrade status`. */
+/** How many entries a node may lag behind the log. `upgrade status` has the same limit. */
 const LAG_MAX = 1_000
 
 export const readHealth = async (machine: Machine): Promise<Health> => ({

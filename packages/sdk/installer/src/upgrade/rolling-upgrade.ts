@@ -32,7 +32,10 @@ export interface Upgrade {
 }
 
 const PREVIOUS = `${STATE_DIR}/previous.deb`
-/** It exists from before the installation until the cluster is healthy, and lists the faults from before. */
+/**
+ * This file exists from before the installation until the cluster is healthy. It lists the faults from before the
+ * upgrade.
+ */
 const UPGRADING = `${STATE_DIR}/upgrading`
 /** Every node is older than this release, so `upgrade status` puts all of them in order. */
 const FUTURE_RELEASE = '999999.0.0'
@@ -79,7 +82,7 @@ export async function performUpgrade (upgrade: Upgrade, tools: Tools): Promise<v
     const excused = await beginUpgrade(node)
     try {
       reporter.step(`${name}: installing ${source.version}`)
-      // The package leaves an agent alone that has given up, as it may after a bad one.
+      // The package does not restart an agent that has failed for good, as it may have after a bad package.
       await machine.change([receivePackage(content), INSTALL_PACKAGE, 'systemctl start --no-block hivemind'], content)
       await awaitHealth(node, excused, upgrade, tools)
     } catch (error) { throw stoppedAt(node, error as Error) }

@@ -1,13 +1,18 @@
 /**
- * Puts requests into the order in which they have ended. A worker of nginx queues one after its client has the answer,
- * so another worker may queue the client's next request first. Each request takes a turn when it goes to its instance,
- * and waits here for those with earlier turns. Pure.
+ * Sorts tapped requests by the time at which they ended, so that a clone gets the writes in their real order. Pure.
+ *
+ * A worker of nginx queues a request after the client has the answer, so another worker may queue the client's next
+ * request first. Therefore each request draws a number, its turn, when it goes to its instance. It waits here until all
+ * lower numbers have arrived.
  */
 import type { TappedRequest } from '../../taps/tap-queue.ts'
 
-/** One that is still missing then runs for long, and so overlaps the others; or it was dropped. */
+/**
+ * How long a missing request is waited for. After that it was either dropped, or runs so long that it overlaps the
+ * others.
+ */
 const WAIT_MS = 2_000
-/** Beyond so much, requests do not wait. */
+/** Above these limits, all waiting requests are released. */
 const [WAITING_MAX, BODY_BYTES_MAX] = [5_000, 16 * 1_024 * 1_024]
 
 interface Waiting { readonly request: TappedRequest, readonly turn: number, readonly sinceMs: number }
@@ -17,7 +22,7 @@ const bytesOf = ({ request: { body = '', answer } }: Waiting): number => body.le
 export class EndOrder {
   readonly #tap: string
   #waiting: Waiting[] = []
-  /** No turn up to this one is waited for, nor one of the later ones in the set. */
+  /** All turns up to this one have arrived or were given up. `#arrived` has the later turns that have arrived. */
   #settled = 0
   readonly #arrived = new Set<number>()
 

@@ -7,10 +7,13 @@ import { readCookies, SESSION_LENGTH } from '../comparison/cookies.ts'
 import { haveSimilarLengths } from '../comparison/shapes.ts'
 import { Serials } from './serials.ts'
 
-/** The oldest pairs make room. */
+/** The limit for all pairs together. Above it, the oldest pairs are dropped. */
 const CHARACTERS_MAX = 4 * 1_024 * 1_024
 const ID_MAX = 4_096
-/** Shorter ones may be names or prices, unless they answer a write and have little in common. */
+/**
+ * From `SURE_LENGTH` on, a word can be a generated ID. A shorter one may be a name or a price, so it counts only in the
+ * answer to a write, and if the two words have little in common.
+ */
 const [SURE_LENGTH, LIKELY_LENGTH] = [16, 6]
 /** The words of `comparison/text.ts`, as far as ids have them. */
 const WORDS = /[\w-]+(?:[.:+%~]+[\w-]+)*/g
@@ -21,7 +24,7 @@ const isMixed = (word: string): boolean =>
   !/^[\d:.TZ+-]+$/.test(word) &&
   /\d|[a-z][A-Z].*[a-z][A-Z]/.test(word)
 
-/** Whether two words that differ both look as if chance had made them. */
+/** Whether two differing words both look like random IDs or tokens. */
 export function lookGenerated (old: string, own: string, isWrite: boolean): boolean {
   const length = Math.min(old.length, own.length)
   if (length < (isWrite ? LIKELY_LENGTH : SURE_LENGTH) || !(isMixed(old) || isMixed(own))) return false
@@ -44,7 +47,7 @@ export class OwnIds {
   add (old: string, own: string): void {
     if (old === own || old.length + own.length > 2 * ID_MAX) return
     this.#remove(old)
-    // A part of a string would keep the whole answer in memory.
+    // The strings are copied, because V8 keeps the whole answer in memory for a slice of it.
     this.#pairs.set(structuredClone(old), structuredClone(own))
     this.#characters += old.length + own.length
     for (const oldest of this.#pairs.keys()) {
@@ -53,7 +56,9 @@ export class OwnIds {
     }
   }
 
-  /** A script may send the value of a cookie back in a header. */
+  /**
+   * Pair the cookies that both sides have set. The bare values are paired too, because scripts send them in headers.
+   */
   addCookies (old: Answer, candidate: Answer): void {
     const own = readCookies(candidate.cookies)
     for (const [name, { value }] of readCookies(old.cookies)) {
@@ -64,7 +69,7 @@ export class OwnIds {
     }
   }
 
-  /** A write may name the version that it replaces, and the clone has its own names for those. */
+  /** Pair the ETags of two answers, because a later write may name one in `If-Match`. */
   addTag ({ headers: { etag: old } }: Answer, { headers: { etag: own } }: Answer): void {
     if (old !== undefined && own !== undefined) this.add(`ETag ${old}`, own)
   }
@@ -77,7 +82,7 @@ export class OwnIds {
     return this.#pairs.get(text) ?? own.replace(WORDS, word => this.#pairs.get(word) ?? this.#translateParts(word))
   }
 
-  /** Such as `ID.json`. */
+  /** Translate an ID that is only a part of a word, as in `ID.json`. */
   #translateParts (word: string): string { return word.replace(/[\w-]+/g, part => this.#pairs.get(part) ?? part) }
 
   translateCookies (header: string): string {

@@ -8,13 +8,13 @@ import { parseJson } from '../comparison/json.ts'
 import type { IdPair } from './serials.ts'
 
 const [WRITES_MAX, RACES_MAX, VALUES_MAX] = [16, 500, 16]
-/** The start of a text, as far as no format escapes it. Numbers and shorter words are on every page. */
+/** Matches a run of characters that no format escapes. Numbers and shorter words would be found on every page. */
 const PLAIN_TEXT = /[A-Za-z][A-Za-z0-9 ]{1,60}[A-Za-z0-9]/
 
 export interface WriteOutcome {
   readonly oldStatus: number
   readonly ownStatus: number
-  /** Of the row that it has made. */
+  /** The IDs of the row that the write has created on both sides. */
   readonly id: IdPair | undefined
 }
 
@@ -22,22 +22,22 @@ interface Write extends WriteOutcome, Pick<TappedRequest, 'name' | 'endMs'> {
   readonly texts: ReadonlyMap<string, string>
 }
 
-/** What stands for the first write of a race, and for the second. */
+/** Two texts, by which the first and the second write of a race can be recognised in an answer. */
 type Marks = readonly [string, string]
 interface Race { readonly old: Marks, readonly own: Marks }
 
-/** By the names of the fields of a form or a JSON object. */
+/** A recognisable text from each field of a form or JSON object, by the name of the field. */
 function textsOf (body: string): ReadonlyMap<string, string> {
   const json = parseJson(body)
   const entries = json === undefined ? [...new URLSearchParams(body)] : Object.entries(json ?? {})
   return new Map(entries.slice(0, VALUES_MAX).flatMap(([name, value]) => {
     const text = /csrf|token|pass/i.test(name) ? undefined : PLAIN_TEXT.exec(String(value))?.[0]
-    // A part of a string would keep the whole body in memory.
+    // The strings are copied, because V8 keeps the whole body in memory for a slice of it.
     return text === undefined ? [] : [structuredClone([name, text] as const)]
   }))
 }
 
-/** Such as `010` for a text that has the first mark, the second, and the first again. */
+/** The order in which the marks occur in a text: `010` for the first mark, the second, and the first again. */
 function sequenceOf (text: string, marks: Marks): string {
   if (!marks.some(mark => text.includes(mark))) return ''
   const longestFirst = marks.toSorted((one, other) => other.length - one.length)
@@ -72,7 +72,7 @@ export class Races {
     return oldStatus !== ownStatus && rivals.some(one => one.oldStatus === ownStatus && one.ownStatus === oldStatus)
   }
 
-  /** Whether two bodies show the writes of a race in different orders, or each another one of them. */
+  /** Whether two bodies show the writes of a race in different orders, or show different winners. */
   showIn (old: string, candidate: string): boolean {
     return this.#races.some(race => {
       const [one, other] = [sequenceOf(old, race.old), sequenceOf(candidate, race.own)]

@@ -10,17 +10,17 @@ import { type Differences, isWhole, type Values } from '../comparison/difference
 
 /** PostgreSQL skips up to 32 values of a sequence, and overlapping writes may add as many. */
 const DISTANCE_MAX = 64
-/** The oldest pairs make room. */
+/** Above this number, the oldest pairs are dropped. */
 const PAIRS_MAX = 50_000
 const LOCATION_FIELD = '(header location)'
 
 /** `orders/5`, `Order #5`, `order_id=5` and `"orderId": 5`. A text that was compared has spaces between its tokens. */
 const NAMED_ID = /\b([a-z][a-z_-]{0,39}?)( ?[/#] ?|_?id"? ?[:=] ?"?)([1-9]\d{0,14})(?![\w-]|\.\d)/gi
 const NUMBER = /^"?([1-9]\d{0,14})"?$/
-/** Keys that do not say what they hold. */
+/** These keys of JSON only wrap a result, so the kind of row is taken from the path instead. */
 const WRAPPER = /^(|data|results?|content|rows)$/
 
-/** The same for singular and plural, and for each way to join words. */
+/** The kind of row that a name stands for. `order_items` and `orderItem` give the same result. */
 const thingOf = (name: string): string => name.toLowerCase().replace(/[_-]/g, '').replace(/(ies|y|[es]{1,4})$/, '')
 const thingOfPath = (target: string): string =>
   thingOf(target.replace(/\?.*/s, '').split('/').findLast(segment => /^[a-z_-]{1,40}$/i.test(segment)) ?? '')
@@ -60,7 +60,10 @@ export class Serials {
   readonly #taken = new Set<string>()
   readonly #numbers = new Set<string>()
 
-  /** A row is made once. If the same kind of write leads to it again, the number is that of a page or a user. */
+  /**
+   * Discard a pair that the same kind of write shows again. A row is created only once, so that number is a page or a
+   * user.
+   */
   #refuteRepeated (found: Differences, target: string, maker: string): void {
     const values = found.get(LOCATION_FIELD)
     const pair = values && pairsOf(LOCATION_FIELD, values, target).at(-1)

@@ -13,7 +13,9 @@ import { compareJson, parseJson } from './json.ts'
 import { areTextsAlike, compareTexts } from './text.ts'
 
 export const STATUS_FIELD = '(status)'
-/** Others say when and how an answer was made, such as `Date` and `ETag`. */
+/**
+ * The headers that are always compared. Others, such as `Date` and `ETag`, only say when and how an answer was made.
+ */
 export const USUAL_HEADERS = [
   'content-type', 'location', 'cache-control', 'content-disposition', 'content-language', 'www-authenticate',
   'access-control-allow-origin', 'access-control-allow-credentials', 'content-security-policy',
@@ -22,11 +24,14 @@ export const USUAL_HEADERS = [
 ]
 
 export const BODY_BYTES_MAX = 4 * 1_024 * 1_024
-/** It stands for every larger body, so those are equal. */
+/** This placeholder replaces every body above the limit, so two such bodies count as equal. */
 export const TOO_LARGE = Buffer.from('\0too large')
-/** A larger body is compared as a whole. */
+/** A larger body is not parsed, and only compared byte for byte. */
 const PARSED_BYTES_MAX = 512 * 1_024
-/** A time in such a body makes it noise, but changes its size by less than this share. */
+/**
+ * A timestamp makes an unparsed body differ each time, so a change of its size by more than this share is a field of
+ * its own.
+ */
 const SIZE_VARIES_BY = 0.05
 
 export interface RawAnswer {
@@ -55,7 +60,7 @@ const DECODERS: ReadonlyMap<string, (body: Buffer) => Buffer> = new Map([
   ['zstd', body => zstdDecompressSync(body, LIMIT)]
 ])
 
-/** One that is damaged stays as it is, and so differs. */
+/** A body that cannot be decompressed is returned as it is, and so shows as a difference. */
 function decompressed (body: Buffer, encoding = ''): Buffer {
   try {
     return DECODERS.get(encoding.toLowerCase())?.(body) ?? body
@@ -84,7 +89,10 @@ function compareLines ({ text, headers }: Answer, candidate: Answer, found: Diff
   if (one !== other) note(found, '(body) (lines)', one, other)
 }
 
-/** The query of a redirect often has a random state, and a policy a nonce. Neither must hide the rest. */
+/**
+ * Normalise a header, and split it into parts that are compared separately. The query of a redirect often has a random
+ * state, and a policy a nonce. Neither must hide the rest.
+ */
 function partsOf (header: string, value: string): readonly [value: string, query: string] {
   if (header === 'content-security-policy') return [withoutNonces(value), '']
   if (header === 'vary') return [variesBy(value), '']
@@ -100,7 +108,9 @@ function compareNonces (old: Answer, candidate: Answer, found: Differences): voi
   if (one !== other) note(found, '(header content-security-policy) (nonce)', one, other)
 }
 
-/** With another status, all else differs as well, and would tell nothing more. */
+/**
+ * The differences between two answers. If the status differs, only that is reported, because all else follows from it.
+ */
 export function compareAnswers (old: Answer, candidate: Answer, headers: readonly string[], alike: Alike): Differences {
   const found: Differences = new Map()
   if (old.status !== candidate.status) {

@@ -5,7 +5,7 @@
 import type { Differences } from './differences.ts'
 
 const TOKEN = /^\S{16,}$/
-/** With two old values each. A name that each instance has of its own comes again sooner. */
+/** A field is judged after this many requests. A value that only names the old instance would have repeated by then. */
 const ANSWERS_MIN = 20
 const FIELDS_MAX = 500
 
@@ -28,7 +28,7 @@ export class Constants {
     }
   }
 
-  /** Those of the differences in which the candidate has its constant. */
+  /** The differences in which the candidate has answered with its constant. */
   among (found: Differences): Differences {
     return new Map([...found].flatMap(([field, values]) => {
       const series = this.#series.get(field)

@@ -33,11 +33,14 @@ function isSameAttribute (name: string, old: string | undefined, own: string | u
 const attributesText = ({ attributes }: Cookie): string =>
   [...attributes].map(([name, value]) => value === '' ? name : `${name}=${value}`).join('; ')
 
-/** A name may contain an ID, which differs between the sides and is not for viewers. */
+/**
+ * The cookies by their field in the report. IDs in their names are masked: they differ between the sides, and are
+ * private.
+ */
 const byField = (lines: readonly string[]): ReadonlyMap<string, Cookie> => new Map([...readCookies(lines)]
   .map(([name, cookie]) => [`(cookie ${name.replace(/[^._-]+/g, part => /^[a-z]{1,20}\d?$/i.test(part) ? part : '*')})`, cookie]))
 
-/** No example shows the value of a session. */
+/** Add the differences between the cookies to `found`. A value that may be a session is never included. */
 export function compareCookies (
   old: readonly string[], candidate: readonly string[], alike: Alike, found: Differences
 ): void {

@@ -1,4 +1,10 @@
-/** What the comparisons of answers have in common. Pure. */
+/**
+ * Collects the differences between two answers, and separates those of the candidate from noise. Pure.
+ *
+ * A field names where answers differ, such as `items[].price` or `(status)`. It can have several places, such as the
+ * price of each item. A field is noise if two answers of the old release differ in it, and odd if only the candidate
+ * differs.
+ */
 import { haveSameShape } from './shapes.ts'
 
 /** The two sides of a difference, as text. They may be the data of a user. */
@@ -23,7 +29,7 @@ const FIELDS_MAX = 100
 const FIELD_MAX = 160
 const OTHER_FIELDS = '(other fields)'
 
-/** The first difference of a field stands for all. */
+/** Record a difference. The first place of a field becomes its example. */
 export function note (found: Differences, field: string, old: string, candidate: string, bare?: Values['bare']): void {
   const own = field.slice(0, FIELD_MAX)
   const name = found.has(own) || found.size < FIELDS_MAX - 1 ? own : OTHER_FIELDS
@@ -40,10 +46,10 @@ export function note (found: Differences, field: string, old: string, candidate:
 const placesOf = (first: Difference | undefined): readonly Values[] =>
   first === undefined ? [] : [first, ...first.later ?? []]
 
-/** Whether nothing was cut off. */
+/** Whether both values are complete, and were not cut to `VALUE_MAX`. */
 export const isWhole = ({ old, candidate }: Values): boolean => Math.max(old.length, candidate.length) < VALUE_MAX
 
-/** A field stays as long as one of its places does. */
+/** Remove some places. A field stays as long as it has any place left. */
 export function withoutPlaces (found: Differences, isLeftOut: (field: string, place: Values) => boolean): Differences {
   const rest: Differences = new Map()
   for (const [field, first] of found)
@@ -57,7 +63,7 @@ export const reshapedPlaces = (found: Differences, field: string, nowMs: number)
   placesOf(found.get(field)).filter(({ bare }) => bare !== undefined && !haveSameShape(...bare, nowMs))
 
 export interface Weighed {
-  /** Where the candidate alone differs, and where the old answers do. */
+  /** `odd` has the fields in which only the candidate differs, and `noise` those in which the old answers differ. */
   readonly odd: Differences
   readonly noise: readonly string[]
   /** Whether the second old answer alone differs somewhere. */
@@ -65,10 +71,14 @@ export interface Weighed {
 }
 
 /**
- * Places share a field, as the cells of a table do, and an id in one must not hide a price in another. So the number of
- * places that differ in a noisy field is a field of its own, and so is the number of places that change their shape.
+ * Sort the differing fields into odd ones and noise.
  *
- * @param between - the two old answers @param fromBefore - the first of them and the candidate
+ * The cells of a table share a field, and a random ID in one cell must not hide a wrong price in another. So a noisy
+ * field still counts if the candidate differs in more places, as `(more)`, or changes more shapes, as `(shape)`.
+ *
+ * @param between - the differences between the two old answers
+ * @param fromBefore - those between the first old answer and the candidate
+ * @param fromAfter - those between the second old answer and the candidate
  */
 export function weigh (between: Differences, fromBefore: Differences, fromAfter: Differences, nowMs: number): Weighed {
   const odd: Differences = new Map()

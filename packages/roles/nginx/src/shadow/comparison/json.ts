@@ -3,15 +3,15 @@ import { type Alike, type Differences, note } from './differences.ts'
 import { areTextsAlike, compareTexts } from './text.ts'
 
 const DEPTH_MAX = 32
-/** A longer string is compared as a text, in which a time may stand beside what matters. */
+/** A longer string is compared word by word, so that a timestamp in it does not hide the rest. */
 const SHORT_STRING = 60
-/** Other keys may be ids or addresses. */
+/** Keys that may appear in the name of a field. Any other key may be an ID or an address, and is shown as `*`. */
 const NAME = /^[A-Za-z_$@][A-Za-z_-]{0,39}\d{0,2}$/
 
 type Fields = Readonly<Record<string, unknown>>
 interface Comparison { readonly alike: Alike, readonly found: Differences }
 
-/** Ids of 64 bits have more digits than a number keeps. */
+/** An ID of 64 bits has more digits than a number keeps, so it is read as a string. */
 const keepDigits = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
   Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value
 

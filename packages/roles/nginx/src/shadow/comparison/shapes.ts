@@ -4,7 +4,7 @@
  * Pure.
  */
 
-/** More than a copy usually waits, and less than any two time zones are apart. */
+/** The tolerance for times: more than a copy usually waits, and less than any two time zones are apart. */
 const NEAR_SECONDS = 600
 /** What templates print for a value that is missing. */
 const NOTHING = /^(|none|null|nil|undefined|nan)$/i

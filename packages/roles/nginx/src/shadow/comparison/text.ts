@@ -9,18 +9,22 @@ import { type Alike, type Differences, note } from './differences.ts'
 const WORD = String.raw`[\p{L}\p{N}_-]+(?:[.:+%~]+[\p{L}\p{N}_-]+)*`
 const TOKENS = new RegExp(String.raw`${WORD}|\S`, 'gu')
 
-/** How far the next common tokens are searched, and how many of them show that the texts agree again. */
+/**
+ * After a difference, up to `WINDOW` tokens are skipped to find `ANCHOR` common tokens, where the texts agree again.
+ */
 const [WINDOW, ANCHOR] = [200, 3]
-/** It counts as two tokens, since it is less likely than a sign to be common by chance. */
+/** A word of this length counts as two tokens, since it is less likely than punctuation to match by chance. */
 const LONG_WORD = 4
-/** So many tokens in a row may be replaced before a single common one. */
+/** If both sides skip the same number of tokens, up to this one, a single common token is enough as an anchor. */
 const REPLACED_MAX = 3
-/** Steps for one text, and those for naming a place. After them, all the rest is one difference. */
+/**
+ * The budget of work for one text, and what naming a place costs. When it is used up, all the rest is one difference.
+ */
 const [STEPS_MAX, STEPS_OF_PLACE] = [1_000_000, 500]
 const DISTANCE_MAX = 9
 const SHOWN_BEFORE = 4
 
-/** Tokens from `at` differ, for `length` on the old side. */
+/** The candidate has replaced `length` old tokens, from the index `at`, with the tokens in `candidate`. */
 interface Change { readonly at: number, readonly length: number, readonly candidate: readonly string[] }
 
 type Tokens = readonly string[]
@@ -65,7 +69,11 @@ function * changesOf (old: Tokens, candidate: Tokens, alike: Alike): Generator<C
 const TAG = /^[a-z][a-z0-9]{0,9}$/
 const LOOK_BACK = 200
 
-/** @param changed - places before it that differ, and so tell nothing */
+/**
+ * Name a place in the text.
+ *
+ * @param changed - the indexes of earlier tokens that differ, which cannot serve as landmarks
+ */
 function placeOf (old: Tokens, at: number, changed: ReadonlySet<number>): string {
   const from = Math.max(0, at - LOOK_BACK)
   const before = old.slice(from, at)
@@ -75,10 +83,10 @@ function placeOf (old: Tokens, at: number, changed: ReadonlySet<number>): string
   return `${tag === undefined ? '' : ` in <${tag}>`} #${sum.toString(16).padStart(4, '0')}`
 }
 
-/** Tokens by which two ids may differ in length, and those that one may have. */
+/** An ID has at most `ID_TOKENS_MAX` tokens, and two IDs differ in length by at most `ID_VARIES_BY` tokens. */
 const [ID_VARIES_BY, ID_TOKENS_MAX] = [3, 12]
 
-/** What begins at an id and goes beyond it needs a name of its own, or it would pass for the noise of that id. */
+/** Classify a change by its size. A long change that begins at an ID would otherwise pass for the noise of that ID. */
 function extentOf ({ at, length, candidate }: Change, old: Tokens): string {
   if (length > ID_TOKENS_MAX && at + length === old.length) return 'rest'
   const isShort = Math.max(length, candidate.length) <= ID_TOKENS_MAX
