@@ -7,7 +7,7 @@ const REPORTS_MAX = 256
 
 export class BootReports {
   #keys: ReadonlyMap<string, string> = new Map()
-  /** The latest one last. */
+  /** The reports by machine, with the latest one last. */
   readonly #reports = new Map<string, BootReport>()
   #hasChanged = false
 

@@ -1,4 +1,4 @@
-/** `hivemind package`. */
+/** The commands `hivemind package add` and `package list`. */
 import { isAbsolute } from 'node:path'
 import { PACKAGE, PACKAGE_NAME } from '@hivemind/contracts'
 import { type Ask, type AskContext, type CommandInput, defineAsk } from '@hivemind/role'

@@ -10,7 +10,7 @@ import { PackageStore, readPackage } from './store.ts'
 import type { PackageView } from './view.ts'
 
 const MEGABYTE = 1_000_000
-/** How often it looks whether the file was replaced. */
+/** How often the role checks whether the file was replaced. */
 const CHECK_MS = 10_000
 
 type PackageContext = Context<Config, PackageView>
@@ -22,9 +22,9 @@ export class PackageHolder {
   readonly #reports = new BootReports()
   #serving: Serving | null = null
 
-  /** SHA-256 of the package that it serves; empty for none. */
+  /** SHA-256 of the package that this node serves; empty for none. */
   get served (): string { return this.#serving?.sha256 ?? '' }
-  /** In the directory of the role. */
+  /** The store is in the working directory of the role. */
   get store (): PackageStore { return new PackageStore(resolve('packages')) }
 
   async reconcile (view: PackageView, context: PackageContext): Promise<void> {

@@ -19,9 +19,9 @@ export interface PackageServerOptions {
   readonly reports?: Pick<BootReports, 'admits' | 'add'>
   readonly port: number
   readonly address: string | undefined
-  /** Downloads at a time; others are told to come back. */
+  /** The most downloads at a time. Further clients are told to retry. */
   readonly downloads: number
-  /** Of each download. */
+  /** The speed limit of each download. */
   readonly bytesPerSecond: number
 }
 
@@ -88,7 +88,7 @@ export class PackageServer {
     } finally { this.#downloads-- }
   }
 
-  /** Nothing is read from a stranger, who also does not learn which machines there are. */
+  /** Without the right key, the body is not read, and the answer does not reveal whether the machine exists. */
   #takeReport (request: IncomingMessage, response: ServerResponse): void {
     const { reports } = this.#options
     const { url = '', headers: { authorization = '', 'content-length': length } } = request
@@ -110,10 +110,10 @@ export class PackageServer {
   }
 }
 
-/** Where a download goes on (RFC 9110 14.2). Other ranges may be ignored. */
+/** Where a download resumes (RFC 9110 14.2). Other ranges may be ignored. */
 const firstByte = (range = ''): number => Number(/^bytes=(\d{1,15})-$/.exec(range)?.[1] ?? 0)
 
-/** Pass chunks on, no faster than that. */
+/** Pass chunks on at a limited speed. */
 async function * paced (
   chunks: AsyncIterable<Buffer>, bytesPerSecond: number, signal: AbortSignal
 ): AsyncGenerator<Buffer, void, void> {

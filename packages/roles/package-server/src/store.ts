@@ -11,8 +11,8 @@ import type { WantedPackage } from './view.ts'
 import { fetchFromAny, fileSize, hashFile, limitBytes, PartialFile } from '@hivemind/system/transfer'
 
 /**
- * Other packages are removed when they are older: one may just have been added, and not be known yet, or be wanted by
- * machines that were created before it was replaced.
+ * How long an unwanted package is kept. It may just have been added, and not be known yet, or be wanted by machines
+ * that were created before it was replaced.
  */
 const KEEP_MS = 3_600_000
 /** A fetch that takes longer is continued by the next one. */

@@ -18,7 +18,7 @@ import { addressesOf, type RoleState } from '@hivemind/role'
 
 export type WantedPackage = DefinitionOf<typeof PACKAGE>
 
-/** A node that serves a package, and the URLs of that. */
+/** A node that serves a package, with the URLs of the package. */
 export interface ServingNode { readonly node: string, readonly sha256: string, readonly urls: readonly string[] }
 
 export interface PackageView {

@@ -46,7 +46,7 @@ async function readEnd (path: string, bytesMax: number): Promise<string | null> 
     const { size } = await file.stat()
     const length = Math.min(size, bytesMax)
     const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, size - length)
-    // The rest of a line could look like a line of its own.
+    // Skip the first, partial line, which could look like a line of its own.
     const start = length === size ? 0 : buffer.indexOf('\n') + 1 || bytesRead
     return buffer.toString('latin1', start, bytesRead)
   } catch { return null }

@@ -3,7 +3,7 @@ import { runProbe } from './probe.ts'
 
 export interface Endpoint { readonly host: string, readonly port: number }
 
-/** One that has taken a connection is left alone for so long. */
+/** An endpoint that has accepted a connection is not probed again for this long. */
 const REPEAT_MS = 60_000
 const TIMEOUT_MS = 1_000
 const PROBES_MAX = 64

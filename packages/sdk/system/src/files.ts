@@ -7,8 +7,8 @@ export interface ReplaceOptions {
   /** By default only its owner can read the file. */
   readonly mode?: number
   /**
-   * By default the new content is on the disk when the call ends. Without that it does not wait for the disk, and the
-   * file may be old or empty after a power cut: for what is rebuilt then, or means nothing after a reboot.
+   * By default the new content is on the disk when the call ends. With `false`, the file may be old or empty after a
+   * power cut. Use that for files that are rebuilt then, or that mean nothing after a reboot.
    */
   readonly durable?: boolean
   /** Where the content is written first; by default `PATH.new`. Writers that do not take turns need one each. */
@@ -20,7 +20,7 @@ type Content = string | Uint8Array
 export function replaceFileSync (
   path: string, content: Content, { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions = {}
 ): void {
-  rmSync(temporary, { force: true }) // What a crash has left would keep its mode.
+  rmSync(temporary, { force: true }) // A file that a crash has left would keep its old mode.
   try {
     writeFileSync(temporary, content, { mode, flag: 'wx', flush: durable })
     renameSync(temporary, path)

@@ -8,7 +8,7 @@ export function logTime (text: string): string {
 }
 
 interface TimedLines<Line> {
-  /** No line is earlier. It is not read before then, so a week of short jobs needs little memory. */
+  /** No line is earlier than this. The source is not read before then, so a week of short jobs needs little memory. */
   readonly from: string
   readonly lines: AsyncIterator<Line, void>
 }
@@ -18,7 +18,7 @@ export async function * mergeByTime<Line extends { readonly time: string }> (
   sources: ReadonlyArray<TimedLines<Line>>
 ): AsyncGenerator<Line, void, void> {
   interface Head { readonly time: string, readonly line?: Line, readonly lines: AsyncIterator<Line, void> }
-  // The earliest is the last.
+  // The list is sorted with the earliest head last.
   const heads: Head[] = sources.map(({ from, lines }) => ({ time: from, lines }))
     .sort((one, other) => Number(one.time > other.time) - Number(one.time < other.time)).reverse()
   for (let head = heads.pop(); head !== undefined; head = heads.pop()) {

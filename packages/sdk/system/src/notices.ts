@@ -5,7 +5,7 @@ export interface Mail {
   readonly to: readonly string[]
   readonly subject: string
   readonly text: string
-  /** The same whenever this mail is sent, so that the receiver can drop a second one. */
+  /** This stays the same when the mail is sent again, so that the receiver can drop the duplicate. */
   readonly id: string
 }
 
@@ -62,7 +62,7 @@ export async function sendMail (
   } finally { transport.close() }
 }
 
-/** OpenSSL and Node describe these for programmers. */
+/** Explain the failures that OpenSSL and Node describe only for programmers. */
 function causeOf ({ message }: Error): string {
   if (/wrong version number|packet length too long/.test(message))
     return 'it does not speak TLS on this port; check the port, and the beginning of the URL'

@@ -40,7 +40,7 @@ export function parseProbe (text: string): HttpProbe | TcpProbe {
 }
 
 const HEADER = /^([\w!#$%&'*+.^`|~-]{1,128}):([ -~\t]*)$/
-/** They say where a message ends, and what happens to its connection. */
+/** These headers say where a message ends, and what happens to its connection. */
 const FRAMING = /^(content-length|transfer-encoding|connection|upgrade|expect)$/i
 
 /**
@@ -126,7 +126,7 @@ const connect = ({ host, port }: TcpProbe, signal: AbortSignal): Promise<string>
 const runScript = ({ argv: [program = '', ...args] }: ScriptProbe, signal: AbortSignal): Promise<string> =>
   new Promise((resolve, reject) => {
     const { spawn } = process.getBuiltinModule('node:child_process')
-    // Its own process group, so that its child processes end with it.
+    // The program gets its own process group, so that its child processes end with it.
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
     let output = ''
     const append = (chunk: Buffer): void => { output = (output + chunk.toString('utf8')).slice(-REASON_MAX) }
@@ -139,7 +139,7 @@ const runScript = ({ argv: [program = '', ...args] }: ScriptProbe, signal: Abort
     signal.addEventListener('abort', kill, { once: true })
     child.on('error', reject)
     child.on('close', () => signal.removeEventListener('abort', kill))
-    // Its exit decides, not the end of its output: a process that it left behind may keep that open.
+    // The program's exit decides, because a process that it left behind may keep its output open.
     child.on('exit', (code, by) => setTimeout(() => {
       const suffix = output.trim() === '' ? '' : `: ${output}`
       if (code === 0) resolve(`it exited with 0${suffix}`)

@@ -9,7 +9,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 export interface ProcessStat { readonly parent: number, readonly group: number, readonly start: string }
 export interface ProcessIdentity { readonly pid: number, readonly start: string, readonly boot: string }
 
-/** Empty when it cannot be read: a process may end at any time, or belong to another account. */
+/** Empty when the file cannot be read: a process may end at any time, or belong to another account. */
 function read (path: string): string {
   try { return readFileSync(`/proc/${path}`, 'utf8') } catch { return '' }
 }

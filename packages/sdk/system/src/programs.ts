@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
 
 export interface RunOptions {
-  /** Its standard input; by default an empty one. */
+  /** The program's standard input; by default an empty one. */
   readonly input?: string
-  /** It is killed after that time; by default never. */
+  /** The program is killed after that time; by default never. */
   readonly timeoutMs?: number
   readonly cwd?: string
-  /** All its variables; by default ours. */
+  /** The program's whole environment; by default that of this process. */
   readonly env?: NodeJS.ProcessEnv
   /** `latin1` keeps bytes that are no text. */
   readonly encoding?: 'utf8' | 'latin1'
@@ -75,7 +75,7 @@ export async function run (
         reject(new ProgramError(program, { exitCode, signal: error.signal ?? null, code, stdout, stderr }))
       }
     )
-    child.stdin?.on('error', () => {}) // It has ended before it read all: its exit code says why.
+    child.stdin?.on('error', () => {}) // If the program ends early, its exit code says why.
     child.stdin?.end(options.input)
   })
 }

@@ -32,7 +32,7 @@ const S3_KEYS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']
 export const S3_VARIABLES: readonly string[] = [...S3_KEYS, 'AWS_SESSION_TOKEN', 'AWS_DEFAULT_REGION']
 
 const INHERITED = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|SSH_AUTH_SOCK|(HTTPS?|NO)_PROXY)$/i
-/** Not the idle class, in which a busy disk would keep a backup from ever ending. */
+/** This avoids the idle class, in which a busy disk would keep a backup from ever ending. */
 const LOW_PRIORITY = ['nice', '-n', '10', 'ionice', '--ignore', '--class', '2', '--classdata', '7']
 /** After an interrupt, restic gets this time to remove its lock. */
 const GRACE_MS = 1_000
@@ -117,7 +117,7 @@ export async function resticStream<Result> (
   }
   signal?.addEventListener('abort', interrupt)
   const source = async function * () { try { yield * input } catch (error) { fail(error) } }
-  pipeline(source, child.stdin).catch(() => {}) // It has ended before it read all: its exit code says why.
+  pipeline(source, child.stdin).catch(() => {}) // If restic ends early, its exit code says why.
   const [result] = await Promise.all([read(child.stdout).catch(fail), closed])
   signal?.removeEventListener('abort', interrupt)
   clearTimeout(grace)
@@ -128,7 +128,7 @@ export async function resticStream<Result> (
   return result as Result
 }
 
-/** @returns all that it has printed, so use it only where that is little */
+/** @returns the whole stdout of restic, so use this only for commands that print little */
 export const restic = async (access: ResticAccess, args: readonly string[], options?: ResticOptions): Promise<string> =>
   await resticStream(access, args, text, options)
 
@@ -150,7 +150,7 @@ export async function resticMessages (
 
 export interface Snapshot { readonly id: string, readonly at: number, readonly tags: readonly string[] }
 
-/** The newest first. It takes no lock, and so writes nothing. */
+/** List the snapshots, the newest first. This takes no lock, and so writes nothing. */
 export async function listSnapshots (access: ResticAccess, options?: ResticOptions): Promise<Snapshot[]> {
   const printed = await restic(access, ['snapshots', '--json', '--no-lock'], options)
   // A note about the cache may come first.

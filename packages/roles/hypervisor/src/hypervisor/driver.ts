@@ -19,7 +19,7 @@ export interface GuestLink {
   /** Empty for none. */
   readonly gateway: string
   readonly nameServers: readonly string[]
-  /** Where they have the names of guests. systemd-resolved sends them no name without a dot. */
+  /** The domain under which the name servers know guests. systemd-resolved never sends them a name without a dot. */
   readonly searchDomain?: string
   /** The tap device, or the end of the veth pair that the guest gets. The other end is connected to the network. */
   readonly device: string
@@ -34,7 +34,7 @@ export interface ImageFile {
   readonly path: string
   /** Kernel parameters. */
   readonly parameters: string
-  /** Of a `rootfs` that was pulled or uploaded, the lowest one first. `path` is then no archive, but a list of them. */
+  /** The layers of a `rootfs` that was pulled or uploaded, the lowest first. `path` is then a list of the layers. */
   readonly layers?: readonly ImageLayer[]
   /** With `layers`: the JSON of its OCI configuration. */
   readonly config?: unknown
@@ -43,14 +43,14 @@ export interface ImageFile {
 export interface ImageLayer {
   /** A tar archive. */
   readonly path: string
-  /** Where the driver `container` unpacks it. That is deleted with the last image that has it. */
+  /** Where the driver `container` unpacks the layer. It is deleted with the last image that has the layer. */
   readonly unpacked: string
 }
 
 /** A file of this node with the file system of a volume. */
 export interface VolumeFile {
   readonly file: string
-  /** Of the volume on this node, for its mount points. */
+  /** The volume's directory on this node, in which mount points are made. */
   readonly directory: string
   readonly sizeMiB: number
   readonly grows?: boolean | undefined
@@ -58,14 +58,14 @@ export interface VolumeFile {
 
 export interface Guest {
   readonly vm: Vm
-  /** For its disks: exists, and is empty before `provision`. It may be shared with other nodes. */
+  /** The directory for the disks. It exists, is empty before `provision`, and may be shared with other nodes. */
   readonly disks: string
-  /** For sockets, logs and what else belongs to a run on this node: exists. */
+  /** An existing directory for sockets, logs and all else that belongs to a run on this node. */
   readonly directory: string
   readonly image: ImageFile | null
-  /** Of a replica: the files of its project. */
+  /** The image with the project files of a replica. */
   readonly filesImage?: ImageFile
-  /** Of a replica, for `define`: the value of its secret. It must not reach a disk or a message. */
+  /** The value of a replica's secret, which only `define` gets. It must not reach a disk or a message. */
   readonly secret?: string
   readonly links: readonly GuestLink[]
   /** @throws unless that volume is on this node now, and stays there */
@@ -74,14 +74,15 @@ export interface Guest {
   readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
 }
 
-/** What is known before anything of the guest was prepared. */
+/** A guest with its directories, which are known before its image and networks are prepared. */
 export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
 
 /** What a driver finds out about the process and the disk of a guest. */
 export interface Process {
   /**
-   * `incoming`: it receives a guest that still runs elsewhere. `sending`: it was interrupted while it sent one, which
-   * is paused. `held`: completely sent or received, and stopped until the log says where it goes on.
+   * Three states belong to live migrations. An `incoming` process receives a guest that still runs elsewhere. A
+   * `sending` one was interrupted while it sent the guest, which is paused. A `held` guest is completely sent or
+   * received, and paused until the log says on which node it continues.
    */
   readonly process: 'none' | 'running' | 'incoming' | 'sending' | 'held'
   /** Number of the start that the process is for. */
@@ -96,23 +97,23 @@ export interface Process {
   readonly sizeMiB?: number
   /** For a volume: whether it has btrfs. */
   readonly isProtected?: boolean
-  /** For a standby that has a complete copy. */
+  /** The last transfer of a standby that has a complete copy. */
   readonly received?: GuestFact['received']
-  /** Why a guest that runs does not go on. */
+  /** What is wrong with the guest, such as a full disk or a failing health check. */
   readonly problem?: string
   readonly program?: ProgramFacts
 }
 
-/** `cpuSeconds` since it has started. */
+/** `cpuSeconds` counts from the start of the guest. */
 export interface Usage { readonly cpuSeconds: number, readonly memoryBytes: number }
 
-/** How a guest that runs is moved. */
+/** The target of a live migration. */
 export interface Peer {
   /** Address of the other node. */
   readonly host: string
-  /** As its driver has published them. */
+  /** The ports that `receive` has returned on that node. */
   readonly ports: Readonly<Record<string, number>>
-  /** Both nodes have it, and nobody else: for the encryption of this move. */
+  /** The key with which the two nodes encrypt this move. */
   readonly key: Buffer
 }
 
@@ -130,14 +131,15 @@ export type Machine = Readonly<Record<string, number>>
 export interface LiveMigration {
   /**
    * Receive a guest: make its disks, listen, and return the TCP ports. The guest is `incoming`, and `held` when it is
-   * complete. It never goes on by itself.
+   * complete. It never resumes by itself.
    */
   readonly receive: (guest: Guest, key: Buffer, machine?: Machine) => Promise<Readonly<Record<string, number>>>
   /** What `receive` must know of a guest that runs, besides its definition. */
   readonly machineOf?: (place: GuestPlace) => Machine
   /**
-   * Send a running guest. Resolves when it is complete at the other node, and `held` here; if it throws, it runs. If
-   * that was interrupted, it goes on or begins again. A guest that was `held` once never runs again by itself.
+   * Send a running guest. Resolves when the guest is complete at the other node, and `held` here. If this throws, the
+   * guest keeps running here. A call after an interruption continues the migration, or begins it again. A guest that
+   * was `held` once never resumes by itself.
    */
   readonly send: (guest: Guest, to: Peer, say?: (progress: string) => void) => Promise<void>
 }
@@ -159,40 +161,40 @@ export interface Driver {
    */
   readonly imageOf?: (place: Pick<GuestPlace, 'disks'>) => string | null
   /**
-   * The file among its disks that may have a file system which this node mounts, and a place for that during a
-   * move. It arrives as files.
+   * The file among the disks that may contain a file system which this node mounts, and its mount point during a move.
+   * A move sends the files in it, and never the file system itself.
    */
   readonly fileSystem?: { readonly name: string, readonly pointOf: (place: GuestPlace) => string }
   /** Look at disks that have arrived from another node. @throws when they could lead to other files of this one */
   readonly checkDisks?: (place: GuestPlace) => void
-  /** Do what would delay its start here, while it still runs on another node. It has no disks here yet. */
+  /** Do slow preparations on the target of a move, while the guest still runs elsewhere and has no disks here. */
   readonly prepare?: (guest: Guest) => Promise<void>
   /** Write what the guest is started with. */
   readonly define: (guest: Guest) => Promise<void>
-  /** Remove it. */
+  /** Remove what `define` has written. */
   readonly undefine: (place: GuestPlace) => Promise<void>
-  /** Resolves when it runs. */
+  /** Resolves when the guest runs. */
   readonly start: (guest: Guest) => Promise<void>
-  /** End it without asking. Resolves when it has ended. */
+  /** End the guest by force. Resolves when it has ended. */
   readonly stop: (place: GuestPlace) => Promise<void>
-  /** Ask it to shut down, without waiting for that. */
+  /** Ask the guest to shut down, without waiting for that. */
   readonly shutdown: (place: GuestPlace) => Promise<void>
-  /** Let a held guest go on. */
+  /** Let a `held` guest continue. */
   readonly resume: (place: GuestPlace) => Promise<void>
   readonly status: (place: GuestPlace) => Promise<Process>
   /** Time after which `status` should be called again, if that is sooner than usual. */
   readonly nextLookMs?: (place: Pick<GuestPlace, 'directory'>) => number | undefined
   /** Whether something else than its own process uses the disks, as a container does with a volume. */
   readonly isInUse?: (place: GuestPlace) => boolean
-  /** Its console: what is written to it is typed. It ends with the guest, and closing it changes nothing. */
+  /** Open the console, which takes writes as typed input. It ends with the guest; closing it leaves the guest alone. */
   readonly console: (place: GuestPlace) => Promise<GuestConsole>
-  /** Where its output is, also while it does not run. The driver limits their size. */
+  /** The files with the guest's output, also while it is stopped. The driver limits their size. */
   readonly output?: (place: Pick<GuestPlace, 'directory'>) => OutputFiles
   /** Run a program in a guest that runs. */
   readonly execute?: (place: GuestPlace, request: ProgramRequest) => Program
   /** Run the program of a guest that waits for its client. */
   readonly attach?: (place: GuestPlace, terminal: TerminalSize | undefined) => Program
-  /** What it uses of the node; null when it does not run. */
+  /** The CPU time and memory that the guest uses; null when it does not run. */
   readonly usage?: (place: Pick<GuestPlace, 'vm' | 'directory'>) => Usage | null
   /** Absent if guests must be stopped to be moved. */
   readonly migration?: LiveMigration
@@ -202,13 +204,13 @@ export interface Driver {
 export interface Snapshot { readonly name: string, readonly createdAt: string, readonly bytes: number }
 
 /**
- * Copies of all disks at one moment. They are in directories in `disks`, so they move with the guest. A guest has one
- * change of them at a time.
+ * Copies of all disks at one moment. They are in directories in `disks`, so they move with the guest. Only one snapshot
+ * of a guest is changed at a time.
  */
 export interface Snapshots {
-  /** Also while it runs. */
+  /** This also works while the guest runs. */
   readonly create: (place: GuestPlace, name: string) => Promise<void>
-  /** Only while it is stopped. */
+  /** This works only while the guest is stopped. */
   readonly restore: (place: GuestPlace, name: string) => Promise<void>
   readonly remove: (place: GuestPlace, name: string) => Promise<void>
   readonly list: (place: GuestPlace) => Promise<readonly Snapshot[]>
@@ -218,14 +220,16 @@ export interface TerminalSize { readonly rows: number, readonly columns: number 
 
 export interface GuestConsole extends Duplex {
   readonly resize?: (size: TerminalSize) => Promise<void>
-  /** Of the shell with which it has ended. */
+  /** The exit code of the shell with which the console has ended. */
   readonly exitCode?: number | undefined
 }
 
 export interface OutputFiles {
   /** The oldest first; any may be missing. The last one grows, and may be replaced or emptied. */
   readonly paths: readonly string[]
-  /** Reads a line of them, if they have a format; null skips it. Texts have a character for each byte. */
+  /**
+   * Parses a line of these files, if they have a format; null skips the line. Texts are Latin-1, a character a byte.
+   */
   readonly decode?: (line: string) => OutputPiece | null
   /** A text file with what its health check printed when it was last unhealthy. */
   readonly failedCheck?: string
@@ -235,7 +239,7 @@ export interface OutputFiles {
 export interface OutputPiece { readonly time?: string, readonly text: string, readonly isComplete: boolean }
 
 export interface ProgramRequest {
-  /** By default that of the guest. */
+  /** By default, the guest's own command runs. */
   readonly command?: readonly string[]
   readonly user?: { readonly uid: number, readonly gid: number } | undefined
   /** With a terminal, all output is in `stdout`. */
@@ -255,13 +259,13 @@ export interface Program {
 
 export type ReportProgress = (progress: string) => void
 
-/** A guest that is on this node. */
+/** A guest on this node, with all that is needed to change its snapshots. */
 export interface SnapshotGuest {
   readonly place: GuestPlace
   readonly startedWith: Readonly<Record<string, unknown>>
   readonly snapshots: Snapshots
   /** Ids of the guests of the node whose snapshots are being changed. They do not begin to move meanwhile. */
   readonly changing: Set<string>
-  /** Its files have changed. */
+  /** Tell the guest's worker that its files have changed. */
   readonly wake: () => void
 }

@@ -1,4 +1,4 @@
-/** Connects the guests of this node with what the role is told and tells others. */
+/** Builds the parts of the role, passes them each change of the cluster, and publishes their facts. */
 
 import { mkdirSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
@@ -43,16 +43,19 @@ import { MIB } from './os/files.ts'
 
 export type HypervisorContext = Context<Config, View>
 
-/** Changes of many guests at a time are told together. */
+/** Changes within this time are published together. */
 const PUBLISH_MS = 20
 /** Each report costs its readers time for every guest in it, so a node with more guests pauses longer between two. */
 const REPORT_PAUSE_MS = { aGuest: 15, most: 1_000 } as const
 const RETRY_MS = 1_000
 /** After this time without a quorum, guests with data start by the log that this node has. */
 const CATCH_UP_MS = 30_000
-/** A fact is short, and nodes that have an image are only preferred. */
+/** The offer must fit into one fact. It may omit images, because `placement` only prefers nodes that have one. */
 const OFFERED_IMAGES_MAX = 80
-/** More than the log can have, and few enough to leave a third of their topic for moves. */
+/**
+ * How many images other hypervisors learn of. It is more than the log can have, and leaves a third of the topic for
+ * moves.
+ */
 const SHARED_IMAGES_MAX = 320
 
 const runsReplicas = ({ here }: View): boolean =>
@@ -144,7 +147,7 @@ export class Hypervisor {
       this.#growth?.update(this.#vms)
       this.#conversions?.update(this.#vms)
       this.#receiver?.update(this.#vms)
-      await this.#memory.adjust() // Before a guest with a limit starts, so that it finds its memory free.
+      await this.#memory.adjust() // This comes first, so that a starting guest with a limit finds its memory free.
     }
     guests.update(view, context.before)
     this.#backups?.update(view.backupJobs)
@@ -157,8 +160,8 @@ export class Hypervisor {
   /** Find the guests of this node again. If something fails, all of it is repeated. */
   async #begin (view: View, context: HypervisorContext): Promise<Guests> {
     const { config, signal } = context
-    // After an update of the role on all nodes, this process goes on with another signal. Nothing is done twice at
-    // once.
+    // After an update of the role on all nodes, this process continues with a new signal. The old workers must end
+    // before new ones use the same files.
     await Promise.all([this.#guests, this.#conversions, this.#backups, this.#receiver].map(one => one?.ended()))
     this.#findDirectory(view, context)
     saveSettings(config)
@@ -185,7 +188,7 @@ export class Hypervisor {
     return this.#guests
   }
 
-  /** @throws when it has lost its content */
+  /** @throws when the directory has lost its content, as when its disk is not mounted */
   #findDirectory ({ here }: View, { config: { directory }, publish, report }: HypervisorContext): void {
     try {
       this.#directories ??= new Directories()
@@ -198,7 +201,7 @@ export class Hypervisor {
     }
   }
 
-  /** A node that was off starts with the log that it had. */
+  /** Retry until the log is up to date, because a node that was off starts with its old copy. */
   async #catchUp ({ refresh, signal }: HypervisorContext): Promise<void> {
     while (!this.#hasCaughtUp && !signal.aborted) {
       try {
@@ -244,7 +247,7 @@ export class Hypervisor {
     publish(HYPERVISORS, { node: offer })
   }
 
-  /** The guests of this node, and why storages cannot be used. */
+  /** Collect the problems of all parts. */
   problems ({ self }: HypervisorContext): readonly Problem[] {
     const vms = new Map(this.#vms.map(vm => [vm.id, vm]))
     const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) => ({
@@ -277,7 +280,7 @@ export class Hypervisor {
     this.#publishFacts()
   }
 
-  /** This node hosts no more guests. Those that run go on, with their networks. */
+  /** The role is removed from this node. Running guests continue, and keep their networks. */
   async leave (context: HypervisorContext): Promise<void> {
     this.#lastContext = context
     await this.#networks.node.leave()
@@ -335,7 +338,7 @@ export class Hypervisor {
       find: id => this.lookup.find(id),
       clusterLog: logAccess(() => this.#context, () => this.#hasCaughtUp),
       peerOf: vm => this.lookup.peerOf(vm),
-      // Even one that waits for its node may have got another one by now: the log of this node can be old.
+      // With an old log, any guest on a shared storage may have another node by now, even with `whenLost: wait`.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#context.view.isFenced),
       mustUnmount,
       mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !mustUnmount(vm) &&
@@ -372,7 +375,8 @@ export class Hypervisor {
 
   #nextReportMs (): number {
     const vms = this.#vms
-    if (vms.some(({ moveTo }) => moveTo !== '')) return PUBLISH_MS // It may be paused until the other node has read this.
+    // A moving guest may be paused until the other node has read the report.
+    if (vms.some(({ moveTo }) => moveTo !== '')) return PUBLISH_MS
     const pauseMs = Math.min(REPORT_PAUSE_MS.most, vms.length * REPORT_PAUSE_MS.aGuest)
     return Math.max(PUBLISH_MS, this.#publishedMs + pauseMs - performance.now())
   }

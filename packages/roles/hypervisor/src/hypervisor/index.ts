@@ -56,7 +56,7 @@ export const role = defineRole({
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`, `${BACKUP_ROLE}.*`],
   config,
   systemPackages: SYSTEM_PACKAGES,
-  // Not that of the VXLAN, which must be open only between the nodes.
+  // The port of the VXLAN is left out, because it must be open only between the nodes.
   ports: ({ port }) => [
     { port, from: 'nodes', onDemand: true }, { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
   ],
@@ -88,7 +88,7 @@ export const role = defineRole({
   }
 })
 
-/** For the catalogue: what is wanted in vain while no node holds this role. */
+/** For the catalogue: the resources that cannot run while no node holds this role. */
 export const monitoring = {
   serves: [
     { kind: 'hivemind-app', noun: 'application', list: 'app list' },

@@ -8,10 +8,10 @@ import { MIB } from './os/files.ts'
 
 export interface GuestStatus {
   readonly name: string
-  /** Undefined if the log does not put it on this node. */
+  /** Undefined if the log does not put the guest on this node. */
   readonly vm: Vm | undefined
   readonly shouldRun: boolean
-  /** Why it is not as it was ordered; empty if it is, or if it only takes time. */
+  /** Why the guest is not in the ordered state; empty if it is, or is still getting there. */
   readonly failure: string
 }
 
@@ -41,7 +41,7 @@ export function memoryKillProblem (
   }
 }
 
-/** `vm define` refuses to change a replica. */
+/** The remedy depends on the type: for example, `vm define` refuses to change a replica. */
 function remedyFor (vm: Vm): string {
   const { name } = vm
   switch (vm.type) {
@@ -56,7 +56,7 @@ function remedyFor (vm: Vm): string {
   }
 }
 
-/** @param storages - why each one that cannot be used cannot, by name */
+/** @param storages - the problem of each unusable storage, by name */
 export const hypervisorProblems = (
   guests: readonly GuestStatus[], storages: ReadonlyMap<string, string>, node: string
 ): readonly Problem[] => [

@@ -39,7 +39,7 @@ export interface OtherNode {
 export interface NetworkNode extends NodeAddress { readonly hosts: readonly string[] }
 
 export interface View {
-  /** Of this node; empty until the log has it. */
+  /** The addresses of this node; empty until it is in the log. */
   readonly addresses: readonly string[]
   /** All guests of the cluster, in the newest state. */
   readonly vms: ReadonlyMap<string, ResourceRow>
@@ -50,13 +50,13 @@ export interface View {
   readonly net: NetworkView
   readonly images: readonly Image[]
   readonly others: readonly OtherNode[]
-  /** Those for this node. */
+  /** The backup jobs for this node. */
   readonly backupJobs: readonly ResourceRow[]
-  /** Whether others take this node for switched off: its guests may have other nodes by now. */
+  /** Whether the cluster considers this node switched off, so that its guests may have other nodes by now. */
   readonly isFenced: boolean
   /** Whether the log has a manifest with `FILE_MOVES`. */
   readonly movesFiles: boolean
-  /** Changes together with `vms`. */
+  /** The log's lineage, images and networks, for the keepers of disks. It changes together with `vms`. */
   readonly tracked: TrackedLog
 }
 
@@ -259,6 +259,6 @@ class TrackedLog {
   }
 }
 
-/** As `image/debian`. */
+/** The resources that a guest needs, in the form `image/debian`. */
 export const neededNames = ({ image, networks }: Vm): readonly string[] =>
   [...new Set([`${IMAGE_KIND}/${image}`, ...networks.map(({ network }) => `${NETWORK_KIND}/${network}`)])]

@@ -10,7 +10,7 @@ import { copyToFile } from '../os/files.ts'
 import { packFiles } from '../os/tar.ts'
 
 const DESCRIPTION_BYTES_MAX = 262_144
-/** In base64 it fits into one value of an answer. */
+/** A chunk of this size still fits into one value of an answer when it is encoded as base64. */
 const CHUNK_BYTES = 196_608
 
 /** @param directory - has the files that the description names */
@@ -19,7 +19,7 @@ export async function * packArchive (
 ): AsyncGenerator<Buffer, void, void> {
   writeFileSync(join(directory, ARCHIVE_FILES.description), JSON.stringify(about, null, 2))
   const files = packFiles(directory, [ARCHIVE_FILES.description, ...entriesOf(about)], signal)
-  // Reading the result throws the errors of both.
+  // The callback can be empty, because reading `packed` throws the errors of both streams.
   const packed = pipeline(Readable.from(files), createGzip({ level: 1, chunkSize: CHUNK_BYTES }), () => {})
   let pending = Buffer.alloc(0)
   for await (const chunk of packed as AsyncIterable<Buffer>) {
@@ -31,10 +31,10 @@ export async function * packArchive (
 }
 
 /**
- * Anybody may have written the archive. So only the content of plain files is taken, under names that are known.
+ * The archive is untrusted input. So only the content of plain files is taken, under names that are known.
  *
  * @param check - gets the description before the large files are read, and may throw
- * @throws unless it is complete and intact
+ * @throws unless the archive is complete and intact
  */
 export async function unpackArchive (
   archive: AsyncIterable<Buffer>, directory: string, check: (about: Description) => void
@@ -66,7 +66,9 @@ function readDescription (text: string): Description {
   return data
 }
 
-/** Each one must be read to its end. This ends when gzip has checked the whole archive. */
+/**
+ * Yield the entries, each of which the caller must read to its end. This ends once gzip has verified the whole archive.
+ */
 async function * entriesIn (archive: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry, void, void> {
   const { Parser } = await import('tar')
   const entries = new Readable({ objectMode: true, read: () => {} })
@@ -78,14 +80,14 @@ async function * entriesIn (archive: AsyncIterable<Buffer>): AsyncGenerator<Read
   }
   const parser = new Parser({ strict: true, brotli: false, zstd: false })
   parser.on('error', fail).on('entry', (entry: ReadEntry) => {
-    last = entry.on('error', () => {}) // Its reader may come later, and `entries` has the error, too.
+    last = entry.on('error', () => {}) // The entry may have no reader yet. `entries` reports the same error.
     entries.push(entry)
   })
   const parsed = new Promise(resolve => parser.on('end', resolve))
   const unpacked = pipeline(archive, createGunzip({ chunkSize: CHUNK_BYTES }), error => {
     if (error) fail(error)
   })
-  // The end of its input, which ends the pipeline, comes before the check.
+  // The pipeline ends with its input, before gzip has verified the checksum. So wait for gzip itself.
   unpacked.on('error', fail).on('end', () => { void parsed.then(() => entries.push(null)) })
   unpacked.pipe(parser as unknown as NodeJS.WritableStream)
   try { yield * entries } finally { unpacked.destroy() }

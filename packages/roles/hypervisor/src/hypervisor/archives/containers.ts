@@ -23,15 +23,16 @@ import { whilePaused } from '../drivers/container/pause.ts'
 
 /** How one tar file is made. */
 interface Capture {
-  /** What `during` writes to the disk, about. */
+  /** Roughly how many bytes `during` writes to the disk. */
   readonly bytes: number
-  /** While the containers pause: only what secures the files that can change. */
+  /** Runs while the containers are paused, so it copies only the files that could change. */
   readonly during?: () => Promise<void>
   readonly after?: (signal: AbortSignal) => Promise<unknown>
 }
 
 /**
- * Copy its files and volumes as they are at one moment. Nobody else may start or stop these containers meanwhile.
+ * Copy a container's files and volumes as they are at one moment. The caller must ensure that no other task can start
+ * or stop these containers meanwhile.
  *
  * @param others - containers that share a volume with it
  */
@@ -51,7 +52,7 @@ export async function copyContainer (
         captures.push(captureSnapshot(snapshot, path))
       } else captures.push(await captureTree(contentOf(point), path, guest.signal))
     }
-    captures.push(root) // Last, so that the snapshots are released sooner.
+    captures.push(root) // The root comes last, so that the snapshots are released sooner.
     await checkSpace(join(directory, ARCHIVE_FILES.root), captures.reduce((sum, { bytes }) => sum + bytes, 0))
     for (const snapshot of snapshots) await snapshot.flush()
     await whilePaused(running, async () => { for (const { during } of captures) await during?.() })
@@ -86,7 +87,7 @@ async function captureRoot (guest: Guest, isRunning: boolean, path: string): Pro
   const work = `${path}.layers`
   mkdirSync(join(work, 'all'), { recursive: true })
   for (const [index, layer] of overlay.lower.entries()) symlinkSync(layer, join(work, String(index)))
-  // Nobody else sees that mount, and it ends with tar. `mountOverlay` explains the short names and the variable.
+  // The mount is in a private namespace, and ends with tar. `mountOverlay` explains the short names and the variable.
   const options = `ro,nodev,lowerdir=${['changes', ...overlay.lower.keys()].join(':')}`
   const mount = `LIBMOUNT_FORCE_MOUNT2=always mount -t overlay -o ${options} overlay all`
   const mounted = ['unshare', '--mount', 'sh', '-c', `cd "$0" && ${mount} && exec "$@"`, work]

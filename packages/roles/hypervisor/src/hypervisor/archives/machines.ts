@@ -14,14 +14,14 @@ import { runTool } from '../images/formats/tools.ts'
 import { notArchive } from './archive-file.ts'
 import { syncFile } from '@hivemind/system'
 
-/** What a crash has left of it is removed by the next export. */
+/** The temporary snapshot of an export. If a crash leaves it behind, the next export removes it. */
 const SNAPSHOT = 'hivemind-export'
 const SUFFIX = '.qcow2'
 
 const filesIn = (directory: string): readonly string[] => readdirSync(directory).filter(name => name.endsWith(SUFFIX))
 const bytesOf = (paths: readonly string[]): number => paths.reduce((sum, path) => sum + statSync(path).blocks * 512, 0)
 
-/** Copy all disks as they are at one moment. A guest that runs goes on meanwhile. */
+/** Copy all disks as they are at one instant. A running guest keeps running. */
 export async function copyMachine (
   { place, snapshots }: SnapshotGuest, image: ImageFile | null, directory: string, signal: AbortSignal
 ): Promise<ArchivedContent> {
@@ -46,7 +46,9 @@ export async function copyMachine (
 }
 
 /**
- * @returns the disks of the guest with the sizes that they have: no image tells them any more
+ * Check disks from an untrusted source.
+ *
+ * @returns the guest's disks with their real sizes, which no image supplies any more
  * @throws for a disk that is damaged, or refers to another file, which could be any file of this node
  */
 export async function checkDisks (
@@ -57,7 +59,7 @@ export async function checkDisks (
     const path = join(directory, diskEntry(disk))
     const found = await examine(path).catch((error: Error) => { throw refusal(`disk ${disk}: ${error.message}`) })
     if (found.type !== 'qcow2') throw refusal(`the disk ${disk} is no qcow2 file`)
-    // 3: clusters that are not used, which harms nobody.
+    // Exit code 3 means leaked clusters, which are harmless.
     await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
     sizes.set(disk, found.sizeMiB)
   }
@@ -65,7 +67,7 @@ export async function checkDisks (
   return vm.disks.map(({ name, sizeMiB }) => ({ name, sizeMiB: Math.max(sizeMiB, sizes.get(name) ?? 0) }))
 }
 
-/** Disks that its definition had gained since its last start are made at the next one. */
+/** Copy the disks of an archive into place. A disk that is defined but not in the archive is made at the next start. */
 export async function restoreMachine ({ vm, disks }: Guest, directory: string): Promise<void> {
   const present = new Set(readdirSync(directory))
   for (const name of [...vm.disks.map(disk => disk.name), VARIABLES]) {

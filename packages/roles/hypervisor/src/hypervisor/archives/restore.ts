@@ -1,4 +1,4 @@
-/** The first installation of a guest or volume that was imported: from the archive that its node has unpacked. */
+/** Installs an imported guest or volume from the archive that its node has unpacked. */
 import { createReadStream, existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { volumeEntry } from '../../shared/archive.ts'
@@ -13,7 +13,7 @@ import { restoreMachine } from './machines.ts'
 /** Where archives are put together and unpacked. @param main - the directory of the role */
 export const archivesIn = (main: string): string => join(main, 'archives')
 
-/** Later installations begin with the image, as for any guest. */
+/** Only the first installation comes from the archive. Later ones begin with the image, as for any guest. */
 export const importOf = ({ imported, install }: Vm): Vm['imported'] => install === 1 ? imported : undefined
 
 /** Make the disks of a new installation. */

@@ -1,4 +1,4 @@
-/** A virtual machine in a repository: its disks as in an archive, which need no image, and a list of them. */
+/** Saves and restores virtual machines. A snapshot has complete disks, which need no image, and a list of them. */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BackupPart } from '@hivemind/contracts'
@@ -21,7 +21,7 @@ export async function saveMachine (
   repository: Repository, vm: Vm, disks: readonly string[], work: string
 ): Promise<BackupPart> {
   writeFileSync(join(work, LIST), JSON.stringify(disks))
-  // What a restore would refuse is no backup.
+  // Check the disks as a restore will, so that an unusable backup fails today and not when it is needed.
   const [first] = await checkDisks(vm, { disks: [...disks] }, work, repository.use.signal, unusable)
   const paths = [LIST, ...disks.map(diskEntry)]
   const part = await repository.save({ type: 'machine', name: vm.name, directory: work, paths })

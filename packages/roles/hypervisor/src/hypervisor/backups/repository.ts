@@ -22,16 +22,16 @@ const summary = z.object({
 export interface RepositoryUse {
   readonly signal: AbortSignal
   readonly cacheDir: string
-  /** For the snapshots that it saves. */
+  /** Tags for the snapshots that are saved. */
   readonly tags?: readonly string[]
-  /** Is told of each piece of work, roughly in bytes. */
+  /** Is called with the amount of each piece of progress, roughly in bytes. */
   readonly advance: (bytes: number) => void
 }
 
-/** restic finds the snapshot before by the name and these paths, and then reads only the files that have changed. */
+/** restic finds the previous snapshot by the name and these paths, and then reads only the files that have changed. */
 export interface Source extends Pick<BackupPart, 'type' | 'name'> {
   readonly directory: string
-  /** In that directory, and so in the snapshot. */
+  /** These are relative to `directory`, and have the same names in the snapshot. */
   readonly paths: readonly string[]
 }
 
@@ -81,12 +81,12 @@ export class Repository {
     })
   }
 
-  /** The content of one file. */
+  /** Stream the content of one file of a snapshot. */
   async read<Result> (snapshot: string, path: string, take: (content: Readable) => Promise<Result>): Promise<Result> {
     return await resticStream(this.#access, ['dump', '--no-lock', snapshot, `/${path}`], take, this.use)
   }
 
-  /** The same into a plain file, whatever the snapshot has under that name. */
+  /** Write one entry of a snapshot into a plain file, even if the entry is a link or a directory. */
   async download (snapshot: string, path: string, target: string, bytesMax = Infinity): Promise<Digest> {
     let done = 0
     const tooLarge = (): Error => new Error(`${path} in the backup has more than ${bytesMax} bytes`)
@@ -97,7 +97,7 @@ export class Repository {
       }))
   }
 
-  /** restic follows the links that it has made, so the target must be on a mount where nobody can. */
+  /** restic follows the links that it has restored, so the target must be mounted with `nosymfollow`. */
   async restore (snapshot: string, target: string, except: string): Promise<void> {
     await restic(
       this.#access,

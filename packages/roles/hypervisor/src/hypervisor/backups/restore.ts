@@ -1,4 +1,6 @@
-/** The first installation of a volume or machine that has `restored`. An interrupted one begins again. */
+/**
+ * Installs a volume or machine from the backup that its field `restored` names. An interrupted restore begins again.
+ */
 import { join } from 'node:path'
 import { RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
@@ -14,10 +16,10 @@ import { restoreVolume } from './volumes.ts'
 const POLL_MS = 1_000
 /** restic 0.14 waits for a silent server for ever. */
 const STALL_MINUTES = 15
-/** A new file system writes less by itself. */
+/** Progress is shown only from this amount on, because making the file system also writes some bytes. */
 const SHOWN_BYTES_MIN = 16 * 1_048_576
 
-/** Later installations are empty, or begin with the image. */
+/** Only the first installation comes from the backup. Later ones are empty, or begin with the image. */
 export const backupOf = ({ restored, install }: Vm): RestoredFrom | undefined => install === 1 ? restored : undefined
 
 /** What a restore reads from the cluster: the password of the repository, and whether the guest is still wanted. */
@@ -44,7 +46,7 @@ export async function restoreGuest (
     const now = node.find(vm.id)
     if (now?.parent !== vm.parent || !now.installed || backupOf(now)?.snapshot !== snapshot)
       throw new DisksBusyError('its restore was called off')
-    // Not the space in use: restic takes that for a whole file before it downloads any of it.
+    // The used space would not show progress, because restic allocates a whole file before it downloads any of it.
     const written = writtenBytesAt(pointOf(place))
     writtenBefore ||= written
     const bytes = downloaded + written - writtenBefore

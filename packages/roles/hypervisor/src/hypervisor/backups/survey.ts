@@ -1,6 +1,6 @@
 /**
- * Goes through the snapshot of a volume before restic does, and finds the files that it would not bring back as they
- * are. restic 0.14 fills the holes of sparse files, and changes the target of a link that is not UTF-8.
+ * Walks the snapshot of a volume before restic does, and finds the files that restic would not restore exactly. restic
+ * 0.14 fills the holes of sparse files, and changes the target of a link that is not UTF-8.
  */
 import { isUtf8 } from 'node:buffer'
 import type { Stats } from 'node:fs'
@@ -8,14 +8,17 @@ import { chmod, lstat, opendir, readlink } from 'node:fs/promises'
 import { NAME_ENCODING, pathIn } from '../os/untrusted-paths.ts'
 
 const BLOCK_BYTES = 4_096
-/** What btrfs needs for an inode and its name, about. */
+/** Roughly the space that btrfs needs for an inode and its name. */
 const ENTRY_BYTES = 1_024
 /** A snapshot shows a subvolume in it as an empty directory with this inode. */
 const SUBVOLUME_STUB = 2
-/** No write takes longer from setting the time of its file to having its data in memory. */
+/** The longest time that a write may take between setting the file's time and having its data in memory. */
 const WRITE_MS = 60_000
 
-/** `holes`: restic has it, and its holes are made again after a restore. `rest`: tar has it instead of restic. */
+/**
+ * How a file is saved. restic saves a `plain` file. It also saves one with `holes`, which are dug again after a
+ * restore. The `rest` goes into a tar archive instead.
+ */
 export type Treatment = 'plain' | 'holes' | 'rest'
 
 export interface SurveyOptions {
@@ -32,11 +35,11 @@ export class Survey {
   /** Plain files, and the sum of their lengths. */
   files = 0
   bytes = 0
-  /** In a new volume. That can exceed what this one uses, where copies of a file share their blocks. */
+  /** The space that the files need in a new volume. It can exceed what they use here, where copies share blocks. */
   neededBytes = 0
   readonly #root: string
   readonly #options: SurveyOptions
-  /** Of sparse files with several names, by inode: all their names must be treated alike. */
+  /** The treatment of sparse files with hard links, by inode. All names of a file must be treated alike. */
   readonly #linked = new Map<number, Treatment>()
   #holeBytes = 0
 

@@ -22,7 +22,10 @@ import type { Repository } from './repository.ts'
 import { Survey } from './survey.ts'
 
 const [ROOT, REST, HOLES] = ['volume', 'rest.tar', 'holes']
-/** Of the size of a volume. btrfs frees a hole that is made later only together with the data around it. */
+/**
+ * The share of a volume's size that a restore may spend on filled holes. It is limited because btrfs frees a hole that
+ * is dug later only together with the surrounding data.
+ */
 const FILLED_HOLES = 1 / 8
 
 /** Both scripts keep the times of what they change, in the file `$0`. Exit code 255 ends xargs. */
@@ -34,7 +37,7 @@ const DIG_HOLES = `for path; do
   [ -f "./$path" ] && touch -r "./$path" "$0" && fallocate --dig-holes "./$path" && touch -r "$0" "./$path" || exit 255
 done`
 
-/** Through xargs, because Node cannot give a program a name that is not UTF-8. */
+/** Run a script on the listed paths. It uses xargs, because Node cannot pass an argument that is not UTF-8. */
 async function forEachListed (list: string, script: string, cwd: string, signal: AbortSignal): Promise<void> {
   const options = ['--null', '--no-run-if-empty', '--max-args=50', `--arg-file=${list}`]
   await run('xargs', [...options, 'sh', '-c', script, `${list}.times`], { cwd, signal })
@@ -42,9 +45,9 @@ async function forEachListed (list: string, script: string, cwd: string, signal:
 
 export interface VolumeSource {
   readonly name: string
-  /** It is taken, and can be changed. */
+  /** A writable snapshot that has already been taken. */
   readonly snapshot: VolumeSnapshot
-  /** When that was begun. */
+  /** When the snapshot was begun, in milliseconds since 1970. */
   readonly at: number
   /** An empty directory, which is the same for each backup of the volume. */
   readonly work: string
@@ -77,7 +80,10 @@ export async function saveVolume (
   }
 }
 
-/** Each node that has had the password may have written the snapshot. The file appears when it is complete. */
+/**
+ * The snapshot is untrusted, because each node that has had the password may have written it. The volume's file gets
+ * its name only when it is complete.
+ */
 export async function restoreVolume (repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
   const { signal } = repository.use
   const format = { sizeMiB: sizeOf(place.vm), isProtected: true }
@@ -86,7 +92,8 @@ export async function restoreVolume (repository: Repository, snapshot: string, p
     const target = join(root, 'restored')
     const files = join(target, ROOT)
     mkdirSync(files, { recursive: true })
-    // First, so that restic gives the directories their times, and these files inherit no ACL from them.
+    // The tar archive comes first, so that restic gives the directories their times, and these files inherit no ACL
+    // from them.
     await repository.read(snapshot, REST, async archive => await unpackExactly(archive, files, signal))
     await repository.restore(snapshot, target, REST)
     if (!exists('directory', contentOf(files)) || !exists('file', join(target, HOLES)))
@@ -97,7 +104,10 @@ export async function restoreVolume (repository: Repository, snapshot: string, p
   })
 }
 
-/** Links can still be made on that mount, but no path leads through one. An older system ignores the option. */
+/**
+ * Remount with `nosymfollow`: links can still be made, but no path leads through one. An older system ignores the
+ * option.
+ */
 async function forbidLinks (point: string): Promise<void> {
   await run('mount', ['-o', 'remount,bind,nodev,nosymfollow', point])
   const probe = join(point, 'probe')

@@ -16,7 +16,7 @@ import type { View } from '../view.ts'
 
 const guestName = z.string().min(1).max(127)
 
-/** An archive has all data of a guest, and may say what a guest runs: both are for admins. */
+/** Both asks need an admin: an export reveals all data of a guest, and an import decides what a guest runs. */
 export const archiveAsks = (archives: Archives, uploads: Uploads): Readonly<Record<string, Ask>> => ({
   export: defineAsk(z.strictObject({ vm: z.string().max(63) }), async function * ({ vm }, { signal }) {
     yield 'copying it on its node'
@@ -76,7 +76,7 @@ export async function save (
   archive: AsyncIterable<Buffer>, name: string, { directory, keep }: NonNullable<Config['exports']>, now = new Date()
 ): Promise<string> {
   if (!existsSync(directory)) throw new Error(`there is no directory ${directory}; make it, or mount it`)
-  // No name of a guest has an @.
+  // The @ is a safe separator, because no guest has one in its name.
   const file = `${name}@${now.toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz`
   const path = join(directory, file)
   try {

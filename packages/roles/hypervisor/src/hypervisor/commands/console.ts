@@ -6,18 +6,18 @@ import * as z from 'zod'
 import type { GuestConsole, TerminalSize } from '../driver.ts'
 import { type ConsoleGuest } from '../guests/lookup.ts'
 
-/** Bytes of one value of the answer. */
+/** The most bytes of output in one value of the answer. */
 const PART_BYTES = 32_768
-/** Bytes that a guest has not taken yet. */
+/** The most typed bytes that may wait for the guest to read them. */
 const TYPED_BYTES_MAX = 1_048_576
 
-/** A console may be a shell, in which what is typed runs. */
+/** A console may be a shell that runs whatever is typed, so it needs an admin. */
 export const SHELL = { local: true, needs: 'admin', ownNode: true } as const
 
 const characters = z.int().min(1).max(65_535)
 export const terminalSize = z.strictObject({ rows: characters, columns: characters })
 
-/** @param find - throws when it does not run here */
+/** @param find - throws when the guest does not run here */
 export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Record<string, Ask>> {
   const consoles = new Consoles()
   return {
@@ -33,7 +33,7 @@ export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Recor
 class Consoles {
   readonly #streams = new Map<string, GuestConsole>()
 
-  /** Until it ends or `signal` is aborted. The first value has the id for `write`. */
+  /** Stream the output until the console ends or `signal` is aborted. The first value has the id for `write`. */
   async * watch (
     { name, openConsole }: ConsoleGuest, signal: AbortSignal
   ): AsyncGenerator<object | string, void, void> {
@@ -60,7 +60,7 @@ class Consoles {
     }
   }
 
-  /** Type something. Nothing happens if the console has ended, which its user learns. */
+  /** Send typed text. It is dropped if the console has ended, which the client learns from `watch`. */
   async write (id: string, text: string, size: TerminalSize | undefined): Promise<void> {
     const stream = this.#streams.get(id)
     if (size !== undefined) await stream?.resize?.(size)

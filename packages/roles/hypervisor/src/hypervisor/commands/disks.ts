@@ -13,7 +13,7 @@ const snapshot = z.string().min(1).max(63)
 
 interface Change {
   readonly method: 'create' | 'restore' | 'remove'
-  /** What users read before and after it. */
+  /** The messages that the user reads before and after the change. */
   readonly begun: string
   readonly done: string
 }
@@ -23,7 +23,7 @@ const bytesOfDisks = ({ disks }: GuestPlace): number => readdirSync(disks, { wit
   .filter(entry => entry.isFile())
   .reduce((sum, { name }) => sum + (statSync(join(disks, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512, 0)
 
-/** A copy of large disks takes minutes, and a stream may be silent for so long. */
+/** The answer is a stream, because copying large disks takes minutes, and only a stream may be silent for so long. */
 async function * change (
   find: () => SnapshotGuest, snapshot: string, { method, begun, done }: Change, dryRun: boolean
 ): AsyncGenerator<{ readonly message: string }, void, void> {
@@ -42,12 +42,12 @@ async function * change (
     checkRoomForCopy(guest.place.disks, storage, found?.bytes ?? bytesOfDisks(guest.place), method === 'create')
   yield { message: dryRun ? `${name}: would ${method} the snapshot ${snapshot}` : `${name}: ${begun}` }
   if (dryRun) return
-  // Since the message was read, it may have begun to move.
+  // Find the guest again, because it may have begun to move while the client read the message.
   const { place, startedWith, snapshots, changing, wake } = find()
   if (changing.has(id)) throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
   changing.add(id)
   try {
-    // The disks that it runs with may differ from its definition.
+    // The disks that the guest runs with may differ from its definition.
     const { disks } = withDefinition(place.vm, startedWith)
     await snapshots[method]({ ...place, vm: { ...place.vm, disks } }, snapshot)
   } finally {
@@ -57,7 +57,7 @@ async function * change (
   yield { message: `${name}: ${done}` }
 }
 
-/** @param find - throws when it is not here, or moves */
+/** @param find - throws when the guest is not here, or moves */
 export function snapshotAsks (find: (vm: string) => SnapshotGuest): Readonly<Record<string, Ask>> {
   const changeAsk = (changeOf: (snapshot: string) => Change): Ask =>
     defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }, { dryRun }) =>
@@ -83,7 +83,7 @@ const describe = ({ name, createdAt, bytes }: Snapshot): object =>
 export const discardAsk = (find: (id: string) => GuestWorker | undefined): Ask => defineAsk(
   z.strictObject({ vm: z.string().max(128), force: z.boolean() }),
   async function * ({ vm, force }, { dryRun, refresh, self }): AsyncGenerator<{ readonly message: string }, void> {
-    await refresh() // It may just have been adopted.
+    await refresh() // The guest may just have been adopted.
     const worker = find(vm)
     const kept = worker?.fact?.kept
     if (worker === undefined || kept === undefined) throw notFound(`${self.name} keeps no disks of ${vm}`)

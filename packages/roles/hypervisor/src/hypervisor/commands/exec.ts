@@ -10,9 +10,9 @@ import type { Program, ProgramRequest } from '../driver.ts'
 import type { View } from '../view.ts'
 import { SHELL, terminalSize } from './console.ts'
 
-/** Time that a request waits until a program has read what it got before. */
+/** How long a request with more input waits for the program to read its earlier input. */
 const ROOM_MS = 1_000
-/** Bytes that a program has not taken yet. */
+/** The most input that may wait for a program to read it. */
 const UNREAD_BYTES_MAX = 262_144
 
 const id = z.int().min(0).max(4_294_967_294)
@@ -64,7 +64,7 @@ export function attachAsks (
 class Programs {
   readonly #running = new Map<string, Program>()
 
-  /** It runs only as fast as its output is read, and is ended when `signal` is aborted. */
+  /** The program runs only as fast as its output is read, and is ended when `signal` is aborted. */
   async * run (start: () => Program, signal: AbortSignal): AsyncGenerator<object, void, void> {
     if (signal.aborted) return
     const [id, program] = [randomUUID(), start()]
@@ -77,7 +77,7 @@ class Programs {
     } finally { this.#running.delete(id) }
   }
 
-  /** Nothing happens if the program has ended, which its user learns. */
+  /** Send input. It is dropped if the program has ended, which the client learns from `run`. */
   async write ({ id, data = '', end = false, size }: z.output<typeof input>): Promise<{ readonly full: boolean }> {
     const program = this.#running.get(id)
     if (size !== undefined) await program?.resize(size)
@@ -92,7 +92,7 @@ class Programs {
   }
 }
 
-/** Both outputs as they come, and then the exit code. */
+/** Yield stdout and stderr as they come, and then the exit code. */
 function outputOf (program: Program, signal: AbortSignal): AsyncIterable<object> {
   const values = new PassThrough({ objectMode: true, highWaterMark: 2 })
   const copy = async (name: 'stdout' | 'stderr'): Promise<void> => {
@@ -100,6 +100,6 @@ function outputOf (program: Program, signal: AbortSignal): AsyncIterable<object>
       if (!values.write({ [name]: bytes.toString('base64') })) await once(values, 'drain', { signal })
   }
   Promise.all([program.exit, copy('stdout'), copy('stderr')])
-    .then(([exit]) => values.end({ exit }), () => values.end()) // Its caller has gone.
+    .then(([exit]) => values.end({ exit }), () => values.end()) // The client has gone.
   return values
 }

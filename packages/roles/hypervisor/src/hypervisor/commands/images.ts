@@ -51,7 +51,10 @@ const readsFile = ({ file = '', initrd = '' }: z.output<typeof importInput>): bo
 
 const bytesMaxOf = ({ imageMaxMiB = IMAGE_MAX_MIB }: Config): number => imageMaxMiB * 1_048_576
 
-/** What a deployer brings belongs to no application until `placement` gives it a name, which checks that. */
+/**
+ * A deployer's token may bring any image, because the image belongs to no application yet. `placement` checks the
+ * token's scope when it gives the image a name.
+ */
 const BRINGS = { needs: 'operator', ownNode: true, scoped: { app: null } } as const
 
 const importAsk = (store: Store): ImageAsk =>
@@ -76,7 +79,7 @@ const importAsk = (store: Store): ImageAsk =>
     }
   )
 
-/** What `image import` sends for a file of the client. */
+/** `image import` uses this ask for a file on the client's machine. */
 const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(uploadInput,
   ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller }: ImageContext) => {
     const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
@@ -149,7 +152,7 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
 
 const part = z.strictObject({ id: z.uuid(), content: z.string().max(2 * PART_BYTES).nullable() })
 
-/** Only the caller of the other ask knows the ids. */
+/** The random id authorises a part: only the client whose upload is running knows it. */
 export const uploadPartAsk = (uploads: Uploads): Ask => defineAsk(part,
   ({ id, content }) => uploads.receive(id, content),
   { local: true, needs: 'operator', ownNode: true, scoped: { app: null }, audit: false })

@@ -15,7 +15,7 @@ import { type MeasuredGuest } from '../guests/lookup.ts'
 
 type Context = AskContext<unknown, View>
 
-/** Programs print what not everybody may know. */
+/** The output of programs may be confidential, so reading it needs an operator. */
 const TERMS = { reads: true, local: true, needs: 'operator', ownNode: true } as const
 
 const guestRequest = z.strictObject({
@@ -43,7 +43,9 @@ export function logAsks (logs: NodeLogs, find: (vm: string) => OutputFiles): Rec
   }
 }
 
-/** With a name, the answer has the last hour of that guest. Without one, it has the present of all that run. */
+/**
+ * With a name, the answer has the last hour of that guest. Without one, it has the latest sample of each running guest.
+ */
 export const usageAsk = (list: () => readonly MeasuredGuest[]): Ask<unknown, View> => defineAsk(
   z.strictObject({ name: z.string().max(200).optional() }),
   async ({ name }) => await Promise.all(list()
@@ -56,7 +58,11 @@ export const usageAsk = (list: () => readonly MeasuredGuest[]): Ask<unknown, Vie
   { reads: true, local: true }
 )
 
-/** Without its image and volumes. @throws for a container without a disk of its own, whose files would need a walk */
+/**
+ * The disk space that a guest uses, without its image and volumes.
+ *
+ * @throws for a container without a disk of its own, because measuring it would mean visiting every file
+ */
 async function diskBytesOf ({ locate }: MeasuredGuest): Promise<number> {
   const { driver: { fileSystem }, place } = locate()
   if (fileSystem !== undefined) {

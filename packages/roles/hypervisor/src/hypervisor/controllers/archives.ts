@@ -35,7 +35,7 @@ import { MIB } from '../os/files.ts'
 const UNCLAIMED_MS = 600_000
 const STARTUP_POLLS = 100
 
-/** The node as it is now. */
+/** The parts of the node that exports and backups use. They are functions, because the state changes during a copy. */
 export interface NodeAccess {
   readonly directory: () => string
   readonly view: () => View
@@ -61,7 +61,7 @@ const neededMiB = (file: string, archive: string): number =>
 
 export class Archives {
   readonly #node: NodeAccess
-  /** One copy at a time: each holds several guests, and may pause them. */
+  /** Only one copy runs at a time, because each blocks the workers of several guests, and may pause the guests. */
   readonly #copies = new PQueue({ concurrency: 1 })
   /** Names of the directories that are being written or read. */
   readonly #busy = new Set<string>()
@@ -70,7 +70,7 @@ export class Archives {
 
   /** The bytes of the archive of a guest. */
   async * export (id: string, signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
-    // A task can begin together with the role, which has not looked at its guests yet.
+    // A task can begin right after the role has started, before the worker has checked the guest.
     for (let look = 0; look < STARTUP_POLLS && this.#node.worker(id)?.fact == null; look++)
       await delay(100, undefined, { signal })
     const name = randomUUID()
@@ -84,7 +84,7 @@ export class Archives {
     }
   }
 
-  /** @throws unless its disks are complete here, and stay */
+  /** @throws unless the guest's disks are complete on this node, and are not about to move */
   #find (id: string): { readonly vm: Vm, readonly worker: GuestWorker } {
     const [vm, worker] = [this.#node.lookup.find(id), this.#node.worker(id)]
     const node = this.#node.services()
@@ -117,10 +117,10 @@ export class Archives {
       const names = volumes.map(({ name }) => name)
       const others = usersOf(names, this.#node.view(), this.#node.worker).filter(one => one.vm.id !== id)
       content = await withWorkersIdle([{ vm, worker }, ...others], async () => {
-        this.#find(id) // It may have begun to move.
+        this.#find(id) // The guest may have begun to move.
         const guest = { ...place, image, links: [], signal, log, volume }
         const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
-        // Only now, because a volume may grow until its containers pause.
+        // The sizes are read after the copy, because a volume may grow until its containers pause.
         volumes = volumes.map(({ name, sizeMiB }) =>
           ({ name, sizeMiB: Math.max(sizeMiB, neededMiB(volume(name).file, join(directory, volumeEntry(name)))) }))
         return copied
@@ -132,7 +132,7 @@ export class Archives {
     return { format: 1, createdAt, ...about, ...content }
   }
 
-  /** Without those that no container has used yet. */
+  /** The volumes of a container, without those that no container has used yet. */
   #volumesOf ({ volumes = [] }: Vm): ArchivedGuest['volumes'] {
     const rows = [...this.#node.view().vms.values()]
     return [...new Set(volumes.map(({ name }) => name))].flatMap(name => {
@@ -174,7 +174,7 @@ export class Archives {
     }
   }
 
-  /** What can be refused before gigabytes are sent. */
+  /** Check the description alone, so that a wrong archive is refused before gigabytes are sent. */
   #check (about: Description, { name = about.name, replace = false }: ImportTarget): void {
     const { definition, config, parameters, disks, volumes } = about
     const vm = readVm({ id: '', kind: '', name, definition, tags: {}, parent: '', keys: [], version: 1 })
@@ -187,7 +187,7 @@ export class Archives {
       throw new Error(`there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`)
   }
 
-  /** Delete what nobody needs any more, also what a crash has left. */
+  /** Delete the unpacked archives that no installation needs any more, including those that a crash has left. */
   async tend (): Promise<void> {
     if (!existsSync(this.#directory)) return
     const imports = [...this.#node.view().here.values()].map(readVm).filter(vm => typeof vm !== 'string')

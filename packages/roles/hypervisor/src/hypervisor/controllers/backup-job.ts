@@ -16,7 +16,7 @@ import { saveMachine } from '../backups/machines.ts'
 import { saveVolume } from '../backups/volumes.ts'
 
 const POLL_MS = 100
-/** A role that has just begun has not looked at its guests, and a new volume is still being made. */
+/** How long a job waits for complete disks. The role may just have started, or the volume may still be being made. */
 const READY_MS = 30_000
 const MEASURE_MS = 10_000
 
@@ -54,7 +54,7 @@ export class Job {
     return { at, parts: await repository.confirm(parts) }
   }
 
-  /** @throws unless the log has it on this node, and means the disks that are here */
+  /** @throws unless the log has the guest on this node, and describes the disks that are here */
   #find (id: string): Vm {
     const [vm, node] = [this.#node.lookup.find(id), this.#node.services()]
     if (vm?.parent !== node.self) throw new Error(`${vm?.name ?? id} is not on this node`)
@@ -71,7 +71,7 @@ export class Job {
   }
 
   #fileOf ({ id, volumeName }: Volume): VolumeFile {
-    this.#find(id) // A restore may have given its name to another one.
+    this.#find(id) // A restore may have given the name to another volume.
     return this.#node.services().volume(volumeName)
   }
 
@@ -135,7 +135,7 @@ export class Job {
     })
   }
 
-  /** A copy advances for as long as these directories grow. */
+  /** Report the growth of these directories as the progress of a copy. */
   async #whileFilling<Result> (directories: readonly string[], copy: Promise<Result>): Promise<Result> {
     let last = Infinity
     const measure = async (): Promise<void> => {

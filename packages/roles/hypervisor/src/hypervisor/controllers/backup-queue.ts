@@ -12,7 +12,7 @@ import { withFileLock } from '../os/file-lock.ts'
 import { backupsIn, Job, type BackupNode, type Saved } from './backup-job.ts'
 import { Repository } from '../backups/repository.ts'
 
-/** More than one, so that a first backup of hours does not hold up all others. */
+/** More than one job runs at a time, so that a first backup of hours does not hold up all others. */
 const JOBS_MAX = 2
 const PUBLISH_MS = 2_000
 const PROBLEM_MAX = 500
@@ -31,7 +31,7 @@ export class BackupJobs {
   readonly #signal: AbortSignal
   readonly #queue = new PQueue({ concurrency: JOBS_MAX })
   readonly #jobs = new Map<string, Progress>()
-  /** What a crash has left can be as large as the disks of a machine. */
+  /** Resolves when the work files of a crashed process are deleted. They can be as large as a machine's disks. */
   readonly #cleaned: Promise<void>
   #publishedAtMs = 0
 
@@ -44,7 +44,7 @@ export class BackupJobs {
     this.#cleaned = this.#remove(backupsIn(node.directory()))
   }
 
-  /** A job whose row has gone is called off. */
+  /** Queue new jobs, and cancel those whose resource is gone. */
   update (rows: readonly ResourceRow[]): void {
     const gone = [...this.#jobs].filter(([id]) => !rows.some(row => row.id === id))
     const added = rows.filter(({ id }) => !this.#jobs.has(id))
@@ -71,7 +71,7 @@ export class BackupJobs {
     try {
       const job = readDefinition(BACKUP_JOB, definition)
       if (typeof job === 'string') throw new Error(job)
-      // One that was called off may still clean up the directories that its successor needs.
+      // A cancelled job may still be cleaning up the directories that its successor needs.
       const saved = await withFileLock(job.subject, async () => await this.#carryOut(id, job, progress, signal))
       if (JSON.stringify(saved).length > FACT_BYTES_MAX)
         throw new Error(`a node cannot report ${saved.parts.length} volumes and images of one backup`)
@@ -96,7 +96,7 @@ export class BackupJobs {
     return await new Job(this.#node, repository).run(job)
   }
 
-  /** A job that waits for its turn does not hang while another one advances. */
+  /** Queued jobs count as advancing too, so that the backup role does not take them for stuck. */
   #advance (progress: Progress, bytes: number): void {
     progress.doneBytes += bytes
     if (bytes === 0 || performance.now() - this.#publishedAtMs < PUBLISH_MS) return

@@ -40,7 +40,7 @@ export class GuestNetworks {
   readonly node = new NodeNetworks(() => this.#state)
   readonly #sources: NetworkSources
   #forwards = NO_FORWARDS
-  /** From what they were planned. */
+  /** The inputs from which `#forwards` was planned, as JSON. */
   #plannedFor = ''
   /** The guests whose services were published last. */
   #offered: readonly PresentGuest[] = []
@@ -69,7 +69,7 @@ export class GuestNetworks {
 
   get present (): readonly PresentGuest[] { return presentGuests(this.known, this.#sources.context().self.id) }
 
-  /** For the offer of this node. */
+  /** The network features that this node offers to `placement`. */
   get features (): readonly string[] {
     if (!this.#sources.context().view.net.isUpgraded) return []
     return [NETWORKS_FEATURE, ...findProgram('wg') === undefined ? [] : [WIREGUARD_FEATURE]]
@@ -78,9 +78,9 @@ export class GuestNetworks {
   get ports (): NodePorts { return offeredPorts(readNodePorts(this.#sources.context().config.lowPorts ?? [])) }
 
   /**
-   * Guests that need no network do not depend on it. Others say what is wrong.
+   * A failure is only logged: guests without networks must still run, and the others report it when they start.
    *
-   * @param isRepair - also when nothing has changed in the cluster
+   * @param isRepair - check and repair everything, even if nothing has changed in the cluster
    */
   async update (isRepair: boolean): Promise<void> {
     const { view, log } = this.#sources.context()
@@ -95,7 +95,7 @@ export class GuestNetworks {
     }
   }
 
-  /** Not for every change in the cluster: to list the sockets of a busy node takes long. */
+  /** Plan again only when the inputs have changed, because listing the sockets of a busy node is slow. */
   #planForwards (isRepair: boolean): void {
     const { self, view: { networks }, config: { lowPorts = [] } } = this.#sources.context()
     const withPorts = (guests: ReadonlyArray<{ readonly vm: Vm }>): readonly Vm[] =>

@@ -18,11 +18,14 @@ import { MIB } from '../os/files.ts'
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
 
-/** Caches get some time to be written out before a replica is killed, and that gets some to free its memory. */
+/**
+ * How a lower cap is retried. Caches get time to be written out before a replica is killed, and the killed replica gets
+ * time to free its memory.
+ */
 const RELEASE = { killAt: 10, tries: 20, pauseMs: 50 } as const
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
-/** The node as it is now. */
+/** Functions that read the current state of the node. */
 export interface SharedMemoryOptions {
   /** Where each guest has its directory. */
   readonly directory: () => string
@@ -59,10 +62,10 @@ export class SharedMemory {
 
   constructor (node: SharedMemoryOptions) { this.#node = node }
 
-  /** runc would make a missing group without a cap. */
+  /** A replica without a limit waits for the cap, because runc would create a missing group without one. */
   mayStart (vm: Vm): boolean { return !sharesMemory(vm) || this.#capMiB > 0 }
 
-  /** A failure becomes a problem. */
+  /** Bring the cap up to date. A failure is not thrown, but reported by `problems`. */
   async adjust (): Promise<void> {
     this.#failure = await this.#queue.add(async () => await this.#adjust())
       .then(() => '', (error: Error) => error.message)
@@ -85,7 +88,7 @@ export class SharedMemory {
       return removeGroup(group)
     }
     const capMiB = sharedCapMiB(this.#node.offeredMiB(), vms, this.#runningLimits(group))
-    if (capMiB === 0) return // None should run, and those that shut down keep the cap that they have.
+    if (capMiB === 0) return // No such replica should run. Those that still shut down keep their cap.
     for (let tries = 0; !await limitMemory(group, capMiB * MIB); tries++) {
       if (tries === RELEASE.tries) throw new Error(`they still use more than ${capMiB} MiB`)
       if (tries === RELEASE.killAt) this.#killLargest(group, vms)
@@ -109,6 +112,6 @@ export class SharedMemory {
     if (largest === undefined) return
     const place = vms.map(vm => ({ vm, directory: this.#directoryOf(vm.id) })).find(one => cgroupOf(one) === largest)
     if (place !== undefined) recordKill(place)
-    for (const pid of processesOf(largest)) try { process.kill(pid, 'SIGKILL') } catch {} // It may have ended.
+    for (const pid of processesOf(largest)) try { process.kill(pid, 'SIGKILL') } catch {} // The process may have ended.
   }
 }

@@ -8,9 +8,9 @@ import type { NamedGuest, ReplicaFields } from '@hivemind/contracts'
 import type { NetworkView } from '../view.ts'
 import { namedGuests, type PresentGuest } from '../networks/presence.ts'
 
-/** How long a guest counts as one that boots. Nothing tells when it is ready. */
+/** How long a guest counts as booting. This is a fixed time, because nothing tells us when it is ready. */
 const BOOT_MS = { machine: 5_000, other: 1_000 } as const
-/** Then a replica starts without the services that it depends on, whose node may be gone for good. */
+/** After this time, a replica starts without the services that it depends on, whose node may be gone for good. */
 const DEPENDENCIES_MS = 180_000
 const AT_ONCE = { least: 2, most: 8 } as const
 
@@ -28,7 +28,7 @@ export class StartPace {
     this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
   }
 
-  /** Whether it is its turn. A guest that somebody has started since does not wait. */
+  /** Whether the guest may start now. A start that was ordered after the role began never waits. */
   mayStart (
     { id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>,
     nowMs: number,
@@ -44,7 +44,7 @@ export class StartPace {
   }
 }
 
-/** A node's own report may be from before its power was cut, so it passes what it sees now. */
+/** The guests that run in the cluster. This node's own report may be from before a power cut, so `own` replaces it. */
 export const runningGuests = (
   { members, reports }: NetworkView, self: string, own: readonly PresentGuest[]
 ): readonly NamedGuest[] => [

@@ -25,7 +25,7 @@ type Node = Pick<NodeServices, 'self' | 'find' | 'volume' | 'shutdownMs' | 'log'
 interface Conversion {
   readonly volume: Volume
   readonly end: AbortController
-  /** Its space is reserved, and it needs the volume unmounted. */
+  /** Whether the space is reserved, so that the conversion only waits for the volume to be unmounted. */
   isPrepared: boolean
   failure: string
 }
@@ -37,9 +37,9 @@ export class Conversions {
   readonly #node: Node
   readonly #guests: Pick<Guests, 'get'>
   readonly #signal: AbortSignal
-  /** One for each volume, by `keyOf`. For most, it only looks for what a crash has left. */
+  /** Every volume has an entry, by `keyOf`. For most volumes, it only removes what a crash has left. */
   readonly #all = new Map<string, Conversion>()
-  /** By the id of a volume, so that a conversion waits until the one before it has cleaned up. */
+  /** The running task of each volume by id, so that a conversion waits until the one before it has cleaned up. */
   readonly #work = new Map<string, Promise<void>>()
   #vms: readonly Vm[] = []
 
@@ -71,7 +71,7 @@ export class Conversions {
   /** Resolves when no file is written any more, after the signal was aborted. */
   async ended (): Promise<void> { await Promise.all(this.#work.values()) }
 
-  /** Whether one of its volumes is converted now. */
+  /** Whether the guest must be stopped, because one of its volumes is being converted. */
   needsStopped (vm: Vm): boolean {
     return [...this.#all.values()].some(({ volume, isPrepared }) =>
       isPrepared && uses(vm, volume) && this.#blockerOf(volume) === undefined)
@@ -123,7 +123,10 @@ export class Conversions {
     } finally { await dropConversion(found) }
   }
 
-  /** @throws when the replicas have had their time, so that they do not wait for another user of the file */
+  /**
+   * @throws if the file stays mounted after the replicas have had time to stop. Something else then uses it, and the
+   *   replicas must not stay down for that
+   */
   async #convertOnceUnmounted (conversion: Conversion, find: () => VolumeFile, signal: AbortSignal): Promise<void> {
     const { volume } = conversion
     const limitMs = unmountLimitMs(this.#usersOf(volume), this.#node.shutdownMs())
@@ -146,7 +149,7 @@ export class Conversions {
 
   #usersOf (volume: Volume): readonly Vm[] { return this.#vms.filter(vm => uses(vm, volume)) }
 
-  /** A container that runs with it, and that this node does not interrupt. */
+  /** A running container that uses the volume, and that this node may not interrupt. */
   #blockerOf (volume: Volume): Vm | undefined {
     return this.#usersOf(volume)
       .find(vm => !isServiceReplica(vm) && HAS_PROCESS.has(this.#guests.get(vm.id)?.fact?.state))

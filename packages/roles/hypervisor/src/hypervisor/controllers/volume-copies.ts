@@ -24,7 +24,7 @@ import { openSnapshot } from '../volumes/protected/snapshots.ts'
 import type { PauseUsers } from '../guests/local-volumes.ts'
 
 const POLL_MS = 20
-/** A role that has just begun has not looked at the originals yet. */
+/** How long to wait for an original volume, which a role that has just started has not checked yet. */
 const ORIGINAL_MS = 10_000
 
 type Stage = NonNullable<MoveFact['copying']>
@@ -32,10 +32,10 @@ type Copy = FileCopy | SnapshotCopy
 
 export interface VolumeCopiesOptions {
   readonly view: () => Pick<View, 'vms' | 'others'>
-  /** @throws unless it is complete on this node */
+  /** @throws unless the volume is complete on this node */
   readonly volume: (name: string) => VolumeFile
   readonly pauseUsers: PauseUsers
-  /** What `facts` gives has changed. */
+  /** Is called when the result of `facts` has changed. */
   readonly changed: () => void
 }
 
@@ -45,21 +45,21 @@ interface Attempt {
   readonly done: Promise<number>
 }
 
-/** It has the reason why there is no copy. */
+/** The file that marks a failed copy, and contains the reason. */
 const markOf = ({ directory }: GuestPlace): string => join(directory, 'not-copied')
-/** Not that of the volume, which may move later. */
+/** The name of a copy's fact. It differs from the volume's own, which a later move would need. */
 const nameOf = (id: string): string => `copy-${factName(id)}`
 
 export class VolumeCopies {
   readonly #node: VolumeCopiesOptions
-  /** By set. */
+  /** The running attempts, by the id of their set. */
   readonly #attempts = new Map<string, Attempt>()
-  /** By the id of a copy. */
+  /** How far each copy is, by its id. */
   readonly #stages = new Map<string, Stage>()
 
   constructor (node: VolumeCopiesOptions) { this.#node = node }
 
-  /** For the topic of moves. */
+  /** The stages for the other nodes, which read them in the topic of moves. */
   facts (): Readonly<Record<string, MoveFact>> {
     for (const id of this.#stages.keys()) if (!this.#node.view().vms.has(id)) this.#stages.delete(id)
     return Object.fromEntries([...this.#stages].map(([id, copying]) => [nameOf(id), { move: 0, copying }]))
@@ -118,7 +118,7 @@ export class VolumeCopies {
     return new SnapshotCopy(await openSnapshot(() => this.#node.volume(place.vm.copy?.of ?? ''), 'copy'), place)
   }
 
-  /** The part for which writes wait. @returns when they began to */
+  /** Pause, freeze and copy. Writes wait only during this part. @returns when the originals were frozen */
   async #capture (
     first: Vm, copies: readonly Copy[], elsewhere: readonly Vm[], signal: AbortSignal, publishFrozen: () => void
   ): Promise<number> {
@@ -128,7 +128,7 @@ export class VolumeCopies {
     // A single snapshot is an instant by itself.
     const paused = snapshots.length + elsewhere.length > 1 ? snapshots.map(({ place }) => place.vm.copy?.of ?? '') : []
     let frozenAt = 0
-    // In this order, because a process that waits for a frozen file system cannot be paused.
+    // Pause before freezing, because a process that waits for a frozen file system cannot be paused.
     await this.#node.pauseUsers(paused, freezeSeconds, async resume => {
       await whileFrozen(files.map(({ original }) => original), freezeSeconds, async thawed => {
         frozenAt = Date.now()

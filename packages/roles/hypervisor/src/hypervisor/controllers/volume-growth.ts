@@ -19,21 +19,24 @@ import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, isBtrfsAt
 import { withFileLock } from '../os/file-lock.ts'
 import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from '../volumes/growth.ts'
 
-/** How soon it is noticed that a file system is due. One that is far from that is looked at less often. */
+/** The shortest time between two checks. File systems with much free space are checked less often. */
 const POLL_MS = 100
-/** Short, because the path of a file system that is being mounted still leads to the disk of the node. */
+/**
+ * The most time that is added to it. This is short, because a check of a file system that is still being mounted
+ * measures the node's disk instead.
+ */
 const SLACK_MS_MAX = 400
-/** The fastest writer for which that holds: 2 GiB a second. */
+/** The fastest writer that the checks keep up with: 2 GiB a second. */
 const MIB_A_MS = 2
-/** Pauses after an attempt without growth. One that has cost a restart is rarely repeated. */
+/** The pause after an attempt that brought no growth. An attempt that has cost a restart is rarely repeated. */
 export const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
-/** Besides the time that its replicas have to shut down. */
+/** The time for unmounting, in addition to the time that the replicas have to shut down. */
 const UNMOUNT_MS = 30_000
 
 /** A volume, or a replica with its own disk. */
 interface Disk {
   readonly owner: Vm
-  /** The containers that should run with it, and where they have it mounted. */
+  /** The containers that should run with the disk, and where they have it mounted. */
   readonly users: readonly Vm[]
   readonly points: readonly string[]
 }
@@ -50,7 +53,7 @@ export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
 export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number =>
   Math.max(shutdownMs, ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
 
-/** For how long the file system at a path cannot become due. */
+/** How long even the fastest writer would take until the file system at a path needs to grow. */
 function slackMsAt (point: string): number {
   try {
     return Math.max(0, Math.floor(marginMiB(fillAt(point)) / MIB_A_MS))
@@ -88,10 +91,10 @@ export class GrowthWatch {
     this.#poll()
   }
 
-  /** Whether one of its file systems waits to grow, for which it must not be mounted. */
+  /** Whether the guest must be stopped, because one of its file systems can grow only while it is unmounted. */
   needsStopped (vm: Vm): boolean { return [...this.#offline].some(owner => uses(vm, owner)) }
 
-  /** That a disk has reached the floor is reported by its driver, which also knows it while nothing is mounted. */
+  /** A lack of space on the node is not among these. The driver reports it, even while nothing is mounted. */
   problems (node: string): readonly Problem[] {
     return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
       const { failure = '' } = this.#attempts.get(owner.id) ?? {}
@@ -143,7 +146,7 @@ export class GrowthWatch {
     }
   }
 
-  /** @throws unless it still belongs to this node */
+  /** @throws unless the disk still belongs to this node */
   #fileOf (owner: Vm): string {
     if (!this.#disks.has(owner.id) || this.#guests.get(owner.id)?.fact?.kept !== undefined)
       throw new DisksBusyError('it moves, or is kept as it is')

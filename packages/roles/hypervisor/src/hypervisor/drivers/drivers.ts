@@ -17,7 +17,7 @@ export class Drivers {
   readonly #drivers = new Map<string, Driver>()
   /** Why drivers, or protected volumes, do not work here. */
   readonly problems: Record<string, string> = {}
-  /** What the guests of those that work can ask for. */
+  /** The features of the working drivers, which guests can ask for. */
   features: readonly string[] = []
 
   /** @param modules - paths by name; each module exports `driver` */
@@ -26,7 +26,7 @@ export class Drivers {
     await this.check()
   }
 
-  /** The same without trying them, for guests that run already. */
+  /** Load the drivers without checking them, which is enough for guests that already run. */
   async import (modules: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, driver] of Object.entries(BUILT_IN)) this.#drivers.set(name, driver)
     for (const [name, path] of Object.entries(modules)) {
@@ -38,7 +38,7 @@ export class Drivers {
     }
   }
 
-  /** Look again whether they work: somebody may have installed what was missing. */
+  /** Check again whether the drivers work, because an admin may have installed what was missing. */
   async check (): Promise<void> {
     const features: string[] = []
     for (const [name, driver] of this.#drivers) {
@@ -59,7 +59,7 @@ export class Drivers {
     return [...this.#drivers.keys()].filter(name => this.problems[name] === undefined).sort()
   }
 
-  /** One that does not work now can still look after the guests that it has started. */
+  /** This also returns a driver that has a problem, which can still manage the guests that it has started. */
   get (name: string): Driver {
     const driver = this.#drivers.get(name)
     if (driver === undefined) throw new Error(`driver ${name}: ${this.problems[name] ?? 'this node has none'}`)
@@ -67,6 +67,7 @@ export class Drivers {
   }
 }
 
+/** Debian's packages for machines, containers, networks and backups. If some are missing, the rest still works. */
 export const SYSTEM_PACKAGES = {
   // Debian installs the QEMU of a machine's own architecture under this name.
   'qemu-kvm': ARCHITECTURES[process.arch]?.program ?? 'qemu-system-x86_64', 'qemu-utils': 'qemu-img',

@@ -28,9 +28,9 @@ export class GuestActions {
   readonly #node: NodeServices
   readonly #report: GuestReport
   readonly #signal: AbortSignal
-  /** Whether there may be network devices of it. */
+  /** Whether the guest may still have network devices on this node. */
   #isConnected = true
-  /** Why it last did not get its images or its networks. */
+  /** Why the guest last did not get its images or its networks. */
   #prepareFailure = ''
 
   /** @param directory - of this guest */
@@ -95,14 +95,14 @@ export class GuestActions {
     if (backup === undefined) await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
     else {
       await restoreGuest(place, backup, this.#node, this.#signal, progress => {
-        this.#report.clearProblem() // So that the same failure is shown again.
+        this.#report.clearProblem() // Otherwise a repeated failure would not be shown again.
         this.#report.show(progress)
       })
     }
     this.#setInstalled(place, place.vm.install)
   }
 
-  /** Its first transfer makes its file, together with those of its group. */
+  /** A standby needs no provisioning: the first transfer of its group makes its file. */
   #installStandby (place: GuestPlace): 'again' | 'rest' {
     const install = readStandby(place) === undefined ? 0 : place.vm.install
     if (this.file.present?.install !== install) this.#setInstalled(place, install, { origin: place.vm.moved })
@@ -121,17 +121,18 @@ export class GuestActions {
     const { vm } = place
     const guest = await this.#prepare(place, driver)
     this.file.write(vm, { definition: startDefinition(vm), copy: '' })
-    const secret = vm.restored === undefined ? vm.secret : undefined // Otherwise it opens the repository.
+    // The secret of a restored guest opens the repository of backups, and is not for the guest itself.
+    const secret = vm.restored === undefined ? vm.secret : undefined
     await driver.define(secret === undefined ? guest : { ...guest, secret: await this.#node.secret(secret) })
     await startOnce(vm, this.file, async () => await driver.start(guest))
     this.restarts.started(vm, performance.now())
     recordStart(place)
-    // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.
+    // From here on, an end is the guest's own doing. Clearing `asked` earlier would make the previous end look so too.
     if (this.file.present?.asked === vm.run) this.file.write(vm, { asked: 0 })
     await this.#node.networks.announce(vm)
   }
 
-  /** Ask it to shut down. One that has to go on elsewhere, or again, is stopped when it does not. */
+  /** Ask the guest to shut down. If it has to restart or move, it is stopped by force when its time is over. */
   async #shutDown (vm: Vm, { run }: Pick<LocalGuest, 'run'>, driver: Driver, isForced: boolean): Promise<'soon'> {
     const place = this.placeOf(vm)
     const next = this.shutdown.next(
@@ -178,14 +179,14 @@ export class GuestActions {
     }
   }
 
-  /** Of a guest of which this node has no record. Other files than that one may be those of a process: they stay. */
+  /** Remove the directory of a guest that has no record, unless it has more than `file`: a process may use the rest. */
   forgetDirectory (file: string): void {
     const names = existsSync(this.#directory) ? readdirSync(this.#directory) : []
     if (names.every(name => name === file)) rmSync(this.#directory, { recursive: true, force: true })
     this.#report.publish(null)
   }
 
-  /** Remove the last traces of it. */
+  /** Remove the last traces of the guest from this node. */
   async forget (place: GuestPlace, driver: Driver): Promise<void> {
     await driver.undefine(place)
     await this.disconnect(place.vm)
@@ -197,7 +198,7 @@ export class GuestActions {
   }
 }
 
-/** A guest that has run for so long works. */
+/** After running for this long, a guest's earlier restarts no longer count. */
 const STABLE_MS = 600_000
 /** One restart may be an accident. */
 const RESTARTS_MIN = 2
@@ -205,16 +206,16 @@ const RESTARTS_MIN = 2
 export class Restarts {
   #last = { run: 0, atMs: 0, restarts: 0 }
 
-  /** It was started. For the same order as the last time, it must have ended in between. */
+  /** Record a start. A second start for the same order means that the guest has ended in between. */
   started ({ run }: Pick<Vm, 'run'>, atMs: number): void {
     const isAgain = run === this.#last.run && atMs - this.#last.atMs < STABLE_MS
     this.#last = { run, atMs, restarts: isAgain ? this.#last.restarts + 1 : 0 }
   }
 
-  /** Its node restarts it on purpose, which is no crash. */
+  /** Call this when the node restarts the guest on purpose, which is no crash. */
   reset (): void { this.#last = { run: 0, atMs: 0, restarts: 0 } }
 
-  /** Empty if it does not keep ending, or somebody has ordered something else since. */
+  /** @returns an empty text unless the guest keeps crashing under its current order */
   problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number): string {
     const { run: last, atMs, restarts } = this.#last
     const isPresent = run === last && wanted === 'running' && moveTo === '' && nowMs - atMs < STABLE_MS

@@ -9,7 +9,7 @@ import type { KeptFact } from '../../shared/kept.ts'
 import type { Vm } from '../../shared/vm.ts'
 
 const PROBLEM_MAX = 500
-/** Of a definition in a fact, which has at most 8 KiB. */
+/** The largest definition in a fact, which has at most 8 KiB in all. */
 const DEFINITION_BYTES_MAX = 6_000
 
 export const NO_FACT = {
@@ -18,13 +18,13 @@ export const NO_FACT = {
 } as const satisfies GuestFact
 
 export class GuestReport {
-  /** Of the guest, for messages. */
+  /** The guest's name, for messages. */
   name: string
   readonly #node: Pick<NodeServices, 'log' | 'changed'>
   #fact: GuestFact | null = null
   #move: MoveFact | null = null
   #problem = ''
-  /** The last text that only says how far something is. */
+  /** The last text in the fact's `problem` that was only a progress message. */
   #progress = ''
 
   constructor (id: string, node: Pick<NodeServices, 'log' | 'changed'>) {
@@ -37,13 +37,13 @@ export class GuestReport {
   /** What the other node of a move learns; null for nothing. */
   get move (): MoveFact | null { return this.#move }
   get problem (): string { return this.#problem }
-  /** The problem that others are told, unless it only takes time. */
+  /** The published problem; empty if that is only a progress message. */
   get failure (): string {
     const shown = this.#fact?.problem ?? ''
     return shown === this.#progress ? '' : shown
   }
 
-  /** Its state has the time since which it has it. */
+  /** Publish a fact, with `since` set to the time at which the guest entered its state. */
   publish (fact: GuestFact | null): void {
     const before = this.#fact
     const since = fact !== null && before?.state === fact.state ? before.since : Date.now()
@@ -57,7 +57,7 @@ export class GuestReport {
     if (!isDeepStrictEqual(move, before)) this.#node.changed()
   }
 
-  /** Something does not work, until `clearProblem`. */
+  /** Log and publish a problem. It stays until `clearProblem`. */
   fail (problem: string): void {
     if (problem === this.#problem) return
     this.#problem = problem
@@ -65,7 +65,7 @@ export class GuestReport {
     this.#show(problem)
   }
 
-  /** It was not even found out what is true here: unknown is not stopped. */
+  /** Like `fail`. A guest whose state was never found out is reported as `unknown`, because it may well be running. */
   failUnknown (problem: string, takesTime = false): void {
     if (takesTime) this.#progress = problem
     this.#fact ??= { ...NO_FACT, state: 'unknown', since: Date.now() }
@@ -79,14 +79,14 @@ export class GuestReport {
 
   clearProblem (): void { this.#problem = '' }
 
-  /** The cause of that complaint is gone. Others learn it at once, since the step that goes on may take long. */
+  /** Withdraw a problem whose cause is gone. This is published at once, because the running step may take long. */
   retract (problem: string): void {
     if (problem === '' || problem !== this.#problem) return
     this.clearProblem()
     this.#show('')
   }
 
-  /** Show for the moment how far something is. */
+  /** Publish a progress message, which the next fact replaces. */
   show (text: string): void {
     this.#progress = text.slice(0, PROBLEM_MAX)
     this.#show(text)
@@ -97,7 +97,11 @@ export class GuestReport {
   }
 }
 
-/** Without the text of the user, which has only mattered for the installation. Null when it is too long for a fact. */
+/**
+ * A definition without its user data, which only the installation needed.
+ *
+ * @returns null if it is too long for a fact
+ */
 export function shortDefinition (
   definition: Readonly<Record<string, unknown>>
 ): Readonly<Record<string, unknown>> | null {
@@ -106,7 +110,9 @@ export function shortDefinition (
 }
 
 /**
- * @param vm - as the log has it
+ * The fact about a guest whose disks are kept.
+ *
+ * @param vm - the guest as the log has it
  * @param startedWith - the definition of its last start here
  */
 export function guestFactOf (

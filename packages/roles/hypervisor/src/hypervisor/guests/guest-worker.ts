@@ -1,6 +1,6 @@
 /**
- * Takes care of one guest on this node: looks at it, decides on the next step, and does it, again and again. Guests do
- * not wait for each other.
+ * The reconcile loop of one guest: observes it, chooses the next step, and performs it. Each guest has its own loop, so
+ * guests do not wait for each other.
  */
 
 import { readdirSync } from 'node:fs'
@@ -22,9 +22,9 @@ import { exchanged, type LocalGuest, lacksDisks, moveFactOf, nextStep, type Step
 import { Waker } from '../os/waker.ts'
 import { isOfLineage } from '../../compat.ts'
 
-/** How often a guest is looked at when nothing has changed: it may have shut itself down. */
+/** How often a guest is checked when nothing has changed: it may have shut itself down. */
 const POLL_MS = 1_000
-/** The same while it shuts down or moves: a guest that has moved pauses until both nodes have noticed. */
+/** The interval during a shutdown or move. It is short, because a moved guest pauses until both nodes have noticed. */
 const SOON_MS = 25
 const RETRY_MS = { first: 500, most: 30_000 } as const
 
@@ -33,7 +33,7 @@ const NO_DISKS = 'its disks are not on this node. Look for them with hivemind vm
 
 const NO_PROCESS: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 
-/** Guests that just run are all looked at in the same moment, so that this process wakes once for them. */
+/** All running guests are checked at the same instant, so that this process wakes only once for them. */
 const nextRoundMs = (): number => POLL_MS + SOON_MS - Math.round(performance.now() + SOON_MS) % POLL_MS
 
 export class GuestWorker {
@@ -67,13 +67,13 @@ export class GuestWorker {
   get fact (): GuestReport['fact'] { return this.#report.fact }
   get move (): GuestReport['move'] { return this.#report.move }
 
-  /** Something that it depends on has changed. */
+  /** Run the loop at once, because something that the guest depends on has changed. */
   wake (): void {
     this.#actions.mover.update()
     this.#waker.wake()
   }
 
-  /** Do something between two of its steps. */
+  /** Run some work between two steps of the loop. */
   async exclusively<Result> (work: () => Promise<Result>): Promise<Result> { return await this.#queue.add(work) }
 
   /** Ends when nothing is left of the guest here, or the role ends. */
@@ -142,7 +142,7 @@ export class GuestWorker {
       const vm = this.#node.find(this.id)
       const isLeaving = vm === null || (vm.wanted === 'stopped' && this.fact?.state !== 'stopped')
       return isLeaving ? restoreVm(this.id, '', this.startedWith).volumes?.map(({ name }) => name) ?? [] : []
-    } catch { return [] } // It reports that itself.
+    } catch { return [] } // The loop reports that error.
   }
 
   placeOf (vm: Vm): GuestPlace { return this.#actions.placeOf(vm) }
@@ -162,7 +162,7 @@ export class GuestWorker {
       ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
       // A guest that was asked to shut down has not done so by itself.
       ended: process.ended === asked && job === null ? 0 : process.ended,
-      // One whose preparation was interrupted listens nowhere.
+      // A target whose preparation was interrupted listens on no port, so it must prepare again.
       move: process.process === 'incoming' && Object.keys(ports).length === 0 ? 0 : process.move
     }
     const { vm, disks } = place
@@ -180,7 +180,7 @@ export class GuestWorker {
     return error instanceof WaitingError ? POLL_MS : backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }
 
-  /** During a move it stays: `placement` has yet to read why that was refused. */
+  /** A new definition clears the last failure, except during a move: `placement` has yet to read why it was refused. */
   #dropOutdatedFailure (vm: Vm): void {
     if (this.#failed === null || vm.moveTo !== '' || isDeepStrictEqual(this.#failed.vm, vm)) return
     this.#report.retract(this.#failed.problem)

@@ -20,7 +20,7 @@ export class Guests {
   readonly #meter = new UsageMeter()
   readonly #work = new Set<Promise<void>>()
 
-  /** @param directory - where each guest has one */
+  /** @param directory - where each guest has its own directory */
   constructor (directory: string, node: NodeServices, signal: AbortSignal) {
     this.#directory = directory
     this.#node = node
@@ -29,14 +29,14 @@ export class Guests {
     for (const id of readdirSync(directory)) this.#watch(id)
   }
 
-  /** Resolves when nobody works on a guest any more, after the signal was aborted. */
+  /** Resolves when all workers have ended, after the signal was aborted. */
   async ended (): Promise<void> { await Promise.all(this.#work) }
 
   get all (): Iterable<GuestWorker> { return this.#workers.values() }
   get (id: string): GuestWorker | undefined { return this.#workers.get(id) }
   directoryOf (id: string): string { return join(this.#directory, id) }
 
-  /** The log has changed, or what another hypervisor says. */
+  /** Start or wake the workers that a change of the log, or of another hypervisor's facts, concerns. */
   update (view: View, before: View | null): void {
     for (const [id, row] of view.here) {
       const worker = this.#workers.get(id)
@@ -47,13 +47,13 @@ export class Guests {
     for (const id of before?.here.keys() ?? []) if (!view.here.has(id)) this.#workers.get(id)?.wake()
   }
 
-  /** Whether a replica still shuts down with a volume of this one: two databases would destroy it. */
+  /** Whether a replica that is still shutting down has a volume of this guest. Two databases would corrupt it. */
   isVolumeHeld ({ volumes = [] }: Vm): boolean {
     return volumes.length > 0 && [...this.#workers.values()].some(worker =>
       worker.leavingVolumes.some(name => volumes.some(volume => volume.name === name)))
   }
 
-  /** By `factName`. */
+  /** The facts of all guests, by `factName`. */
   facts (): Readonly<Record<string, GuestFact>> {
     return Object.fromEntries([...this.#workers].flatMap(([id, { fact }]) => {
       const usage = fact?.state === 'running' ? this.#meter.get(id) : undefined
@@ -76,7 +76,7 @@ export class Guests {
     if (this.#meter.measure(usage, performance.now())) this.#node.changed()
   }
 
-  /** What those that run use. */
+  /** The CPU time and memory of the running guests. */
   usage (by: 'name' | 'id' = 'name'): ReadonlyArray<readonly [string, Usage]> {
     return [...this.#workers].flatMap(([id, { fact }]) => {
       const vm = fact?.state === 'running' ? this.#node.find(id) : null
@@ -98,11 +98,12 @@ export class Guests {
     this.#workers.set(id, worker)
     const work = worker.run().finally(() => {
       this.#work.delete(work)
-      // The guest outlives the role. A repair that is still under way would take its devices and ports for left over.
+      // The guest outlives the role, so its worker stays listed. A network repair that is still running would otherwise
+      // remove the guest's devices and ports.
       if (this.#signal.aborted) return
       this.#workers.delete(id)
       this.#node.changed()
-      // It may have come back while the last traces of it were removed.
+      // The guest may have come back while the last traces of it were removed.
       if (this.#isHere(id)) this.#watch(id)
     })
     this.#work.add(work)

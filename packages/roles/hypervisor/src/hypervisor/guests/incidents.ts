@@ -15,7 +15,7 @@ import { isReplica } from '../../shared/vm.ts'
 
 type Place = Pick<GuestPlace, 'vm' | 'directory'>
 
-/** A kill is a problem for so long. */
+/** How long a kill is reported as a problem. */
 const REPORTED_MS = 3_600_000
 
 const incidents = z.object({
@@ -48,7 +48,7 @@ export function recordStart ({ vm, directory }: Place): void {
   write(directory, { ...known, starts: known.starts + 1 })
 }
 
-/** A kill by the role itself, which the kernel does not count. */
+/** Record a kill by the role itself, which the kernel does not count. */
 export function recordKill ({ directory }: Place): void {
   const known = read(directory)
   write(directory, { ...known, kills: known.kills + 1, killedAt: Date.now() })

@@ -1,9 +1,9 @@
 /**
- * A job is a replica that is started at most once. Its node writes down that it begins before it does, so a job whose
- * end nobody saw counts as interrupted, and is not repeated.
+ * Ensures that a job, which is a replica that runs to its end, is started at most once. The node records the start
+ * before it performs it, so a job whose end was not observed counts as interrupted, and is not repeated.
  *
- * That happens when the node reboots, or the agent dies while starting it, and gives the exit code 255. Code 127 means
- * that its program could not start.
+ * That happens when the node reboots, or the agent dies during the start, and gives the exit code 255. Code 127 means
+ * that the job's program could not start.
  */
 import type { ExitFact } from '../../shared/run-options.ts'
 import { isJob, type Vm } from '../../shared/vm.ts'
@@ -13,10 +13,10 @@ import type { GuestFile } from './record.ts'
 import { lacksDisks } from './step.ts'
 
 const INTERRUPTED = { code: 255, outcome: 'interrupted' } as const
-/** As a shell says that it cannot run a program. */
+/** 127 is a shell's exit code for a program that it cannot run. */
 const NOT_STARTED = { code: 127, outcome: 'failed' } as const
 
-/** Start any guest. */
+/** Start a guest. For a job, the start is recorded first. */
 export async function startOnce (vm: Vm, file: GuestFile, start: () => Promise<void>): Promise<void> {
   if (!isJob(vm)) return await start()
   file.write(vm, { job: {} })
@@ -26,11 +26,11 @@ export async function startOnce (vm: Vm, file: GuestFile, start: () => Promise<v
   }
 }
 
-/** @returns null unless it is a job that has begun, and does not run any more */
+/** @returns null unless the guest is a job that has begun, and does not run any more */
 export function endedJob (vm: Vm, file: GuestFile, found: Process): Process | null {
   if (!isJob(vm) || found.process !== 'none' || vm.run === 0) return null
   const { job, install = 0 } = file.present ?? {}
-  // The record stays behind when it moves, and is lost with its disks.
+  // A job without a record may still have run: the record does not move with it, and is lost with its disks.
   if (job === undefined && vm.moved === 0 && !lacksDisks(vm, { install })) return null
   const { problem, exit: saved } = job ?? {}
   const seen = problem === undefined ? found.program?.exit : undefined

@@ -12,7 +12,10 @@ import type { GuestWorker } from './guest-worker.ts'
 import type { View } from '../view.ts'
 import type { LogAccess } from './services.ts'
 
-/** Of the 1 MiB that a node may tell about its guests. The rest is told when others are adopted or deleted. */
+/**
+ * The share for saved resources of the 1 MiB of facts about guests. What does not fit is published once other kept
+ * disks are adopted or deleted.
+ */
 const SAVED_LENGTH_MAX = 400_000
 /** Observations are small, and one name is enough to keep the node in the cluster. */
 const NAMES_MAX = 12
@@ -31,17 +34,17 @@ export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: ()
   refresh: async () => { await context().refresh() }
 })
 
-/** Also those that were not looked at yet, or cannot be. */
+/** This includes guests outside the log whose disks have not been checked yet, or cannot be. */
 export const countKept = (workers: Iterable<GuestWorker>, { here }: View): number =>
   [...workers].filter(({ id, fact }) => fact?.kept !== undefined || !here.has(id)).length
 
-/** The observation of this node itself, which keeps it from being removed. Disks that expire are not wanted. */
+/** An observation on this node that keeps it from being removed with kept disks. Disks that expire do not count. */
 export function keptData (workers: Iterable<GuestWorker>, self: string): Readonly<Record<string, unknown>> {
   const names = [...workers].flatMap(({ fact }) => fact?.kept?.deleteAt === 0 ? [`${VM_KIND}/${fact.kept.name}`] : [])
   return names.length === 0 ? {} : { [self]: { data: names.slice(0, NAMES_MAX) } }
 }
 
-/** What adoptions need. Guests that were not undefined come first. */
+/** The saved resources that `placement` needs to adopt kept disks. Guests that were not undefined come first. */
 export function adoptionFacts (workers: Iterable<GuestWorker>): Readonly<Record<string, string>> {
   const expires = ({ fact }: GuestWorker): number => Number((fact?.kept?.deleteAt ?? 0) > 0)
   const kept = [...workers].filter(({ keeper }) => keeper.saved !== null).sort((a, b) => expires(a) - expires(b))
@@ -56,7 +59,10 @@ export function adoptionFacts (workers: Iterable<GuestWorker>): Readonly<Record<
   return facts
 }
 
-/** They stay on this node, also a kernel, which no disk names. Nobody can choose one by its name. */
+/**
+ * The images of kept guests, which must stay on this node. That includes kernels, which no disk refers to. The names
+ * are cleared, so that no other guest can choose these images.
+ */
 export const keptImages = (workers: Iterable<GuestWorker>): readonly Image[] => [...workers]
   .flatMap(({ keeper }) => keeper.saved?.needs ?? [])
   .filter(({ kind }) => kind === IMAGE_KIND)

@@ -16,7 +16,7 @@ import type { View } from '../view.ts'
 
 /**
  * @param rows - all guests in the log
- * @throws unless it is complete on this node, and stays there
+ * @throws unless the volume is complete on this node, and stays there
  */
 export function findVolume (
   name: string, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null,
@@ -39,7 +39,7 @@ export function findVolume (
   throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
 }
 
-/** Whether this node has its volumes, or has found space for them. One that has no disk yet needs none. */
+/** Whether this node has a guest's volumes, or has found space for them. A volume without a disk needs none. */
 export function areVolumesPrepared (
   { volumes = [] }: Vm, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null, self: string
 ): boolean {
@@ -48,12 +48,12 @@ export function areVolumesPrepared (
   return [...rows].filter(({ name }) => names.has(name)).map(readVm).every(vm => {
     if (typeof vm === 'string' || !vm.installed || vm.parent === '' || vm.parent === self) return true
     const { move, fact } = guests?.get(vm.id) ?? {}
-    // One that was copied before this role began is not prepared again.
+    // A volume that was copied before this role began is not prepared again.
     return vm.moveTo === self && move?.move === vm.move && (move.prepared === true || Boolean(fact?.exchanged))
   })
 }
 
-/** Snapshots take a fraction of a second. On a disk that hangs, the service matters more than they do. */
+/** The longest pause. Snapshots take a fraction of a second, and if the disk hangs, the service matters more. */
 const PAUSE_SECONDS = 10
 
 export interface VolumeUser { readonly vm: Vm, readonly worker: GuestWorker }
@@ -61,7 +61,7 @@ export interface VolumeUser { readonly vm: Vm, readonly worker: GuestWorker }
 /** Pauses the containers that use the volumes of these names, for at most that time. */
 export type PauseUsers = (names: readonly string[], seconds: number, work: PausedWork) => Promise<void>
 
-/** Those that have one of these volumes, or still run with it. */
+/** The containers that are defined with one of these volumes, or still run with it. */
 export function usersOf (
   names: readonly string[], { here }: Pick<View, 'here'>, workerOf: (id: string) => GuestWorker | undefined
 ): readonly VolumeUser[] {
@@ -74,8 +74,8 @@ export function usersOf (
 }
 
 /**
- * No step of these guests runs at the same time as the work. They are always taken in the same order, so that two
- * callers get on. Never call it inside `withFileLock`, for which such a step may wait.
+ * Run the work while none of these guests performs a step. The workers are taken in the order of their ids, so that two
+ * callers cannot deadlock. Never call this inside `withFileLock`, because a step may be waiting for that lock.
  */
 export async function withWorkersIdle<Result> (
   users: readonly VolumeUser[], work: () => Promise<Result>
@@ -85,16 +85,16 @@ export async function withWorkersIdle<Result> (
   return await first.worker.exclusively(async () => await withWorkersIdle(rest, work))
 }
 
-/** btrfs takes no snapshot of a frozen file system, so this is what gives several snapshots the same moment. */
+/** Pausing the containers makes several snapshots consistent. Freezing cannot: btrfs takes no snapshot while frozen. */
 export async function pauseUsers (users: readonly VolumeUser[], seconds: number, work: PausedWork): Promise<void> {
   await withWorkersIdle(users, async () => {
-    // One that has gone meanwhile must not get its directories again.
+    // `placeOf` would recreate the directories of a guest that has been removed meanwhile.
     const places = users.filter(({ worker }) => worker.fact !== null).map(({ vm, worker }) => worker.placeOf(vm))
     await whilePaused(await runningOf(places), work, seconds)
   })
 }
 
-/** @param take - takes the snapshots of these volumes. A single snapshot is one moment by itself, and needs no pause */
+/** Take consistent snapshots of these volumes with `take`. A single snapshot is atomic, and needs no pause. */
 export async function snapshotTogether (
   volumes: ReadonlyArray<Pick<Volume, 'volumeName'>>, pause: PauseUsers, take: PausedWork
 ): Promise<void> {

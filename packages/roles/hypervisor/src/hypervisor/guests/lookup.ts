@@ -1,4 +1,4 @@
-/** Finds the guests of this node for those who ask for one: commands, and the other node of a move. */
+/** Finds the guests of this node for commands, and for the other node of a move. */
 
 import type { Context } from '@hivemind/role'
 import { whereAdvice } from '../../shared/advice.ts'
@@ -22,7 +22,7 @@ export interface MeasuredGuest {
   readonly reservedMiB: number
   readonly points: readonly UsagePoint[]
   readonly isRunning: boolean
-  /** @throws when it does not run, or its storage does not answer */
+  /** @throws when the guest does not run, or its storage does not answer */
   readonly locate: () => { readonly driver: Driver, readonly place: GuestPlace }
 }
 
@@ -36,7 +36,7 @@ export interface ConsoleGuest {
 /** States of a guest that has a process. */
 const HAS_CONSOLE: ReadonlySet<GuestFact['state']> = new Set(['running', 'restarting', 'stopping', 'migrating'])
 
-/** The node as it is now. */
+/** Functions that read the current state of the node. */
 export interface LookupSources {
   readonly context: () => Context<Config, View>
   /** Null until the role has started. */
@@ -73,7 +73,7 @@ export class GuestLookup {
     })
   }
 
-  /** @throws when it does not run on this node */
+  /** @throws when the guest does not run on this node */
   findRunning (id: string): ConsoleGuest {
     const { driver, place } = this.#running(id)
     return { id, name: place.vm.name, openConsole: async () => await driver.console(place) }
@@ -86,7 +86,7 @@ export class GuestLookup {
     return attach(place, terminal)
   }
 
-  /** @throws when it does not run on this node, or runs no programs */
+  /** @throws when the guest does not run on this node, or runs no programs */
   findExecutor (id: string): (request: ProgramRequest) => Program {
     const { driver: { execute }, place } = this.#running(id)
     if (execute !== undefined) return request => execute(place, request)
@@ -115,7 +115,7 @@ export class GuestLookup {
     return { driver: this.#node.driver(vm.driver), place: worker.placeOf(vm) }
   }
 
-  /** @throws when the guest is not on this node, or has none */
+  /** @throws when the guest is not on this node, is moving or kept, or its driver has no snapshots */
   findSnapshots (id: string): SnapshotGuest {
     const { self } = this.#node.context()
     const vm = this.find(id)
@@ -148,7 +148,7 @@ export class GuestLookup {
     }
   }
 
-  /** The files of a guest that another node fetches. A stopped one does not start before the move has ended. */
+  /** The files of a guest that another node fetches. A stopped guest does not start before the move has ended. */
   disksOf ({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
     const vm = this.find(id)
     const guest = this.#node.guests()?.get(id)

@@ -26,7 +26,7 @@ const record = z.object({
   /** Number of the move that brought the disks, and how it copied them. */
   origin: z.int().default(0),
   copy: z.enum(['', 'live', 'files']).default(''),
-  /** Number of the installation that files are copied of. */
+  /** Number of the installation whose files are being fetched. */
   copied: z.int().default(0),
   /** Where the driver receives the guest of that move. */
   ports: z.record(z.string(), z.int()).default({}),
@@ -36,11 +36,11 @@ const record = z.object({
   claimedAs: z.string().optional(),
   /** For those disks: the log whose orders this node has carried out last. */
   followedLog: z.string().optional(),
-  /** Its disks are deleted with its resource, as are those of the copy of a volume. */
+  /** Set for replicas and for copies of volumes, whose disks are deleted together with their resource. */
   isReplica: z.boolean().optional(),
-  /** Of the copy of a volume: when its original was frozen. */
+  /** For the copy of a volume: when its original was frozen. */
   copiedAt: z.int().optional(),
-  /** There from the moment before a job is started. `problem` says why that has failed. */
+  /** This is written just before a job is started. `problem` says why the start has failed. */
   job: z.object({ exit: programExit.optional(), problem: z.string().optional() }).optional()
 })
 export type GuestRecord = z.output<typeof record>
@@ -49,7 +49,7 @@ const NEW = { definition: {}, install: 0, origin: 0, copy: '', copied: 0, ports:
 
 export class GuestFile {
   readonly #directory: string
-  /** Undefined until it was read. */
+  /** Undefined until the file was read. */
   #present: GuestRecord | null | undefined
 
   constructor (directory: string) { this.#directory = directory }
@@ -64,7 +64,10 @@ export class GuestFile {
     return this.#present
   }
 
-  /** Change what is given. It is on the disk when this returns: once disks are complete, others may delete theirs. */
+  /**
+   * Update the given fields durably. Once the record says that the disks are complete, another node may delete its
+   * copy.
+   */
   write (vm: Pick<Vm, 'name' | 'driver' | 'storage' | 'replica' | 'copy'>, change: Partial<GuestRecord>): void {
     const { name, driver, storage } = vm
     const fate = (vm.replica ?? vm.copy) && { isReplica: true }
@@ -74,7 +77,7 @@ export class GuestFile {
     this.#present = next
   }
 
-  /** The directory was deleted. */
+  /** Call this after the guest's directory was deleted. */
   forget (): void { this.#present = null }
 }
 
@@ -100,31 +103,34 @@ export function readInstallation (disks: string): Installation {
     return { install: Number.isSafeInteger(install) ? install : 0, node }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { install: 0, node: '' }
-    throw error // It is there, and must not be installed again.
+    throw error // The file exists, so the guest must not be installed again.
   }
 }
 
-/** It is on the storage when this returns. */
+/** The file is on the storage when this returns. */
 export const writeInstallation = (disks: string, install: number, node: string): void =>
   replaceFileSync(fileOf(disks), `${install} ${node}`)
 
-/** This node has the guest now. */
+/** Record that this node uses the shared disks from now on. */
 export function claimDisks (disks: string, self: string): void {
   const { install, node } = readInstallation(disks)
   if (install > 0 && node !== self) writeInstallation(disks, install, self)
 }
 
-/** The disks were deleted for good. */
+/** Call this after the disks were deleted for good. */
 export const forgetInstallation = (disks: string): void => rmSync(fileOf(disks), { force: true })
 
-/** What is true of shared disks. While a guest is received, the memory of this node says whether it is complete. */
+/**
+ * Correct the local state by the file beside shared disks. During a live migration to this node, its own record counts
+ * instead, because only that says whether the guest has arrived completely.
+ */
 export function sharedGuest (vm: Vm, self: string, local: LocalGuest, disks: string): LocalGuest {
   if (vm.moveTo === self && local.copy === 'live' && local.origin === vm.move) return local
   const { install, node } = readInstallation(disks)
   const isUnmarked = install === 0 && node === ''
   if (!isUnmarked || vm.parent !== self || local.install === 0 || !local.hasFiles)
     return { ...local, install, origin: vm.moved }
-  // It was installed before its storage was shared.
+  // The guest was installed before its storage was shared.
   writeInstallation(disks, local.install, self)
   return { ...local, origin: vm.moved }
 }

@@ -14,7 +14,7 @@ export interface Log {
   readonly lineage: string
   /** Id of this node. */
   readonly self: string
-  /** Whether it was read since this process has begun: a node starts with the log that it had. */
+  /** Whether the log has been refreshed since this process began. Until then, the node may have an old copy. */
   readonly hasCaughtUp: boolean
 }
 
@@ -43,7 +43,7 @@ export interface Networks {
   readonly attach: (vm: Vm, device: Driver['device']) => Promise<readonly GuestLink[]>
   /** Tell the networks that the guest is on this node now. */
   readonly announce: (vm: Vm) => Promise<void>
-  /** Remove them. They may be gone already. */
+  /** Remove the devices of a guest, which may be gone already. */
   readonly detach: (vm: Pick<Vm, 'id'>) => Promise<void>
 }
 
@@ -76,27 +76,31 @@ export interface NodeServices {
   readonly storage: (name: string) => Storage
   /** @throws unless the volume is complete on this node, and stays there */
   readonly volume: (name: string) => VolumeFile
-  /** Make the disk of a volume that is a copy, together with the others of its set. @returns when that was */
+  /**
+   * Make the disk of a volume that is a copy, together with the others of its set.
+   *
+   * @returns when the originals were frozen
+   */
   readonly copyVolume: (place: GuestPlace, signal: AbortSignal) => Promise<number>
   /** For a volume: finish its promotion if it was a standby, and delete the snapshots that no standby needs. */
   readonly tendStandbys: (place: GuestPlace) => Promise<void>
   /** Why the last transfer of a standby has failed; empty if it has not. */
   readonly standbyFailure: (id: string) => string
-  /** For a guest that moves to this node. */
+  /** Whether this node is ready for the volumes of a guest that moves here. */
   readonly areVolumesPrepared: (vm: Vm) => boolean
   /** The newest state of a guest in the log; null when it was removed. */
   readonly find: (id: string) => Vm | null
   readonly clusterLog: LogAccess
   readonly peerOf: (vm: Vm) => MovePeer | null
-  /** Whether no other node can have the guest without that this one knows it. */
+  /** Whether this node can be sure that no other node has been given the guest's disks. */
   readonly isCurrent: (vm: Vm) => boolean
   /** Whether no node sends disks as release 0.1.2 did any more. */
   readonly isUpgradeFinished: () => boolean
   /** @throws unless a guest that names it is on this node */
   readonly secret: (name: string) => Promise<string>
-  /** Whether it is its turn: after the node has booted, or behind a replica that had its volumes. */
+  /** False while the guest must wait: for its turn after a boot, or for a replica that still has its volumes. */
   readonly mayStart: (vm: Vm) => boolean
-  /** Whether one of its disks waits to grow or to be converted, for which it must be stopped. */
+  /** Whether one of the guest's disks waits to grow or to be converted, for which it must be stopped. */
   readonly mustUnmount: (vm: Vm) => boolean
   /** What happens with a running guest that no resource describes. */
   readonly unknownGuests: () => 'adopt' | 'warn' | 'ignore'

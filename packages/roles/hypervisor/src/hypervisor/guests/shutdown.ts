@@ -16,6 +16,6 @@ export class ShutdownRequests {
     return 'ask'
   }
 
-  /** It was started again. */
+  /** Forget the requests, so that the next shutdown gets its full time. */
   reset (): void { this.#last = null }
 }

@@ -1,19 +1,22 @@
 /**
- * What a node does next for a guest. Pure.
+ * Chooses the next step for a guest, from its resource in the log and its state on this node. Pure.
  *
- * The log says which node has a guest (`parent`), and to which one it moves (`moveTo`). Only the parent lets it run. A
- * step can be interrupted at any moment, and the next one follows from what is then true, so there is no other memory
- * of what was begun.
+ * The log says which node has a guest (`parent`), and to which node it moves (`moveTo`). Only the parent lets it run.
+ * Orders are counters: `install`, `run` and `move` rise with each installation, start and move, and the node acts when
+ * its own number differs. A step can be interrupted at any moment. The next step follows from the state that is
+ * observed then, so nothing else has to remember what was begun.
  */
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import { isServiceReplica, type Vm } from '../../shared/vm.ts'
 import { type Process } from '../driver.ts'
 
-/** What is true on this node. */
+/** The observed state of a guest on this node. */
 export interface LocalGuest extends Omit<Process, 'problem' | 'program'> {
   /** Number of the installation whose disks are complete here; 0 for none. */
   readonly install: number
-  /** Whether it has files that this node made, complete or not. Another node may have some in the same directory. */
+  /**
+   * Whether the guest has files that this node made, complete or not. Another node may have some in the same directory.
+   */
   readonly hasFiles: boolean
   /** Number of the move that brought the files here, as `moved` was when they were made. */
   readonly origin: number
@@ -42,18 +45,18 @@ export interface StepContext {
 }
 
 export type Action =
-  /** Nothing, until something changes. */
+  /** Do nothing until something changes. */
   | 'rest'
   /** Make disks from the image, or delete them. */
   | 'provision' | 'deprovision'
   | 'start' | 'reboot' | 'shutdown' | 'stop'
-  /** Let a held guest go on. */
+  /** Resume a guest that is `held`. */
   | 'resume'
   /** Send a running guest; prepare for one; fetch the files of one that is stopped. */
   | 'send' | 'receive' | 'fetch'
   /** Remember that a guest was completely received. */
   | 'accept'
-  /** Give up a move: the next node has a guest that has gone on here since. */
+  /** Give up a move, because the target's copy is out of date or cannot be made. */
   | 'refuse'
 
 export interface Step { readonly action: Action, readonly state: GuestFact['state'] }
@@ -87,13 +90,14 @@ function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
   if (process === 'held' || process === 'sending' || process === 'incoming') {
     if (isMoving && local.move === vm.move)
       return step(process === 'sending' && peer?.ports !== undefined ? 'send' : 'rest', 'migrating')
-    // It has come here, or its move was given up. What was received for such a move is incomplete or out of date.
+    // The guest has arrived here, or its move was given up. What was received for an abandoned move is incomplete or
+    // out of date, and must not run.
     const isNewest = process !== 'incoming' && (local.copy !== 'live' || local.move === vm.moved)
     return vm.wanted === 'running' && isNewest ? step('resume', 'starting') : step('stop', 'stopping')
   }
   if (process === 'running') {
     if (vm.wanted === 'stopped') return step(vm.force ? 'stop' : 'shutdown', 'stopping')
-    // It moves with the disks that were ordered, not with those that are about to be deleted.
+    // A new installation comes before the move, so that no disks are sent that are about to be deleted.
     if (isMoving && install !== vm.install) return step('reboot', 'restarting')
     if (isMoving && !isLive) return step('shutdown', 'migrating')
     if (isMoving) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
@@ -101,7 +105,8 @@ function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
   }
   if (install !== vm.install) {
     if (lacksDisks(vm, local)) return step(isMoving && refused !== vm.move ? 'refuse' : 'rest', 'stopped')
-    // The log may already say that the other node has it, and that one may be installing it afresh on the same disks.
+    // The log may already say that the other node has the guest, and that node may be installing it afresh on the same
+    // disks.
     if (isMoving && isShared) return step(refused === vm.move ? 'rest' : 'refuse', 'migrating')
     return step('provision', 'installing')
   }
@@ -110,8 +115,8 @@ function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
 }
 
 /**
- * Its disks were made, and are not here: empty ones would only hide that. A replica needs none of its files, and a
- * standby fetches them again.
+ * Whether the guest's disks were made once, and are missing. They are not made again, because empty disks would hide
+ * the loss. A replica is exempt because it needs none of its files, and a standby because it fetches them again.
  */
 export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
   !isServiceReplica(vm) && !vm.follows && vm.installed && vm.made === vm.install && install !== vm.install
@@ -129,7 +134,8 @@ function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): 
 }
 
 function asOther (vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
-  // Its node was removed from the cluster, or `placement` has yet to find it. Even an old copy may be all that is left.
+  // The guest has no node: that was removed from the cluster, or `placement` has yet to find it. Delete nothing,
+  // because even an old copy may be all that is left.
   if (vm.parent === '') return step('rest', local.process === 'running' ? 'running' : 'stopped')
   if (local.process !== 'none') return step('stop', 'stopping')
   const isUseless = !vm.installed || local.install < vm.install || isCopy(vm, local)
@@ -146,7 +152,7 @@ const isCopy = (vm: Vm, { origin }: LocalGuest): boolean => origin !== vm.moved
 const hasAccepted = (vm: Vm, { copy, origin, install }: LocalGuest): boolean =>
   copy === 'live' && origin === vm.move && install === vm.install
 
-/** The storages of two nodes may have the same name, and not the same files. */
+/** A shared storage must show the installation too, because two nodes may have different files under its name. */
 const hasFetched = (vm: Vm, { copy, origin, install }: LocalGuest, isShared: boolean): boolean =>
   install === vm.install && (isShared || (copy === 'files' && origin === vm.move))
 

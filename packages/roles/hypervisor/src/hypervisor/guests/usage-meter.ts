@@ -6,7 +6,7 @@ import type { UsageFact } from '../../shared/run-options.ts'
 import type { Usage } from '../driver.ts'
 
 export const MEASURE_MS = 5_000
-/** Values are replaced in one of so many rounds, all at once. */
+/** The published values change only in one of this many rounds, all at once. */
 const ROUNDS = 3
 const DIFFERENCE = { share: 0.1, cpuPercent: 2, memoryMiB: 1 } as const
 
@@ -19,7 +19,10 @@ export class UsageMeter {
 
   get (id: string): UsageFact | undefined { return this.#samples.get(id)?.shown }
 
-  /** @param guests - all that run, by id. @returns whether a value has changed */
+  /**
+   * @param guests - the running guests, by id
+   * @returns whether a value has changed
+   */
   measure (guests: ReadonlyArray<readonly [string, Usage]>, atMs: number): boolean {
     const before = this.#samples
     const mayReplace = ++this.#round % ROUNDS === 0
@@ -47,7 +50,10 @@ export class UsageHistory {
 
   get (id: string): readonly UsagePoint[] { return this.#points.get(id) ?? [] }
 
-  /** @param guests - all that run, by id. @param now - in milliseconds since 1970 */
+  /**
+   * @param guests - the running guests, by id
+   * @param now - in milliseconds since 1970
+   */
   add (guests: ReadonlyArray<readonly [string, Usage]>, now: number): void {
     const slot = Math.floor(now / POINT_MS)
     if (slot === this.#slot) return

@@ -20,7 +20,7 @@ export interface DemoGuest { readonly kernel: string, readonly initrd: string, r
 
 /** The last two spare an emulated guest the self-tests of ciphers, and rewriting its kernel for one processor. */
 const PARAMETERS = 'console=ttyS0 quiet panic=-1 cryptomgr.notests noreplace-smp'
-/** Those that a kernel lacks are built into it. */
+/** A module that has no file is taken to be built into the kernel. */
 const MODULES = ['virtio_pci', 'virtio_net', 'virtio_blk', 'button', 'evdev']
 const INSTALL = 'install a kernel and BusyBox, in Debian and Ubuntu: apt install linux-image-cloud-amd64 busybox-static'
 
@@ -57,11 +57,11 @@ async function newestKernel (root: string): Promise<string> {
   return newest
 }
 
-/** BusyBox with the libraries that it needs, and the files of the guest. */
+/** Add BusyBox with the libraries that it needs, and the files of the guest. */
 async function addPrograms (work: string): Promise<void> {
   const busybox = findProgram('busybox')
   if (busybox === undefined) throw new Error(`found no program busybox: ${INSTALL}`)
-  // A static program has none, and ldd fails.
+  // A static program has no libraries, and ldd fails.
   const { stdout } = await run('ldd', [busybox]).catch(() => ({ stdout: '' }))
   const libraries = [...stdout.matchAll(/(?:=> |^\s*)(\/\S+)/gm)].flatMap(([, path]) => path ?? [])
   for (const path of libraries) {
@@ -81,7 +81,7 @@ async function addPrograms (work: string): Promise<void> {
 
 interface Module { readonly name: string, readonly code: Buffer }
 
-/** Each one after those that it needs. */
+/** @returns the modules in the order of loading: each comes after its dependencies */
 async function readModules (directory: string): Promise<readonly Module[]> {
   const paths = new Map<string, string>()
   for (const path of await readdir(join(directory, 'kernel'), { recursive: true })) {
@@ -109,7 +109,7 @@ async function unpackModule (path: string): Promise<Buffer> {
   return await readFile(path)
 }
 
-/** `/state` has the two numbers, and so has the first line of the first disk, which needs no file system. */
+/** The boot script. It keeps both counters in `/state`, and in the first line of the raw first disk. */
 const START = `#!/bin/sh
 mount -t devtmpfs dev /dev
 mount -t proc proc /proc
@@ -171,7 +171,7 @@ ttyS0::respawn:-/bin/sh
 ::ctrlaltdel:/bin/reboot
 `
 
-/** By path. */
+/** The guest's files, by path. */
 export const GUEST_FILES: Readonly<Record<string, string>> = {
   'init': '#!/bin/sh\nexec /bin/busybox init\n',
   'start': START,

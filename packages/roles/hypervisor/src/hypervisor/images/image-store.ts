@@ -29,22 +29,22 @@ const WORK = 'import-'
 const PART = /\.new(\.part)?$/
 const PART_MS = 86_400_000
 const UNPACKED = '.files'
-/** Their callers use them at once, and the fact that has them is short. */
+/** Few receipts are kept, because a client uses its receipt at once, and they must fit into a fact. */
 const RECEIPTS_MAX = 16
 
-/** What it needs of the node. */
+/** What the store needs of the node. */
 export interface ImageStoreOptions {
   readonly self: () => string
   /** Where images are kept; the directory may be missing. */
   readonly directory: () => string
-  /** Those in the log. */
+  /** The images in the log. */
   readonly images: () => readonly Image[]
   readonly others: () => readonly ImageNode[]
   /** Directories with disks of guests. */
   readonly disks: () => readonly string[]
   readonly fetch: (request: ImageRequest) => Promise<void>
   readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
-  /** An image was added or deleted. */
+  /** Is called after an image was added or deleted. */
   readonly changed: () => void
 }
 
@@ -52,7 +52,7 @@ type Fetch = ImageStoreOptions['fetch']
 type Progress = NonNullable<ImageRequest['progress']>
 interface Fetching { readonly done: Promise<void>, readonly listeners: Set<(percent: number) => void> }
 
-/** Of an image that disks need. Kernels are none. */
+/** Detect the format of an image that is gone from the log, but that a disk still needs. That is never a kernel. */
 async function formatOf (path: string): Promise<ImageFile['format']> {
   const { type } = await examine(path)
   return type === 'qcow2' || type === 'rootfs' ? type : 'raw'
@@ -73,7 +73,7 @@ export class ImageStore {
     this.#layers = new LayerStore(() => join(this.#directory, 'layers'), node.fetch)
   }
 
-  /** SHA-256 of all that are complete. */
+  /** SHA-256 of all images that are complete. */
   get hashes (): readonly string[] {
     this.#hashes ??= readdirSync(this.#directory).filter(name => HASH.test(name))
     return this.#hashes
@@ -91,7 +91,12 @@ export class ImageStore {
     return this.hashes.includes(sha256) ? join(this.#directory, sha256) : this.#layers.fileOf(sha256)
   }
 
-  /** @param wanted - a name, or a SHA-256, which is longer than names: the log may have no such image any more */
+  /**
+   * Find an image, and fetch it if necessary.
+   *
+   * @param wanted - a name, or a SHA-256, which is longer than any name. A hash also finds an image that the log has
+   *   lost
+   */
   async get (wanted: string, signal: AbortSignal, say: (progress: string) => void = () => {}): Promise<ImageFile> {
     const isHash = HASH.test(wanted)
     const image = this.#node.images().find(({ name, sha256 }) => (isHash ? sha256 : name) === wanted)
@@ -114,7 +119,7 @@ export class ImageStore {
     return { sha256, format, parameters, path }
   }
 
-  /** Get an image from somewhere else than another node. @param fetch - writes one file, and checks its hash */
+  /** Get an image from a backup instead of another node. @param fetch - writes one file, and checks its hash */
   async restore (sha256: string, signal: AbortSignal, fetch: Fetch): Promise<void> {
     while (this.#fetching.has(sha256)) await this.#fetching.get(sha256)?.done.catch(() => {})
     if (!this.hashes.includes(sha256)) await this.#begin(sha256, signal, fetch).done
@@ -142,7 +147,7 @@ export class ImageStore {
     } finally { await rm(work, { recursive: true, force: true }) }
   }
 
-  /** Fetch what too few nodes have, and delete what nobody needs. */
+  /** Fetch the images that too few nodes have, and delete those that are no longer needed. */
   async tend (signal: AbortSignal): Promise<void> {
     const { disks, log } = this.#node
     const [directory, here] = [this.#directory, this.#survey()]
@@ -156,12 +161,14 @@ export class ImageStore {
     let problem = ''
     for (const sha256 of imagesToFetch(here, this.#lacking))
       await this.#fetch(sha256, signal).catch((error: Error) => { problem = error.message })
-    // It is tried every minute.
+    // This runs every minute, so each problem is logged only once.
     if (problem !== '' && problem !== this.#problem) log('warn', `cannot keep a copy of an image: ${problem}`)
     this.#problem = problem
   }
 
-  /** Delete what interrupted work has left. Call it before any is begun. A fetch continues, if it is soon. */
+  /**
+   * Delete what interrupted work has left, except recent fetches, which are resumed. Call it before any work begins.
+   */
   clean (): void {
     for (const name of readdirSync(this.#directory)) {
       const path = join(this.#directory, name)
@@ -196,7 +203,7 @@ export class ImageStore {
     if (hashes === this.hashes) await this.#layers.keep(manifests.filter(one => one !== null))
   }
 
-  /** If no other node can send it, it comes from where the image does. */
+  /** Get a layer from the cluster. After null, the caller reads it from the registry or the upload. */
   async #findLayer (sha256: string, signal: AbortSignal): Promise<Layer | null> {
     const partOf = this.#imagesWith(sha256)
     if (partOf.length > 0) await this.#layers.fetch({ sha256, bytes: 0 }, { partOf, signal }).catch(() => {})
@@ -204,7 +211,10 @@ export class ImageStore {
     return this.#layers.claim(sha256)
   }
 
-  /** Only manifests count, because the layers in the log are what the caller of `image-add` has said. */
+  /**
+   * Whether a layer is part of an image in the token's scope. Only manifests count, because the layers in the log are
+   * merely what the caller of `image-add` has claimed.
+   */
   async #coversLayer (scope: TokenScope, layer: string): Promise<boolean> {
     const candidates = this.#imagesWith(layer).filter(sha256 => this.hashes.includes(sha256))
     for (const image of this.#node.images().filter(one => candidates.includes(one.sha256) && coversImage(scope, one))) {
@@ -240,7 +250,7 @@ export class ImageStore {
   }
 
   async #receive (sha256: string, signal: AbortSignal, progress: Progress, fetch: Fetch): Promise<void> {
-    // Not under its name before it was examined.
+    // The file gets its final name only after it was examined.
     const path = join(this.#directory, `${sha256}.new`)
     const { bytes = 0, layers } = this.#node.images().find(one => one.sha256 === sha256) ?? {}
     const begun = new PartialFile(path).receivedBytes
@@ -289,10 +299,10 @@ export class ImageStore {
 
 /** A disk has the path of its image in its first cluster; what drivers note besides is shorter. */
 const HEAD_BYTES = 65_536
-/** Disks, notes and snapshots of a guest are so deep in its directory. Deeper are the own files of containers. */
+/** How deep to search for disks, their metadata and snapshots. Below that are only the containers' own files. */
 const DEPTH = 3
 
-/** @throws when something cannot be read: then it is unknown what is needed */
+/** Find the images that disks refer to. @throws when a file cannot be read, because it might need any of them */
 export function usedImages (directories: readonly string[], images: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>()
   const buffer = Buffer.alloc(HEAD_BYTES)

@@ -13,7 +13,7 @@ import { chainOf, type Layer, MANIFEST_HEAD, type Manifest, readManifest } from 
 import { JSON_BYTES_MAX } from './formats/oci.ts'
 
 const HASH = /^[0-9a-f]{64}$/
-/** A layer of no image may belong to one that is on its way, or whose pull is about to be repeated. */
+/** How long a layer without an image is kept. Its image may still be arriving, or its pull may be repeated. */
 const UNUSED_MS = 86_400_000
 
 /** @returns null for an image that is one file */
@@ -37,13 +37,13 @@ export class LayerStore {
     this.#fetchFile = fetch
   }
 
-  /** Null when it is not complete here. */
+  /** @returns null unless the layer is complete on this node */
   fileOf (sha256: string): string | null {
     const path = join(this.#directory, sha256)
     return HASH.test(sha256) && existsSync(path) ? path : null
   }
 
-  /** Keep it for an image that is on its way. @returns null when it is not here */
+  /** Protect a layer from deletion while its image arrives. @returns null when the layer is not here */
   claim (sha256: string): Layer | null {
     const path = this.fileOf(sha256)
     if (path === null) return null
@@ -51,14 +51,14 @@ export class LayerStore {
     return { sha256, bytes: statSync(path).size }
   }
 
-  /** @param path - on the same disk; it is gone afterwards */
+  /** Move a file into the store. @param path - must be on the same file system */
   async add (path: string, sha256: string): Promise<void> { await keepFile(path, join(this.#directory, sha256)) }
 
-  /** Get it from another node, unless it is here. Images that need it at the same time wait for one fetch. */
+  /** Get a layer from another node, unless it is here. Images that need it at the same time wait for one fetch. */
   async fetch (
     { sha256, bytes }: Layer, request: Omit<ImageRequest, 'sha256' | 'path'>, fetchFile = this.#fetchFile
   ): Promise<void> {
-    // The other one may fail because its caller has gone, or knows other nodes.
+    // If another fetch fails, this one may still succeed: it has its own caller, and may know other nodes.
     while (this.#fetching.has(sha256)) await this.#fetching.get(sha256)?.catch(() => {})
     if (this.claim(sha256) !== null) return
     const path = join(this.#directory, `${sha256}.new`)
@@ -72,7 +72,7 @@ export class LayerStore {
     await done
   }
 
-  /** As drivers get them. */
+  /** The layers in the form that drivers get. */
   layersOf ({ layers }: Manifest): readonly ImageLayer[] {
     const [directory, chain] = [this.#directory, chainOf(layers)]
     return layers.map(({ sha256 }, index) =>
@@ -83,7 +83,7 @@ export class LayerStore {
   async keep (images: readonly Manifest[]): Promise<void> {
     const directory = this.#directory
     const used = new Set(images.flatMap(({ layers }) => [...layers.map(({ sha256 }) => sha256), ...chainOf(layers)]))
-    // Under another name at once: an image that arrives meanwhile must not find a part of its files.
+    // Rename before deleting: an image that arrives meanwhile must not find a part of its files.
     const unused = readdirSync(directory).filter(name => !used.has(name.replace(/\..*/, ''))).flatMap(name => {
       const [path, to] = [join(directory, name), join(directory, `unused-${randomUUID()}`)]
       const found = statSync(path, { throwIfNoEntry: false })

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 const COPIES = 2
 /** An unused copy is kept for a day: the next guest may need it. */
 const UNUSED_MS = 86_400_000
-/** Those that come later only fetch an image if those before them have not done so for this time. */
+/** A node waits this long for each node that ranks before it, and only then fetches a missing copy itself. */
 const TURN_MS = 120_000
 
 export interface ImageNode {
@@ -24,7 +24,7 @@ export interface ImageInventory {
   readonly others: readonly ImageNode[]
   /** Hashes of the images in the log. */
   readonly wanted: ReadonlySet<string>
-  /** What is complete here, by hash: when it was needed last, in milliseconds since 1970. */
+  /** When each complete image was last needed, in milliseconds since 1970, by its hash. */
   readonly present: ReadonlyMap<string, number>
   readonly nowMs: number
 }

@@ -18,7 +18,7 @@ interface Log {
   readonly id: string
   readonly owner: Owner | undefined
   readonly segments: readonly Segment[]
-  /** No line is earlier. */
+  /** No line of the log is earlier than this time. */
   readonly from: string
   /** Whether its replica is gone, so that it no longer grows. */
   readonly isFormer: boolean
@@ -52,7 +52,7 @@ async function * linesOf (log: OwnedLog, reader: LogReader, isLast: boolean): As
 export class NodeLogs {
   readonly #directory: () => string
   readonly #queue = new PQueue({ concurrency: 1 })
-  /** By the ID of the guest. A job of every minute leaves 10,000 logs, which a request must not visit on the disk. */
+  /** A cache by the guest's id. A job that runs every minute leaves 10,000 logs, too many to read for each request. */
   #known = new Map<string, Log>()
 
   /** @param directory - has the guests of this node */
@@ -61,7 +61,7 @@ export class NodeLogs {
   #pathOf (id = ''): string { return join(this.#directory(), 'logs', id) }
   #hasGuest (id: string): boolean { return existsSync(join(this.#directory(), 'guests', id)) }
 
-  /** @param id - of a guest; it may be any text */
+  /** @param id - the id of a guest, as untrusted input */
   ownerOf (id: string): Owner | undefined { return /^[\w-]+$/.test(id) ? readOwner(this.#pathOf(id)) : undefined }
 
   async #list (): Promise<readonly Log[]> {

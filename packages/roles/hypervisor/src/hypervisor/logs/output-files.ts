@@ -8,13 +8,13 @@ const FILE_BYTES_MAX = 4_194_304
 /** A longer line is cut into several. */
 export const LINE_BYTES_MAX = 16_384
 const POLL_MS = 200
-/** Lines are made of so much at a time: a file can have millions of them. */
+/** Text is split into lines in pieces of this size, because a file can have millions of lines. */
 const PIECE_BYTES = 16_384
 
 const [ESCAPE, BELL] = ['\u001b', '\u0007']
 /**
- * Titles and links, colors and moves, and all others. No search goes past the next escape character: Node's
- * `stripVTControlCharacters` takes minutes for a log of titles without an end.
+ * The escape sequences of terminals: titles and links, colors and cursor moves, and all others. No search goes past the
+ * next escape character: Node's `stripVTControlCharacters` takes minutes for a log of titles without an end.
  */
 const SEQUENCES = new RegExp(String.raw`${ESCAPE}(?:\][^${ESCAPE}${BELL}]*${BELL}?|\[[0-?]*[ -/]*[@-~]|[ -/]*[0-~])`, 'g')
 
@@ -22,7 +22,7 @@ const SEQUENCES = new RegExp(String.raw`${ESCAPE}(?:\][^${ESCAPE}${BELL}]*${BELL
 export interface OutputLine { readonly time?: string, readonly text: string }
 
 export interface OutputRequest {
-  /** How many of the present lines; all if absent. */
+  /** How many of the last existing lines to return; all if absent. */
   readonly tail?: number | undefined
   /** Set to go on with new lines until it is aborted. */
   readonly follow?: AbortSignal | undefined
@@ -64,7 +64,7 @@ function countOf (lines: Iterator<OutputLine>): number {
   return count
 }
 
-/** A file may have several of these names. */
+/** Read each older file once, although several of the paths may be hard links to it. */
 async function readOlder (paths: readonly string[], newest: number | null): Promise<readonly string[]> {
   const contents = new Map<number | null, string>()
   for (const file of paths.map(path => new GrowingFile(path))) {
@@ -85,7 +85,7 @@ class GrowingFile {
 
   /** @returns what is new, a character for each byte */
   async read (): Promise<string> {
-    // First: when it is replaced, nobody writes to the earlier file, whose rest is then complete.
+    // Check for a new file before reading. If there is one, the old file no longer grows, so none of its end is lost.
     const inode = (await stat(this.#path).catch(() => null))?.ino ?? this.inode
     const rest = await this.#readRest()
     if (inode === this.inode) return rest
@@ -114,7 +114,7 @@ class GrowingFile {
 /** Makes lines of bytes that arrive in any pieces. Texts have a character for each byte. Pure. */
 export class LineJoiner {
   readonly #decode: OutputFiles['decode']
-  /** The beginning of a line of the file, and that of a line of the guest. */
+  /** The unfinished record of the file, and the unfinished line of the guest, which can span several records. */
   #record = ''
   #line = ''
 
@@ -146,7 +146,7 @@ export class LineJoiner {
   }
 }
 
-/** As a terminal would show it, without colors: after a carriage return, a line is written again. */
+/** A line as a terminal would show it, without colors: after a carriage return, a line is written again. */
 export function textOf (line: OutputLine): OutputLine {
   const text = Buffer.from(line.text, 'latin1').toString().replace(SEQUENCES, '')
   return { ...line, text: text.split('\r').findLast(part => part !== '') ?? '' }

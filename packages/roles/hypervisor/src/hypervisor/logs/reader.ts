@@ -10,7 +10,7 @@ import { decodeOutput, LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } fro
 import type { OutputPiece } from '../driver.ts'
 import { endOf, type Segment } from './segments.ts'
 
-/** Several records fit, since conmon writes at most 8 KiB of text in one. */
+/** Several records fit into a chunk, since conmon writes at most 8 KiB of text in one. */
 const CHUNK_BYTES = 32_768
 const TIME_BYTES_MAX = 40
 

@@ -2,14 +2,14 @@
 
 const MIB = 1_048_576
 
-/** A replica that fills more than one between two looks of the role, which are a second apart, loses lines. */
+/** The role checks each second. A replica that fills more than one segment in that time loses lines. */
 export const SEGMENT_BYTES = 8 * MIB
 export const REPLICA_BYTES_MAX = 128 * MIB
 export const KEPT_MS = 7 * 86_400_000
 /** A smaller segment counts as this, which limits the number of files. */
 const COUNTED_BYTES_MIN = 32_768
 
-/** For all logs of a node, by the size of their file system. */
+/** The limit for all logs of a node, by the size of their file system. */
 export const nodeBytesMax = (diskBytes: number): number => Math.min(2_048 * MIB, diskBytes / 20)
 
 interface Sized { readonly bytes: number }
@@ -18,7 +18,7 @@ interface Aged extends Sized { readonly writtenAt: number, readonly isActive: bo
 const sizeOf = (segments: readonly Sized[]): number =>
   segments.reduce((sum, { bytes }) => sum + Math.max(bytes, COUNTED_BYTES_MIN), 0)
 
-/** The segments that make room for a new one. @param segments - of one replica, the oldest first */
+/** The segments to delete to make room for a new one. @param segments - of one replica, the oldest first */
 export const beyondReplicaLimit = <Segment extends Sized>(segments: readonly Segment[]): Segment[] =>
   segments.filter((_, index) => sizeOf(segments.slice(index)) + SEGMENT_BYTES > REPLICA_BYTES_MAX)
 

@@ -15,7 +15,7 @@ import { beyondReplicaLimit } from './retention.ts'
 
 const OWNER_FILE = 'replica.json'
 
-/** Whose log it is. The cluster forgets that with the replica. */
+/** The replica that a log belongs to. It is stored, because the cluster forgets a replica that is removed. */
 const owner = z.object({
   name: z.string(), application: z.string(), appId: z.string().optional(), service: z.string(), revision: z.string(),
   release: z.int(), job: z.boolean()
@@ -52,7 +52,7 @@ export function endOf (segments: readonly Segment[]): number {
   return offset + bytes
 }
 
-/** @returns undefined if it is missing or damaged */
+/** @returns undefined if the file is missing or damaged */
 export function readOwner (directory: string): Owner | undefined {
   try { return owner.parse(JSON.parse(readFileSync(join(directory, OWNER_FILE), 'utf8'))) } catch { return undefined }
 }

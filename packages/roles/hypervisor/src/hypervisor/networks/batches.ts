@@ -6,7 +6,7 @@ import type PQueue from 'p-queue'
 
 interface Waiting<Item, Result> extends PromiseWithResolvers<Result> { readonly item: Item }
 
-/** It must be safe to repeat. @returns a result for each item, in their order */
+/** The work must be safe to repeat. @returns a result for each item, in their order */
 type Work<Item, Result> = (items: readonly Item[]) => Promise<readonly Result[]>
 
 export class Batches<Item, Result> {
@@ -14,7 +14,7 @@ export class Batches<Item, Result> {
   readonly #work: Work<Item, Result>
   readonly #waiting: Array<Waiting<Item, Result>> = []
 
-  /** @param turns - a batch has all that was added before its turn */
+  /** @param turns - the queue for the batches; a batch takes all items that were added before it begins */
   constructor (turns: PQueue, work: Work<Item, Result>) {
     this.#queue = turns
     this.#work = work

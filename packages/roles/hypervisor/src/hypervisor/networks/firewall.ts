@@ -15,7 +15,10 @@ import { clusterPrefix, type GuestPort } from './names.ts'
 import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
 import { RESOLVER_PORTS } from './resolver/scopes.ts'
 
-/** A guest keeps its source port if it can. With one of ours, it would get what other nodes send to this one. */
+/**
+ * Masquerading keeps a guest's source port if it can. Our own ports are remapped, or the guest would receive what other
+ * nodes send to this one.
+ */
 const MASQUERADES = [`udp sport { ${VXLAN_PORT}, 7400-7499 } masquerade to :32768-60999`, 'masquerade']
 
 const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cluster)}`
@@ -57,7 +60,7 @@ export function networkRules (cluster: string, networks: readonly LocalNetwork[]
   ]
 }
 
-/** The port itself remembers it, as the alias of its device: guests outlive this process, and the rules. */
+/** A guest's MAC and address are stored as the alias of its port, because guests outlive this process and the rules. */
 export const aliasOf = (cluster: string, { mac, address }: Pick<GuestLink, 'mac' | 'address'>): string =>
   `${clusterPrefix(cluster)}/${mac}/${address}`
 
@@ -70,14 +73,17 @@ export const guestPorts = (cluster: string, links: Links): readonly GuestPort[] 
 export const guestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] =>
   [...bridgeRules(cluster), ...ports.flatMap(port => portRules(tableOf(cluster), port))]
 
-/** The same, without the rules of ports that are gone. Rules apply all at once, so none is missing meanwhile. */
+/**
+ * Like `guestRules`, but also drops the rules of ports that are gone. A script is atomic, so no rule is ever missing.
+ */
 export const onlyGuestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
   `add table bridge ${tableOf(cluster)}`, `delete table bridge ${tableOf(cluster)}`, ...guestRules(cluster, ports)
 ]
 
 /**
- * A guest sends only from its own MAC and address. Before it has an address, it may ask whether somebody has it. With
- * IPv6 it could tell all others that it is their router. QEMU announces a guest that has moved with RARP (0x8035).
+ * A guest sends only from its own MAC and address. Before it has an address, it may probe for it from 0.0.0.0. IPv6 is
+ * dropped, because a guest could tell all others that it is their router. QEMU announces a guest that has moved with
+ * RARP (0x8035).
  */
 function portRules (table: string, { port, mac, address }: GuestPort): readonly string[] {
   const others = `!= { ${address}, 0.0.0.0 } drop`
@@ -101,7 +107,7 @@ export function withoutGuestRules (cluster: string, port: string): readonly stri
   ]
 }
 
-/** When no network is left. */
+/** Remove all rules, when no network is left. */
 export const withoutRules = (cluster: string): readonly string[] =>
   ['bridge', 'ip'].flatMap(family => [
     `add table ${family} ${tableOf(cluster)}`,
@@ -109,7 +115,7 @@ export const withoutRules = (cluster: string): readonly string[] =>
   ])
 
 /**
- * Where a cloud gives its machines their user data and credentials, and would take a guest for its node. The single
+ * The metadata services of clouds. They would take a guest for its node, and give it the node's credentials. The single
  * addresses are those of Alibaba and Azure.
  */
 const METADATA = `{ ${LINK_LOCAL}, 100.100.100.200, 168.63.129.16 }`
@@ -127,14 +133,17 @@ const metadataRules = (ours: string): readonly string[] => [
 ]
 
 /**
- * A balancer listens on the address that its node has there, and leads to everything with a route. The firewall of the
- * node may redirect other ports to it, so not all that is redirected is for a resolver.
+ * A sealed network may reach only the resolver on its node. The node's balancer listens in that network too, and leads
+ * to every route. The node's firewall may redirect other ports to it, so the rule also checks the resolver's ports.
  */
 const sealedRules = (one: LocalNetwork): readonly string[] => [
   `ct status dnat meta l4proto { tcp, udp } th dport ${RESOLVER_PORTS.join('-')} accept`, 'drop'
 ].map(rule => `iifname { ${devicesOf([one])} } ${rule}`)
 
-/** Guests stay connected to a network that was removed, or has lost its tunnel. It may have been sealed. */
+/**
+ * Drop traffic from networks that were removed or have lost their tunnel. Their guests stay connected, and the network
+ * may have been sealed.
+ */
 const strayRule = (ours: string, networks: readonly LocalNetwork[]): string =>
   `iifname ${ours}${networks.length === 0 ? '' : ` iifname != { ${devicesOf(networks)} }`} drop`
 
@@ -154,7 +163,7 @@ function isolationRules (table: string, cluster: string, networks: readonly Loca
     ...chain('routed', 'forward', [
       ...networks.map(one => `iifname { ${devicesOf([one])} } oifname { ${devicesOf([one])} } accept`),
       noVxlan,
-      // Not by the state of the connection: its answers are routed by the node of the other guest.
+      // This cannot depend on the state of the connection, because the other guest's node routes the answers.
       ...open.length < 2 ? [] : [`iifname { ${devicesOf(open)} } oifname { ${devicesOf(open)} } accept`],
       ...closed.map(one => `iifname { ${devicesOf([one])} } drop`),
       'ct state established,related accept',

@@ -1,15 +1,15 @@
 /**
- * Guests need IP forwarding, which the kernel then does for every host. If we have turned it on, a filter drops what
- * would not have been forwarded without us. Forwarding of IPv6 is never turned on.
+ * Turns on IPv4 forwarding, which guests need. The kernel then forwards for every host, so if we have turned it on, a
+ * filter drops what would not have been forwarded without us. Forwarding of IPv6 is never turned on.
  *
- * Who has turned it on is noted as a chain of nftables. Like the setting, that belongs to the network namespace,
- * outlives the role, and ends with a reboot.
+ * Whether we or another program turned it on is recorded as a chain of nftables. Like the setting itself, a chain
+ * belongs to the network namespace, outlives the role, and ends with a reboot.
  */
 import { isNetworkDevice } from '../../shared/network.ts'
 import { changeFilter, getIpv4, type Links, listChains, setIpv4 } from './links.ts'
 
 const TABLE = 'hivemind-forwarding'
-/** The first is the filter, and the second is empty. */
+/** The chain that exists says who has turned forwarding on. Ours has the filter, and the other one is empty. */
 const CHAINS = { us: 'strangers', others: 'forwarded-before' } as const
 
 /** `unknown` after an earlier release, which noted nothing. Such a node may be a router, so it is left alone. */
@@ -21,7 +21,7 @@ const outerBridges = (links: Links): ReadonlySet<string> => new Set([...links.va
   .flatMap(({ master = '' }) => links.get(master)?.linkinfo?.info_kind === 'bridge' ? [master] : [])
   .filter(bridge => !isNetworkDevice(bridge)))
 
-/** Such a program finds forwarding on if it starts after us, and must work as if it had been first. Pure. */
+/** The filter. It lets the guests of Docker or libvirt pass, which must work as if these had turned forwarding on. */
 const strangerRules = (links: Links): readonly string[] => [
   `add chain ip ${TABLE} ${CHAINS.us} { type filter hook forward priority filter; policy drop; }`,
   `flush chain ip ${TABLE} ${CHAINS.us}`,
@@ -38,11 +38,11 @@ const strangerRules = (links: Links): readonly string[] => [
 ]
 
 export class Forwarding {
-  /** For when a firewall has removed the note. */
+  /** The owner is also kept in memory, in case a firewall removes the chain. */
   #owner: Owner | null = null
   #isNeeded = false
 
-  /** Whether we may have turned it on, and do not filter. */
+  /** Whether we may have turned forwarding on, and do not filter. */
   get isUnfiltered (): boolean { return this.#isNeeded && this.#owner === 'unknown' }
 
   /**
@@ -52,7 +52,7 @@ export class Forwarding {
    */
   async prepare (links: Links, isNeeded: boolean): Promise<void> {
     this.#isNeeded = isNeeded
-    // In this order: another node in the same namespace notes its name before it turns forwarding on.
+    // Read the setting before the chain: another node in the same namespace writes them in the opposite order.
     const isOn = await getIpv4('ip_forward') !== 0
     const noted = await notedOwner()
     const found = [...links.keys()].some(isNetworkDevice) ? 'unknown' : 'others'
@@ -63,7 +63,10 @@ export class Forwarding {
     await changeFilter([`add table ip ${TABLE}`, ...rules])
   }
 
-  /** After the last network. Forwarding and its filter stay while the guests of any bridge may depend on them. */
+  /**
+   * Call this when the last network is gone. Forwarding and its filter stay while the guests of any bridge may depend
+   * on them.
+   */
   async release (links: Links): Promise<void> {
     this.#isNeeded = false
     const isOurs = (await notedOwner() ?? this.#owner) === 'us'

@@ -73,7 +73,7 @@ const forwardingList = z.array(z.looseObject({ mac: z.string(), dst: z.string().
 const ANY_MAC = '00:00:00:00:00:00'
 
 /**
- * Send frames for everybody, and for unknown MACs, from a VXLAN to exactly these nodes.
+ * Send broadcasts, and frames for unknown MACs, from a VXLAN to exactly these nodes.
  *
  * @param tunnel - the device that it goes through; empty for none
  */
@@ -121,7 +121,7 @@ export async function enableIpv6 (device: string): Promise<void> {
   })
 }
 
-/** A request whose sender and target are the same address, as an Ethernet frame in hexadecimal digits. */
+/** An ARP request whose sender and target are the same address, as an Ethernet frame in hexadecimal digits. */
 export function announcement (address: string, mac: string): string {
   const from = mac.toLowerCase().replaceAll(':', '')
   const ip = (numberOf(address) ?? 0).toString(16).padStart(8, '0')

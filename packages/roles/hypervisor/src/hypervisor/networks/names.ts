@@ -9,10 +9,10 @@ import type { GuestLink } from '../driver.ts'
 const hash = (text: string, length: number): string =>
   BigInt(`0x${createHash('sha256').update(text).digest('hex')}`).toString(36).slice(-length)
 
-/** All devices of a cluster's networks begin with it. */
+/** All devices of a cluster's networks begin with this prefix. */
 export const clusterPrefix = (cluster: string): string => `hn${hash(cluster, 4)}`
 
-/** All devices of a node's guests begin with it. */
+/** All devices of a node's guests begin with this prefix. */
 export const nodePrefix = (node: string): string => `hg${hash(node, 4)}`
 
 export interface NetworkDevices {
@@ -65,5 +65,5 @@ export function otherPorts (devices: Iterable<string>, node: string, vms: Iterab
   return [...devices].filter(name => name.startsWith(`${nodePrefix(node)}p`) && !known.has(guestPart(name)))
 }
 
-/** The port of a guest, and what the guest may use. */
+/** The port of a guest, and the MAC and address that the guest may send from. */
 export interface GuestPort extends Pick<GuestLink, 'mac' | 'address'> { readonly port: string }

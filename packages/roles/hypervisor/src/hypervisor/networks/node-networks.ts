@@ -30,14 +30,14 @@ import {
 } from './resolver/scopes.ts'
 import { connectPeers, openTunnel } from './tunnel.ts'
 
-/** What it has to know of the cluster. */
+/** What `NodeNetworks` has to know of the cluster. */
 export interface NetworkState {
   readonly cluster: string
   readonly self: string
   readonly networks: readonly Network[]
-  /** With their keys for WireGuard, as far as these are known. */
+  /** The nodes in the networks, with their keys for WireGuard, as far as these are known. */
   readonly networkNodes: ReadonlyArray<NetworkNode & { readonly publicKey?: string | undefined }>
-  /** False while a guest may move to a node of a release without them. */
+  /** False while a guest may move to a node of a release without resolvers. */
   readonly hasResolvers: boolean
   readonly names: () => readonly NameRecord[]
   readonly dns: () => ChosenServers
@@ -49,7 +49,7 @@ interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
 
 export class NodeNetworks {
   readonly #state: () => NetworkState
-  /** Changes happen one after the other, because each begins with what is there. */
+  /** Changes run one at a time, because each is planned from the devices that exist. */
   readonly #queue = new PQueue({ concurrency: 1 })
   readonly #attachments =
     new Batches<Attachment, readonly GuestLink[]>(this.#queue, async guests => await this.#attach(guests))
@@ -57,7 +57,7 @@ export class NodeNetworks {
     await this.#remove(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
     return ids
   })
-  /** A guest that has moved must not wait for changes. */
+  /** Announcements have their own queue, because a guest that has moved is unreachable until it is announced. */
   readonly #announcements = new Batches<Vm, Vm>(new PQueue({ concurrency: 1 }), async vms => {
     await this.#announce(vms)
     return vms
@@ -68,13 +68,13 @@ export class NodeNetworks {
   readonly #resolvers = new Resolvers()
   readonly forwarding = new Forwarding()
   #tunnel: ConnectedTunnel | null = null
-  /** Why there is none although a network needs it. */
+  /** Why there is no tunnel although a network needs one. */
   #tunnelFailure: string | null = null
 
-  /** @param state - the present one */
+  /** @param state - returns the current state */
   constructor (state: () => NetworkState) { this.#state = state }
 
-  /** Of its tunnel, if it has one. */
+  /** The key of this node's tunnel, if it has one. */
   get publicKey (): string | undefined { return this.#tunnel?.publicKey }
 
   /** What does not work, by the name of the network. */
@@ -89,7 +89,7 @@ export class NodeNetworks {
   /**
    * Join the networks that this node has an address in, and leave those that are gone.
    *
-   * @param isRepair - also when nothing has changed in the cluster: somebody may have removed something
+   * @param isRepair - check everything although the cluster has not changed: an admin may have removed a device or rule
    */
   async update (isRepair = false): Promise<void> {
     if (isRepair) this.#applied = ''
@@ -98,7 +98,7 @@ export class NodeNetworks {
       const { links, local } = await this.#join()
       const { cluster } = this.#state()
       const ports = guestPorts(cluster, links)
-      // Who restarts a firewall often removes all rules first, also those of guests that run.
+      // A restart of the node's firewall often removes all rules, including those of running guests.
       if (isRepair && local.length + ports.length > 0) await changeFilter(onlyGuestRules(cluster, ports))
       // Guests of an encrypted network stay connected to their bridge when the tunnel fails.
       if (isRepair && local.length === 0 && this.#tunnelFailure !== null)
@@ -112,7 +112,7 @@ export class NodeNetworks {
     await this.#queue.add(async () => {
       const { cluster, self } = this.#state()
       const { links } = await this.#join(true)
-      // The port of a container goes with its program, and its resolver only at the next repair.
+      // A container's port vanishes when it ends, but its resolver would stay until the next repair.
       if (guestPorts(cluster, links).length === 0)
         await this.#resolvers.keep(ownerName(cluster, self), [], this.#hostsFiles())
     })
@@ -148,7 +148,7 @@ export class NodeNetworks {
     return cardsOfGuests.map(own => this.#withResolvers(own))
   }
 
-  /** A guest that has name servers in a network of the nodes keeps them: ours may not reach them. */
+  /** Point a guest at our resolver, unless it has name servers on a bridge of the node, which ours may not reach. */
   #withResolvers (cards: ReadonlyArray<{ readonly link: GuestLink, readonly network: Network }>): GuestLink[] {
     const hasOwn = cards.some(({ network: { bridge, nameServers } }) => bridge !== '' && nameServers.length > 0)
     return cards.map(({ link, network }) => {
@@ -163,7 +163,7 @@ export class NodeNetworks {
    * A container says nothing by itself when it starts on another node, and frames for it would go to the former one.
    */
   async announce (vm: Vm): Promise<void> {
-    // Without this, the guest is found as soon as it sends something.
+    // A failure is harmless: the bridges find the guest as soon as it sends something.
     if (vm.networks.length > 0) await this.#announcements.add(vm).catch(() => {})
   }
 
@@ -224,7 +224,7 @@ export class NodeNetworks {
     }
   }
 
-  /** If that fails, only the encrypted networks do. @returns whether this node has an address in one */
+  /** A failure affects only the encrypted networks. @returns whether this node has an address in one of them */
   async #connectTunnel (): Promise<boolean> {
     const { cluster, self, networks, networkNodes } = this.#state()
     const members = networkNodes.filter(one => networks.some(({ id, encrypted }) => id === one.network && encrypted))
@@ -240,7 +240,7 @@ export class NodeNetworks {
       }
       this.#tunnelFailure = null
     } catch (error) {
-      // One that is there goes on. Without it, its guests would lose their resolver and their way out.
+      // A tunnel that is up stays in use. Without it, its guests would lose their resolver and their gateway.
       if (links.get(this.#tunnel?.device ?? '')?.flags.includes('UP') !== true) this.#tunnel = null
       this.#tunnelFailure = `it cannot be encrypted: ${(error as Error).message}`
     }
@@ -306,8 +306,8 @@ export class NodeNetworks {
 }
 
 /**
- * Another node in the same network namespace may change the same devices at the same time, and those of a container
- * vanish some moments after its end.
+ * Changes are retried, because another node in the same network namespace may change the same devices at the same time,
+ * and those of a container vanish some moments after its end.
  */
 export const ATTEMPTS_MAX = 3
 
@@ -318,7 +318,7 @@ export async function changeDevices (plan: (links: Links) => readonly string[]):
   }
 }
 
-/** What ip(8) does not set. */
+/** Apply the settings of a network that ip(8) does not cover. */
 export async function configure ({ network, devices, hosts, tunnel }: LocalNetwork): Promise<void> {
   const { bridge, vxlan, gateway, gatewayPort } = devices
   await setFlooding(vxlan, hosts, tunnel)

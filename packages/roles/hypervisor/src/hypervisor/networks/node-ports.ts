@@ -8,7 +8,7 @@ const LISTENING = { tcp: '0A', udp: '07' } as const
 /** The start of an IPv4 address in an IPv6 socket. */
 const MAPPED = '0000000000000000FFFF0000'
 
-/** Those that other machines reach over IPv4. Addresses are in the byte order of the machine: the lowest first. */
+/** The listening sockets that other machines can reach over IPv4. The table's addresses are little-endian. */
 export function parseSockets (table: string, protocol: NodePort['protocol']): readonly NodePort[] {
   return table.split('\n').flatMap(line => {
     const [, host = '', number = '', state] = /^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ (\w\w) /.exec(line) ?? []
@@ -29,9 +29,9 @@ export function readNodePorts (permitted: readonly number[]): NodePorts {
   return { taken: taken.sort((one, other) => one.port - other.port), permitted: [...permitted], addresses }
 }
 
-/** A fact has 8 KiB. The node itself checks all ports. */
+/** The offer names only this many ports, because a fact has 8 KiB. The node itself checks all of them. */
 const OFFERED_MAX = 32
-/** From here on, most are clients, which come and go. */
+/** Most sockets from this port on belong to clients, which come and go. */
 const FIRST_EPHEMERAL_PORT = 32_768
 
 /** What `placement` learns: only the ports that a guest could get otherwise. */

@@ -20,7 +20,7 @@ export const ownerName = (cluster: string, self: string): string => `${clusterPr
 export const withoutNodeRules = (owner: string): readonly string[] =>
   [`add table ip hivemind-${owner}`, `delete table ip hivemind-${owner}`]
 
-/** They replace the whole table, at once. */
+/** The rules replace the whole table atomically. */
 export function nodeRules (owner: string, { networks, resolvers, forwards }: NodeTargets): readonly string[] {
   const table = `ip hivemind-${owner}`
   const removal = withoutNodeRules(owner)
@@ -37,10 +37,10 @@ export function nodeRules (owner: string, { networks, resolvers, forwards }: Nod
     ]),
     ...chain('own', 'type nat hook output priority -100', published),
     ...['input', 'output'].flatMap(hook => chain(`closed-${hook}`, `type filter hook ${hook} priority filter`, closed)),
-    // A guest would answer a neighbour directly, which expects the answer from the node.
+    // Hairpin NAT: a guest would otherwise answer its neighbour directly, which expects the answer from the node.
     ...chain('returning', 'type nat hook postrouting priority srcnat', networks.map(({ network, devices }) =>
       `ct status dnat ip saddr ${subnetText(network)} oifname "${devices.bridge}" masquerade`)),
-    // The resolver of another scope knows names of other networks.
+    // Guests may not pick a resolver by its port, because that of another scope knows the names of other networks.
     ...chain('local', 'type filter hook input priority filter', networks.map(({ network }) =>
       `ip daddr ${resolverAddress(network)} meta l4proto { tcp, udp } th dport ${RESOLVER_PORTS.join('-')} ` +
       'ct status ! dnat drop'))

@@ -17,7 +17,7 @@ const VXLAN_HEADER = 50
 /** The same with IPv6, inside of the tunnel. */
 const TUNNELED_VXLAN_HEADER = 70
 const USUAL_MTU = 1_500
-/** Every node has it, so that a guest that moves goes on with the gateway that it knows. */
+/** The gateway has the same MAC on every node, so that the ARP cache of a guest stays valid when it moves. */
 export const GATEWAY_MAC = '02:68:6d:67:77:01'
 
 /** A network as it should be on this node. */
@@ -50,7 +50,7 @@ export function underlayOf (own: NetworkNode, links: Links) {
   const local = own.hosts.find(host => ipFamily(host) === 4 && mtus.has(host) && !host.startsWith('127.')) ?? ''
   return {
     local, isHere, mtu: Math.min(mtus.get(local) ?? USUAL_MTU, 9_000),
-    /** Where another node is; nowhere if it shares the network namespace. */
+    /** The IPv4 address of another node; none if it shares this network namespace. */
     hostsOf: ({ hosts }: NetworkNode): readonly string[] =>
       hosts.filter(host => ipFamily(host) === 4).slice(0, 1).filter(host => !isHere(host))
   }

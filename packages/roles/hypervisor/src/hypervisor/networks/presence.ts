@@ -16,10 +16,16 @@ export interface KnownGuest {
   readonly startedWith: Readonly<Record<string, unknown>>
 }
 
-/** A guest that runs, or may. It has the addresses that it was started with, and the names and ports of the log. */
+/**
+ * A guest that runs, or may be running. It has the addresses that it was started with, and the names and ports of the
+ * log.
+ */
 export interface PresentGuest {
   readonly vm: Vm
-  /** `unknown` keeps the traffic that it has, and gets no other. `failing` still has its names and ports. */
+  /**
+   * A guest that is `unknown` keeps the traffic that it has, and gets no other. A `failing` one still has its names and
+   * ports.
+   */
   readonly health: 'passing' | 'failing' | 'unknown'
   readonly isConfirmed: boolean
 }
@@ -33,7 +39,7 @@ export function presentGuests (guests: readonly KnownGuest[], self: string): rea
       return [
         { vm, health: vm.wanted === 'running' ? BY_CHECK[fact?.health ?? 'healthy'] : 'failing', isConfirmed: true }
       ]
-    // It finishes the requests that it has.
+    // A stopping guest keeps its names and ports while it finishes its requests.
     if (state === 'stopping' || state === 'restarting') return [{ vm, health: 'failing', isConfirmed: false }]
     const hasArrived = state === 'migrating' && vm.moveTo === ''
     return vm.wanted === 'running' && (state === 'unknown' || hasArrived)
@@ -47,7 +53,7 @@ const addressesOf = ({ networks }: Vm): string[] => networks.map(({ address }) =
 export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] => guests
   .map(({ vm, isConfirmed, health }) => ({
     id: vm.id, names: namesOf(vm), addresses: addressesOf(vm),
-    // So the names of a service lead to other replicas only while none is ready.
+    // Only ready replicas are confirmed, so a service's name leads to the others only while none is ready.
     isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
   }))
   .filter(({ addresses }) => addresses.length > 0)

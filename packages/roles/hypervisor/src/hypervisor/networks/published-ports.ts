@@ -38,8 +38,8 @@ function routedAddress (vm: Vm, networks: readonly Network[]): string | null {
 }
 
 /**
- * The UDP ports of guests that do not run. The kernel would remember that the packets of a sender are for the node
- * itself, also after the start, for as long as they keep coming. It remembers nothing of packets that a rule rejects.
+ * The UDP ports of stopped guests, which must reject packets. Otherwise conntrack would remember that a sender's
+ * packets are for the node itself, even after the guest has started, for as long as they keep coming.
  */
 export function closedPorts (
   idle: readonly Vm[], networks: readonly Network[], node: NodePorts, open: readonly Forward[]

@@ -11,7 +11,7 @@ import { findProgram, type ProgramError, run } from '@hivemind/system'
 import { changeLinks, enableIpv6, type Links } from './links.ts'
 import { tunnelDevice } from './names.ts'
 
-/** Between hypervisors, over UDP. */
+/** The UDP port between hypervisors. */
 export const WIREGUARD_PORT = 7_457
 /** IPv4, UDP and WireGuard headers. */
 const WIREGUARD_HEADER = 60
@@ -30,7 +30,10 @@ export interface Tunnel {
 /** Another node. Its key is unknown while its role does not run. */
 export interface TunnelPeer { readonly host: string, readonly publicKey: string | undefined }
 
-/** It follows from the key, so nobody has to assign it. The kernel prints it without zeros in front. */
+/**
+ * A node's address is derived from its key, so it needs no assignment. No group has a leading zero, which the kernel
+ * would omit.
+ */
 function addressOf (publicKey: string): string {
   const hash = createHash('sha256').update(publicKey).digest()
   return `fe80::${[0, 2, 4, 6].map(at => (hash.readUInt16BE(at) | 0x1000).toString(16)).join(':')}`
@@ -39,7 +42,12 @@ function addressOf (publicKey: string): string {
 const wg = async (...given: readonly string[]): Promise<string> =>
   (await run('wg', given, { timeoutMs: COMMAND_MS })).stdout.trim()
 
-/** Make what is missing of it. @param underlayMtu - of the network of the nodes @throws with what to do */
+/**
+ * Make what is missing of the tunnel.
+ *
+ * @param underlayMtu - of the network of the nodes
+ * @throws with what to do
+ */
 export async function openTunnel (cluster: string, underlayMtu: number, links: Links): Promise<Tunnel> {
   if (findProgram('wg') === undefined) throw new Error('this node lacks the program wg: apt install wireguard-tools')
   const device = tunnelDevice(cluster, readlinkSync('/proc/self/ns/net'))
@@ -66,7 +74,7 @@ async function createDevice (device: string): Promise<void> {
   } catch {
     if (findProgram('wireguard-go') === undefined)
       throw new Error('the kernel of this node has no WireGuard: modprobe wireguard, or apt install wireguard-go')
-    // In a session of its own, so that it outlives the role; and without our variables, which may keep it in front.
+    // It gets its own session so that it outlives the role, and none of our variables, which could keep it in front.
     await run('setsid', ['--wait', 'wireguard-go', device], {
       timeoutMs: COMMAND_MS,
       env: { PATH: process.env['PATH'] }
@@ -82,7 +90,7 @@ async function keyOf (device: string): Promise<string> {
 }
 
 /**
- * Talk to exactly these nodes. One whose key is unknown keeps the one that it had, since its guests go on.
+ * Make exactly these nodes the peers. A node whose key is unknown keeps its last key, because its guests still run.
  *
  * @returns their addresses inside of the tunnel, by host
  */

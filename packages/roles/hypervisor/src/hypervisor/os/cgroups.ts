@@ -42,7 +42,9 @@ function createGroup (directory: string): void {
   else writeFileSync(join(directory, 'memory.use_hierarchy'), '1') // Before Linux 5.11, it could be off.
 }
 
-/** Remove it from all hierarchies, in which runc has made it too. The kernel keeps a group that is still in use. */
+/**
+ * Remove a group from all hierarchies, in which runc has made it too. The kernel keeps a group that is still in use.
+ */
 export function removeGroup (group: string): void {
   if (!existsSync(directoryOf(group))) return
   for (const hierarchy of isVersion2() ? [''] : readdirSync(CGROUPS))
@@ -54,7 +56,7 @@ export const groupsBelow = (group: string): readonly string[] => existsSync(dire
       .filter(entry => entry.isDirectory()).map(({ name }) => join(group, name))
   : []
 
-/** Differs for each run of a container, although the path is the same; undefined if the group is missing. */
+/** The group's inode, which differs for each run of a container; undefined if the group is missing. */
 export const identityOf = (group: string): number | undefined =>
   statSync(directoryOf(group), { throwIfNoEntry: false })?.ino
 
@@ -75,7 +77,7 @@ const numberIn = (path: string, pattern = /^(\d+)/): number => Number(pattern.ex
 const usageOf = (cpuSeconds: number, memoryBytes: number): Usage | null =>
   Number.isNaN(cpuSeconds + memoryBytes) ? null : { cpuSeconds, memoryBytes }
 
-/** With version 2 of control groups, or else with version 1. */
+/** The CPU time and memory of a group, from the files of version 2, or else from those of version 1. */
 export const cgroupUsage = (group: string): Usage | null =>
   usageOf(
     numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,

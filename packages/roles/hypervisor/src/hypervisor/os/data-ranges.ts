@@ -18,7 +18,7 @@ export async function dataRanges (path: string): Promise<readonly DataRange[]> {
   if (size === 0) return []
   const whole: readonly DataRange[] = [[0, size]]
   if (size <= ALIGN) return whole
-  // Also a file that has all its blocks: those of a volume are reserved, and mostly never written.
+  // Even a file with all its blocks is mapped, because those of a volume are reserved and mostly unwritten.
   try {
     const { stdout } = await run('qemu-img', ['map', '--force-share', '--format=raw', '--output=json', path])
     return alignRanges(extents.parse(JSON.parse(stdout)), size)

@@ -1,8 +1,8 @@
 /**
- * Where the guests of this node are.
+ * Remembers the directories that have the guests and disks of this node.
  *
- * Directories are often on disks of their own, and one that is not mounted looks empty: all guests would be installed
- * afresh there. So a directory gets a mark when it is first used, and must have it from then on.
+ * Such a directory is often on a disk of its own. While that is not mounted, the directory looks empty, and all guests
+ * would be installed afresh in it. So a directory gets a mark when it is first used, and must have it from then on.
  */
 
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs'
@@ -10,12 +10,12 @@ import { join, resolve } from 'node:path'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 
-/** In the working directory of the role, which the agent needs, too. */
+/** This file is in the role's working directory, on a disk without which the agent would not run either. */
 const FILE = 'directories.json'
 const MARK = '.hivemind-guests'
 
 const remembered = z.object({
-  /** The one with guests, images, and the disks that have no storage of their own. */
+  /** The directory with guests, images, and the disks that have no storage of their own. */
   main: z.string(),
   marked: z.array(z.string()),
   cluster: z.string().optional()
@@ -81,7 +81,7 @@ export class Directories {
   }
 }
 
-/** @throws when it is there, and cannot be read */
+/** @throws when the file is there, and cannot be read */
 function read (path: string): Remembered | null {
   return existsSync(path) ? remembered.parse(JSON.parse(readFileSync(path, 'utf8'))) : null
 }

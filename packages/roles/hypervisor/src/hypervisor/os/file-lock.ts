@@ -2,7 +2,10 @@
 
 const queues = new Map<string, Promise<unknown>>()
 
-/** One user of a file at a time: two loop devices for it would destroy its content. */
+/**
+ * Run the work once all earlier work on the file has ended. Two concurrent mounts of a volume could create two loop
+ * devices for it, which would corrupt it. The lock is not reentrant.
+ */
 export async function withFileLock<Result> (file: string, work: () => Promise<Result>): Promise<Result> {
   const task = (queues.get(file) ?? Promise.resolve()).then(work, work)
   queues.set(file, task)

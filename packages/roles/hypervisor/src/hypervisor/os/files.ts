@@ -14,7 +14,7 @@ const CHECK_BYTES = 64 * MIB
 
 export type Count = (bytes: number) => void
 
-/** @throws when so many more bytes would fill the disk with that file */
+/** @throws when writing this many bytes to the path would leave too little space on its disk */
 export async function checkSpace (path: string, bytes = 0): Promise<void> {
   const { bavail, bsize } = await statfs(dirname(path))
   if (bavail * bsize - bytes < FREE_MIN_BYTES)
@@ -22,7 +22,7 @@ export async function checkSpace (path: string, bytes = 0): Promise<void> {
       'place with the setting "directory"')
 }
 
-/** Zeros take no space. The file is on the disk when this resolves. */
+/** Write and hash a stream, with holes in place of zeros. The file is on the disk when this resolves. */
 export async function copyToFile (
   chunks: AsyncIterable<Buffer>, path: string, count: Count = () => {}
 ): Promise<Digest> {
@@ -50,7 +50,9 @@ export async function copyToFile (
   return { sha256: hash.digest('hex'), bytes }
 }
 
-/** Under its name, a file counts as complete: all of it must be on the disk before. */
+/**
+ * Make a file read-only, and give it its final name. It is synced first, because that name says that it is complete.
+ */
 export async function keepFile (path: string, to: string): Promise<void> {
   await chmod(path, 0o400)
   await syncFile(path)
@@ -58,7 +60,7 @@ export async function keepFile (path: string, to: string): Promise<void> {
   await syncFile(dirname(to))
 }
 
-/** There may be none. Node cannot remove paths that are as long as an image can make them. */
+/** Remove a tree, if it exists. This uses rm(1), because an image can have paths that are too long for Node. */
 export async function removeTree (path: string): Promise<void> {
   if (existsSync(path)) await run('rm', ['--recursive', '--force', '--one-file-system', '--', path])
 }
@@ -71,7 +73,7 @@ async function writeAll (file: Awaited<ReturnType<typeof open>>, part: Buffer, p
 export const readFrom = (path: string, signal: AbortSignal, start = 0): ReadStream =>
   createReadStream(path, { highWaterMark: MIB, signal, start })
 
-/** Then the size counts as unknown. */
+/** After this time, the size of a directory counts as unknown. */
 const MEASURE_MS = 30_000
 
 /** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
@@ -83,7 +85,10 @@ export async function usedBytes (directory: string): Promise<number> {
 
 const NO_WRITES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS'])
 
-/** For a note without which nothing is lost. */
+/**
+ * Ignore a full or read-only disk, for a write whose loss is harmless. A guest must be stoppable on such a disk,
+ * because it may be the one that has filled it.
+ */
 export function unlessFull (write: () => void): void {
   try { write() } catch (error) {
     if (!NO_WRITES.has((error as NodeJS.ErrnoException).code ?? '')) throw error

@@ -15,10 +15,10 @@ export interface Storage { readonly path: string, readonly isShared: boolean }
 
 /** The disks of guests grow as they write, so a full storage stops all of them. */
 export const NEARLY_FULL_PERCENT = 95
-/** What a copy of disks leaves for that. */
+/** The space that a lasting copy of disks must leave for that growth. */
 const SPARE_BYTES = 512 * MIB
 
-/** @throws when a copy does not fit into the storage with a directory */
+/** @throws when a copy does not fit into the storage that has this directory */
 export function checkRoomForCopy (directory: string, storage: string, bytes: number, isKept: boolean): void {
   const { bavail, bsize } = statfsSync(directory)
   const [free, spare] = [bavail * bsize, isKept ? SPARE_BYTES : 0]
@@ -27,7 +27,7 @@ export function checkRoomForCopy (directory: string, storage: string, bytes: num
     `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or make space`)
 }
 
-/** @returns those that can be used, why the others cannot, and which are nearly full */
+/** @returns the storages that can be used, why the others cannot, and which are nearly full */
 export function measureStorages (
   names: readonly string[], open: (name: string) => Storage
 ): Pick<HypervisorFact, 'storages'> & { readonly failures: ReadonlyMap<string, string>, readonly full: string[] } {
@@ -40,7 +40,7 @@ export function measureStorages (
       const { bavail, bfree, blocks, bsize } = statfsSync(path)
       // As df(1) counts it.
       if (100 * (blocks - bfree) / (blocks - bfree + bavail) >= NEARLY_FULL_PERCENT) full.push(name)
-      // Rounded, so that not every written block is news.
+      // The value is rounded, so that the fact does not change with every written block.
       storages[name] = { freeMiB: Math.floor((bavail * bsize) / MIB / 256) * 256, shared: isShared }
     } catch (error) { failures.set(name, (error as Error).message) }
   }
@@ -71,7 +71,7 @@ interface Probe { readonly state: Int32Array, answeredMs: number }
 export class StorageWatch {
   readonly #probes = new Map<string, Probe>()
 
-  /** @throws when it does not answer, or has not answered the last time yet */
+  /** @throws when the storage does not answer in time, or still has not answered the previous probe */
   expectAnswer (path: string): void {
     const probe = this.#probes.get(path) ?? this.#start(path)
     if (performance.now() - probe.answeredMs < FRESH_MS) return
@@ -93,7 +93,7 @@ export class StorageWatch {
   }
 }
 
-/** The thread may wake this one late, for the answer before. */
+/** This waits in a loop, because the notification of the previous answer may arrive late. */
 function awaitIdle (state: Int32Array, ms: number): void {
   const endMs = performance.now() + ms
   while (Atomics.wait(state, 0, BUSY, Math.max(0, endMs - performance.now())) === 'ok');

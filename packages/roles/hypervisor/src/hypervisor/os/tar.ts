@@ -1,9 +1,9 @@
 /**
- * Directories among the disks of a guest, such as the files of a container, as a tar archive: it keeps owners, extended
+ * Packs and unpacks directories, such as the files of a container, as streams of GNU tar. That keeps owners, extended
  * attributes, hard links, devices and holes.
  *
- * Anybody may have written an archive. Into an empty directory, GNU tar unpacks it safely: it strips absolute names,
- * refuses `..`, and makes links that lead outside only after all files.
+ * Archives are untrusted. GNU tar unpacks them safely into an empty directory: it strips absolute names, refuses `..`,
+ * and makes links that lead outside only after all files.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -13,10 +13,10 @@ import { run } from '@hivemind/system'
 
 /** ACLs are among these attributes, with the numbers of users. `--acls` has their names, which differ between nodes. */
 const EXACT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'] as const
-/** As earlier releases and their archives have them. */
+/** The options of exported archives and of directories among disks. Earlier releases use the same. */
 const ATTRIBUTES = [...EXACT, '--acls'] as const
 const MESSAGE_MAX = 500
-/** Names stay the bytes that they are, and messages are in English. */
+/** In this locale, tar does not convert names, and its messages are in English. */
 const env = { ...process.env, LC_ALL: 'C' }
 
 type Archive = AsyncGenerator<Buffer, void, void>
@@ -52,7 +52,7 @@ export const packFiles = (directory: string, names: readonly string[], signal: A
 const pack = (options: readonly string[], signal: AbortSignal, prefix: readonly string[] = []): Archive =>
   outputOf(['tar', '--create', ...options], signal, prefix)
 
-/** What a program writes. It ends when the program has. */
+/** Stream the stdout of a program. The stream ends only when the program has ended, and fails if the program does. */
 export async function * outputOf (
   command: readonly string[], signal: AbortSignal, prefix: readonly string[] = []
 ): Archive {
@@ -77,11 +77,11 @@ export async function unpackExactly (archive: Readable, directory: string, signa
   if (stderr !== '') throw new UnpackError(`cannot unpack all files as they were: ${stderr}`)
 }
 
-/** With --ignore-zeros it reads to the end of the stream, and does not close it while we still write. */
+/** With --ignore-zeros tar reads to the end of the stream, and does not close it while we still write. */
 const unpack = async (archive: Readable, options: readonly string[], signal: AbortSignal): Promise<string> =>
   await feed(['tar', '--extract', '--ignore-zeros', '--preserve-permissions', ...options], archive, signal)
 
-/** Give an archive to a program. It ends when the program has, which writes until then. @returns its warnings */
+/** Pipe an archive into a program, and wait for its end, because it writes files until then. @returns its warnings */
 export async function feed (
   command: readonly string[], archive: Readable, signal: AbortSignal, prefix: readonly string[] = []
 ): Promise<string> {
@@ -104,7 +104,7 @@ export async function syncTree (directory: string): Promise<void> {
 }
 
 interface End {
-  /** Why it was not started, or was killed. */
+  /** Why the program was not started, or was killed. */
   readonly error: Error | undefined
   readonly code: number | string | null
   readonly stderr: string

@@ -18,7 +18,7 @@ export class ChangedDiskError extends Error {}
 export const changedDisk = (found: string): Error =>
   new ChangedDiskError(`${found}: somebody has changed this disk, perhaps on the node that it came from`)
 
-/** @throws when something of another kind is there */
+/** Whether a plain file or a directory exists. @throws when something else is there, such as a link */
 export function exists (kind: Kind, path: string): boolean {
   const found = lstatSync(path, { throwIfNoEntry: false })
   if (found === undefined) return false

@@ -3,14 +3,14 @@ import { statSync } from 'node:fs'
 import { shutDownGuests } from './shut-down.ts'
 
 async function main (): Promise<void> {
-  // The files there name modules, so they get the rights of the role that wrote them, and no more.
+  // The saved settings name modules to load. These must run with the rights of the role that saved them, not root's.
   const { uid, gid } = statSync('.')
   if (process.getuid?.() === 0 && uid !== 0) {
     process.setgroups?.([gid])
     process.setgid?.(gid)
     process.setuid?.(uid)
   }
-  // The driver of a team may leave something open.
+  // Exit explicitly, because a team's driver may leave a handle open.
   process.stdout.write(`\n${JSON.stringify(await shutDownGuests())}`, () => process.exit())
 }
 

@@ -20,13 +20,15 @@ import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { type Config, config } from '../config.ts'
 
 const POLL_MS = 100
-/** Besides the time that a guest has to shut down. A storage that hangs must not keep the node from rebooting. */
+/**
+ * This is added to the time that a guest has to shut down. A storage that hangs must not keep the node from rebooting.
+ */
 const STOP_MS = 120_000
 
 /** `problem` is empty for a guest that has shut down. */
 export interface Outcome { readonly name: string, readonly problem: string }
 
-/** All at the same time, so that it takes no longer than the slowest one. @returns those that ran */
+/** All guests shut down at once, so this takes as long as the slowest. @returns the guests that were running */
 export async function shutDownGuests (): Promise<readonly Outcome[]> {
   const { main } = new Directories()
   const guests = join(main, 'guests')
@@ -39,7 +41,7 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
     const file = new GuestFile(join(guests, id))
     let name = id
     try {
-      // It was never started here, as a volume never is.
+      // Skip guests that were never started on this node, such as volumes.
       if (file.present === null || Object.keys(file.present.definition).length === 0) return []
       const { definition, driver, storage } = file.present
       name = file.present.name
@@ -57,11 +59,11 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
   return outcomes.flat()
 }
 
-/** @returns null if it did not run, or else why its end was not clean */
+/** @returns null if the guest did not run, or else why its end was not clean */
 async function shutDown (place: GuestPlace, driver: Driver, file: GuestFile, seconds: number): Promise<string | null> {
   const { process, run } = await driver.status(place)
   if (process === 'none') return null
-  // Or it would seem to have shut itself down, and stay off.
+  // Without this record, the guest would seem to have shut itself down, and would stay off.
   unlessFull(() => file.write(place.vm, { asked: run }))
   const problem = process !== 'running'
     ? 'it was stopped in the middle of a move'
@@ -76,7 +78,7 @@ async function askUntilEnded (place: GuestPlace, driver: Driver, limitMs: number
     try {
       if (next === 'ask') await driver.shutdown(place)
       if ((await driver.status(place)).process === 'none') return true
-    } catch {} // It may be ending just now, or be slow: that is no reason to cut its time.
+    } catch {} // The guest may be slow or just ending, which is no reason to shorten its time.
     await delay(POLL_MS)
   }
   return false

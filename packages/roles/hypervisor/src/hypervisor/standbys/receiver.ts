@@ -26,7 +26,7 @@ export interface ReceiverOptions extends Pick<NodeServices, 'self' | 'find' | 'i
 }
 
 interface Group {
-  /** Sorted by id, so that all groups take the turns of files in the same order. */
+  /** Sorted by id, so that all groups lock their files in the same order. */
   standbys: readonly Standby[]
   readonly end: AbortController
   readonly waker: Waker
@@ -34,7 +34,7 @@ interface Group {
   needsNewFiles: boolean
 }
 
-/** By the ids of their standbys. A group that lacks one, as it does from the start of a promotion, is left out. */
+/** The complete groups, by the ids of their standbys. A group lacks a member from the start of a promotion. */
 function wholeGroups (standbys: readonly Standby[]): ReadonlyMap<string, readonly Standby[]> {
   const groups = [...Map.groupBy(standbys, ({ follows }) => follows.group.join(' ')).values()]
     .filter(members => members[0]?.follows.group.every(id => members.some(({ follows }) => follows.id === id)))
@@ -51,7 +51,7 @@ export class Receiver {
   readonly #signal: AbortSignal
   readonly #groups = new Map<string, Group>()
   readonly #work = new Set<Promise<void>>()
-  /** By the id of a sender. */
+  /** The secret with which this node proves its identity to each sender, by the sender's id. */
   readonly #tickets = new Map<string, string>()
 
   constructor (node: ReceiverOptions, signal: AbortSignal) {
@@ -88,7 +88,7 @@ export class Receiver {
     return [...this.#groups.values()].find(({ standbys }) => standbys.some(one => one.id === id))?.failure ?? ''
   }
 
-  /** Make a volume of a standby that follows none any more. Its turn comes when its last transfer has ended. */
+  /** Promote a standby that no longer follows a volume. The file lock makes this wait for its last transfer. */
   async promoteIfOrdered (place: GuestPlace): Promise<void> {
     const { vm } = place
     if (vm.follows !== undefined || !this.#isHere(vm) || readStandby(place) === undefined) return
@@ -134,7 +134,7 @@ export class Receiver {
     }
   }
 
-  /** @returns null unless the workers have found that the log means the disks of this node */
+  /** @returns null unless the workers have found that the log describes the disks of this node */
   #placesOf ({ standbys }: Group): readonly GuestPlace[] | null {
     const places = standbys.flatMap(vm => {
       const worker = this.#node.guests.get(vm.id)

@@ -1,5 +1,6 @@
 /**
- * Answers the standbys of this node's volumes, as `protocol.ts` describes, and deletes parents that none of them needs.
+ * Sends this node's volumes to their standbys, as `transfer/standby-protocol.ts` describes. It also deletes the
+ * *parents*, the snapshots on which incremental transfers build, when no standby needs them any more.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -37,7 +38,9 @@ interface Source extends Asked, VolumePlace { readonly volumeName: string }
 
 export class Sender {
   readonly #node: SenderOptions
-  /** By the id of a standby. Its node may have died without closing the connection, and then asks anew. */
+  /**
+   * The running sends, by the id of the standby. A new request aborts the old one, whose node may have died silently.
+   */
   readonly #sends = new Map<string, AbortController>()
 
   constructor (node: SenderOptions) { this.#node = node }
@@ -100,7 +103,7 @@ export class Sender {
     return { ...asked, volumeName, file, directory }
   }
 
-  /** Its last snapshot must have all that a replica writes until it has shut down, which the log has ordered before. */
+  /** The last snapshot before a promotion must have all writes, so it waits until the replicas have shut down. */
   #expectHandover ({ id, handover, volumeName }: Source): void {
     if (handover === undefined) return
     if (handover !== this.#node.find(id)?.follows?.handover) throw new Error('the log has no such handover')
@@ -108,7 +111,7 @@ export class Sender {
       throw new Error(`a replica with the volume ${volumeName} still shuts down`)
   }
 
-  /** Only the mounting takes the turn of the file, so a slow standby keeps no container from starting. */
+  /** Only the mounting locks the file, so a slow standby keeps no container from starting. */
   async #mount ({ id, file }: Source, { ticket }: StandbyRequest): Promise<HeldMount> {
     return await withFileLock(file, async () => await holdMount(this.#sourceOf({ id }, ticket)))
   }
@@ -153,7 +156,7 @@ export class Sender {
     }
     this.#sends.set(id, end)
     try { await send(stream(), signal) } catch (error) {
-      // The other node only sees a broken connection.
+      // Log the reason here, because the other node sees only a broken connection.
       const { message } = (givenUp.reason ?? error) as Error
       this.#node.log('warn', `the volume ${source.volumeName} was not sent to its standby: ${message}`)
       throw error

@@ -30,7 +30,10 @@ import { MIB } from '../os/files.ts'
 
 const INCOMING = 'incoming'
 const SUBVOLUME_INODE = 256
-/** In lengths of the file. A stream repeats the path of a file in each command, so it can exceed its data. */
+/**
+ * The longest stream, as a multiple of the file's length. A stream repeats a path in each command, so it can be much
+ * longer than its data.
+ */
 const STREAM_FILES_MAX = 4
 
 const copyName = (transfer: string): string => `copy.${transfer}`
@@ -121,7 +124,7 @@ async function receiveWithinLimits (
   } finally { clearTimeout(timer) }
 }
 
-/** It follows no link, which could lead to another volume of this node. */
+/** This follows no link, which could lead to another volume of this node. */
 function isSubvolume (path: string): boolean {
   const found = lstatSync(path, { throwIfNoEntry: false })
   return found?.isDirectory() === true && found.ino === SUBVOLUME_INODE
@@ -144,9 +147,9 @@ export async function removeStaged ({ disks }: GuestPlace): Promise<void> {
 }
 
 /**
- * Make a volume of the valid copy. The record goes last, so an interrupted promotion is repeated.
+ * Make a volume of the valid copy. The record is deleted last, so an interrupted promotion is repeated.
  *
- * @param warn - gets what only costs space. A forged stream can leave subvolumes that cannot be deleted
+ * @param warn - gets failures that only waste space. A forged stream can leave subvolumes that cannot be deleted
  */
 export async function promote (place: GuestPlace, warn: (error: Error) => void): Promise<void> {
   const record = readStandby(place)

@@ -40,7 +40,7 @@ export class Transfer {
 
   constructor (order: TransferOrder) { this.#order = order }
 
-  /** Call it in the turns of all files. @returns why one of them cannot grow; empty if all can */
+  /** Call this with the locks of all files. @returns why one of them cannot grow; empty if all can */
   async run (): Promise<string> {
     const { places, journal, committed, signal } = this.#order
     await using cleanup = new AsyncDisposableStack()
@@ -82,7 +82,7 @@ export class Transfer {
     return renames
   }
 
-  /** The answer is empty. */
+  /** Request a step whose answer must be empty. */
   async #request (step: 'take' | 'confirm'): Promise<void> {
     const answer = await this.#order.ask({ step, transfer: this.#id, standbys: this.#targets.map(one => one.asked) })
     await finished(answer.once('data', () => answer.destroy(new Error(`the answer to "${step}" is not empty`))))

@@ -34,14 +34,14 @@ export async function fetchDisks (
   await removeOthers(directory, disks.flatMap(resumableNames))
   const present = new Set(await readdir(directory))
   for (const { name, isTree, fileSystemMiB, isProtected } of disks) {
-    if (present.has(name)) continue // It appeared when it was complete.
+    if (present.has(name)) continue // A disk has this name only once it is complete.
     const path = join(directory, name)
     const from = `${source}/${encodeURIComponent(name)}`
     if (name !== fileSystem?.name) {
       await (isTree ? fetchTree(client, from, path, signal) : fetchFile(client, from, { path }))
       continue
     }
-    // What the other node calls it does not count: this node will mount the file of that name.
+    // This node will mount the file of this name, so it is treated as a file system whatever the other node says.
     const target = { path, point: fileSystem.point, signal }
     if (fileSystemMiB !== undefined)
       await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, isProtected }, target)
@@ -55,7 +55,10 @@ export async function fetchDisks (
   await syncFile(directory)
 }
 
-/** The other node may have been upgraded since the last attempt, and a part of its whole file is of no use then. */
+/**
+ * The files of an interrupted copy that can be resumed. A part of a whole file system is useless if the other node has
+ * been upgraded since, and sends its files instead.
+ */
 const resumableNames = ({ name, fileSystemMiB }: DiskList[number]): readonly string[] => fileSystemMiB === undefined
   ? [name, uncheckedName(name)].flatMap(one => [one, `${one}${PARTIAL_SUFFIX}`])
   : [name]
@@ -96,7 +99,7 @@ export async function withEnoughRoom (sizeMiB: number, make: (sizeMiB: number) =
   })
 }
 
-/** No container mounts it until its files are sent. */
+/** Send the files of a volume. Its lock keeps containers from mounting it meanwhile. */
 export async function sendFileSystem (
   volume: VolumePlace, signal: AbortSignal, send: (archive: AsyncIterable<Buffer>) => Promise<void>
 ): Promise<void> {
@@ -114,7 +117,7 @@ export async function sendFileSystem (
   })
 }
 
-/** The file appears when it is complete. An interrupted copy begins again. */
+/** The file gets its name when it is complete. An interrupted copy begins again. */
 async function fetchFileSystem (
   client: FileClient, source: string, format: Format, { path, point, signal }: FileSystemTarget
 ): Promise<void> {

@@ -17,7 +17,10 @@ import type { DataRange } from '../os/data-ranges.ts'
 import { PartialFile } from '@hivemind/system/transfer'
 import { MIB } from '../os/files.ts'
 
-/** As many for each file, so that files which are fetched at the same time share the network evenly. */
+/**
+ * Each file gets the same number of connections, so that files which are fetched at the same time share the network
+ * evenly.
+ */
 export const CONNECTIONS = 2
 
 const ATTEMPTS = 4
@@ -25,7 +28,7 @@ const RETRY_MS = { first: 100, most: 1_000 } as const
 const ANSWER_MAX = 64 * 1_048_576
 const BROKEN = 'the connection was aborted before all had arrived; the log of the other node may say why'
 
-/** What the other node answers, as opposed to a broken connection. Trying again does not help. */
+/** The other node has refused a request. Unlike with a broken connection, a retry does not help. */
 class RefusedError extends Error {}
 
 export class FileClient {
@@ -99,7 +102,8 @@ export class FileClient {
     sent.end()
     const [response] = await once(sent, 'response') as [IncomingMessage]
     if (response.statusCode === 200) return response
-    const [text = ''] = await response.setEncoding('utf8').take(1).toArray() as string[] // The rest may have no end.
+    // Only the first chunk is read, because the rest may be endless.
+    const [text = ''] = await response.setEncoding('utf8').take(1).toArray() as string[]
     throw new RefusedError(`${this.#host}: ${text.slice(0, 500)}`)
   }
 }
@@ -121,8 +125,8 @@ async function * hashed (response: IncomingMessage): AsyncGenerator<Buffer, void
 
 const PART = 4 * MIB
 /**
- * Nothing behind a multiple of it is written before everything in front is on the disk, so the size of the partial file
- * tells what is safe.
+ * The file is synced at each multiple of this size, before anything behind it is written. So after a power cut, the
+ * length of the partial file tells up to where its content can be trusted.
  */
 const SYNC = 64 * MIB
 /** Smallest piece of zeros that is not written. */
@@ -132,7 +136,7 @@ const ZEROS = Buffer.alloc(HOLE)
 export interface FileTarget {
   /** Where the file appears when it is complete. */
   readonly path: string
-  /** What it must be, if that is known. */
+  /** The hash that the file must have, if that is known. */
   readonly sha256?: string
   readonly progress?: ((doneBytes: number, bytes: number) => void) | undefined
 }
@@ -168,7 +172,7 @@ export async function fetchFile (
   progress?.(size, size)
 }
 
-/** Cut at multiples of their length, so that none crosses a multiple of `SYNC`. */
+/** Cut ranges at multiples of `PART`, so that no part crosses a multiple of `SYNC`. */
 export function * partsOf (ranges: readonly DataRange[], from: number): Generator<DataRange, void, void> {
   for (const [first, end] of ranges) {
     for (let start = Math.max(first, from); start < end;) {
@@ -181,7 +185,7 @@ export function * partsOf (ranges: readonly DataRange[], from: number): Generato
 
 interface Part { readonly start: number, readonly bytes: Buffer }
 
-/** Parts in their order, while the next ones are on their way. */
+/** Yield the parts in their order, with the next ones requested ahead. */
 async function * readAhead (
   client: FileClient, source: string, parts: Iterator<DataRange, void, void>
 ): AsyncGenerator<Part, void, void> {
@@ -192,7 +196,7 @@ async function * readAhead (
       if (next.done === true) break
       const [start, end] = next.value
       const part = client.part(source, start, end).then(bytes => ({ start, bytes }))
-      part.catch(() => {}) // Thrown when it is its turn.
+      part.catch(() => {}) // The error is thrown when this part is awaited.
       coming.push(part)
     }
     const part = coming.shift()

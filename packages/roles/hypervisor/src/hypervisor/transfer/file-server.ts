@@ -19,11 +19,11 @@ import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 export interface OfferedDisks {
   readonly directory: string
-  /** Of the guest on this node, for mount points. */
+  /** The guest's directory on this node, in which mount points are made. */
   readonly guestDirectory: string
-  /** Then the disks change, and only the directories beside them can be read. */
+  /** The disks of a running guest change, so only the directories beside them can be read. */
   readonly isRunning: boolean
-  /** Name of the file that is also offered as the files in it. */
+  /** The name of the disk with a file system, whose files can be fetched as a tree. */
   readonly fileSystem?: string | undefined
 }
 
@@ -96,7 +96,10 @@ async function answerStandby (
   if (!response.headersSent) await sendHashed(response, Readable.from([]))
 }
 
-/** Its container cannot start meanwhile. So this ends with the move, however slowly the other node reads. */
+/**
+ * Send the files of a file system. Its container cannot start meanwhile, so this is aborted when the move is called
+ * off, however slowly the other node reads.
+ */
 async function sendFilesIn (
   file: string, pathname: string, response: ServerResponse, signal: AbortSignal, files: ServedFiles
 ): Promise<void> {
@@ -111,7 +114,7 @@ async function sendFilesIn (
     await sendFileSystem({ file, directory }, signal, async archive =>
       await sendHashed(response, Readable.from(archive)))
   } catch (error) {
-    // The other node only sees a broken connection.
+    // Log the reason here, because the other node sees only a broken connection.
     files.log('warn', `the files of ${file} were not sent: ${(error as Error).message}`)
     throw error
   } finally { clearInterval(watch) }

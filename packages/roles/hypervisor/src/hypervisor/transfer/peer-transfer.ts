@@ -19,26 +19,26 @@ export interface ImageRequest {
   readonly sha256: string
   /** For a layer: SHA-256 of images that have it. Nodes only say which images they have. */
   readonly partOf?: readonly string[]
-  /** Where it is written. What an interrupted fetch has left in `PATH.part` is used. */
+  /** Where the image is written. An interrupted fetch is resumed from `PATH.part`. */
   readonly path: string
   readonly signal: AbortSignal
   /** Called with the number of bytes that have arrived, and the size. */
   readonly progress?: (doneBytes: number, bytes: number) => void
 }
 
-/** What it needs of the node. */
+/** What `PeerTransfer` needs of the node. */
 export interface PeerTransferOptions extends ServedFiles {
   readonly self: () => string
   /** The secret that all hypervisors have. */
   readonly secret: () => Promise<Buffer>
   /** Other nodes that have the image. */
   readonly imageSources: (sha256: string) => readonly Source[]
-  /** The port has changed. */
+  /** Is called when the server's port has changed. */
   readonly changed: () => void
 }
 
 const SERVER_PURPOSE = 'files'
-/** Others wait, so that those which were begun end sooner. */
+/** Further fetches wait, so that the running ones end sooner. */
 const FETCHES_MAX = 4
 
 export class PeerTransfer {
@@ -75,7 +75,7 @@ export class PeerTransfer {
     }
   }
 
-  /** Somebody may have changed the secret. */
+  /** Derive the key again, because an admin may have changed the secret. */
   async refreshKey (): Promise<void> { this.#key = await this.keyFor(SERVER_PURPOSE).catch(() => this.#key) }
 
   close (): void {
@@ -92,7 +92,7 @@ export class PeerTransfer {
    */
   async fetchImage ({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
     const sources = new Map(partOf.flatMap(image => this.#node.imageSources(image)).map(one => [one.name, one]))
-    // In any order, so that not all nodes ask the same one.
+    // The order is random, so that not all nodes ask the same one.
     await fetchFromAny([...sources.values()].sort(() => Math.random() - 0.5), {
       fetchFrom: async source => await this.#fetch(source, signal, async client =>
         await fetchFile(client, imagePath(sha256), { path, sha256, progress })),
@@ -127,7 +127,7 @@ export class PeerTransfer {
   }
 
   #warnOnce ({ code, message }: NodeJS.ErrnoException): void {
-    if (code === 'HIVE_SECRET_UNKNOWN') return // `placement` writes it in a moment.
+    if (code === 'HIVE_SECRET_UNKNOWN') return // `placement` writes the secret in a moment.
     const problem = `cannot serve images and disks to other nodes: ${message}`
     if (problem !== this.#problem) this.#node.log('warn', problem)
     this.#problem = problem

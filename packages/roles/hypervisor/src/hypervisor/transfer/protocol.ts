@@ -9,7 +9,7 @@ import * as z from 'zod'
 import { hkdfSync } from 'node:crypto'
 import type { TlsOptions } from 'node:tls'
 
-/** What another node asks for. */
+/** Identifies the disks that the target of a move asks for. */
 export interface DiskCopy {
   /** Id of the guest. */
   readonly vm: string
@@ -21,14 +21,14 @@ export interface DiskCopy {
 
 export const imagePath = (sha256: string): string => `/images/${sha256}`
 
-/** The list of disks. Each one is below it. */
+/** The path of the list of a guest's disks. Each disk has a path below it. */
 export const diskPath = ({ vm, install, move, node }: DiskCopy): string =>
   `/disks/${encodeURIComponent(vm)}/${install}/${move}/${encodeURIComponent(node)}`
 
 export interface FilePath {
   readonly image: string | null
   readonly copy: DiskCopy | null
-  /** Empty for the list. */
+  /** The name of a disk; empty for the list of disks. */
   readonly name: string
 }
 
@@ -43,14 +43,14 @@ export function readPath (path: string): FilePath | null {
 
 const isEntry = (name: string): boolean => !/^\.{1,2}$|\/|\0/.test(name)
 
-/** SHA-256 of what was sent. */
+/** The HTTP trailer with the SHA-256 of the body. */
 export const HASH_TRAILER = 'x-content-sha256'
 /** A connection on which nothing moves for so long is closed. */
 export const IDLE_MS = 15_000
 
 export const fileMap = z.object({
   size: z.int().min(0),
-  /** Where it has data. All else is zero. */
+  /** Where the file has data. All else is zero. */
   ranges: z.array(z.tuple([z.int().min(0), z.int().min(1)]))
 })
 
@@ -59,7 +59,7 @@ export const diskList = z.array(z.object({
   isTree: z.boolean(),
   /** Size of a file system whose files can be fetched as a tree. Release 0.1.2 neither says nor reads it. */
   fileSystemMiB: z.int().min(0).optional(),
-  /** Then that tree is a stream of `btrfs send`. */
+  /** If this is set, the tree is a stream of `btrfs send`. */
   isProtected: z.boolean().optional()
 })).max(10_000)
 export type DiskList = z.output<typeof diskList>
@@ -79,11 +79,11 @@ const SUITES = {
   minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256'
 } as const satisfies TlsOptions
 
-/** A key for one purpose: who learns it learns neither the secret nor other keys. */
+/** Derive a key for one purpose. If it leaks, it reveals neither the secret nor the other keys. */
 export const deriveKey = (secret: Uint8Array, purpose: string): Buffer =>
   Buffer.from(hkdfSync('sha256', secret, '', `hivemind hypervisor: ${purpose}`, KEY_BYTES))
 
-/** @param key - the present one; null while there is none, and then nobody is let in */
+/** @param key - returns the current key; while it returns null, every connection is refused */
 export const serverOptions = (key: () => Buffer | null): TlsOptions => ({
   ...SUITES, pskCallback: (_socket, identity) => identity === IDENTITY ? key() : null
 })

@@ -22,7 +22,7 @@ const standbyRequest = z.object({
   transfer: z.uuid(),
   standbys: z.array(z.object({
     id: z.string(),
-    /** The transfer that it has. */
+    /** The last transfer that the standby has received. */
     parent: z.uuid().optional(),
     /** The value of `follows.handover`, if this is the first transfer for it. */
     handover: z.string().optional()
@@ -33,10 +33,13 @@ export type StandbyRequest = z.output<typeof standbyRequest>
 export const requestPath = (request: StandbyRequest): string =>
   `${STANDBY_PATH}?${Buffer.from(JSON.stringify(request)).toString('base64url')}`
 
-/** @param search - of the URL. @throws when it is no request */
+/**
+ * @param search - the query of the URL
+ * @throws when it is no valid request
+ */
 export const readRequest = (search: string): StandbyRequest =>
   standbyRequest.parse(JSON.parse(Buffer.from(search.slice(1), 'base64url').toString()))
 
-/** It includes the id of the sender, which therefore cannot show the ticket to another node. */
+/** The hash includes the sender's id, so the sender cannot use the ticket with another node. */
 export const ticketHash = (ticket: string, sender: string): string =>
   createHash('sha256').update(`${sender} ${ticket}`).digest('hex')

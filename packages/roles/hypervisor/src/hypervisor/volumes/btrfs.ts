@@ -1,5 +1,6 @@
 /**
- * The file system of a protected volume: btrfs, in the same file in which other volumes have ext4.
+ * The file system of a *protected* volume, which is one with backups or a standby. These need snapshots, so it has
+ * btrfs, in the same file in which other volumes have ext4.
  *
  * Containers mount the subvolume `volume`, which has the same directories as the root of an ext4 volume. Snapshots are
  * beside it at the top level, where no container sees them.
@@ -54,7 +55,7 @@ export async function expectProtection (): Promise<void> {
 
 export async function btrfs (...words: readonly string[]): Promise<string> { return (await run('btrfs', words)).stdout }
 
-/** Run a script that has the top level at `$1`. Nobody else sees that mount, and it ends with the script. */
+/** Run a script that has the top level at `$1`. The mount is in a private namespace, and ends with the script. */
 export async function runMounted (file: string, script: string): Promise<void> {
   const mount = `mount -t btrfs -o ${BTRFS_MOUNT} "$0" "$1"`
   await run('unshare', ['--mount', 'sh', '-c', `${mount} && ${script}`, file, dirname(file)])
@@ -83,12 +84,12 @@ export async function expectNoNested (top: string): Promise<void> {
 export interface BtrfsUsage { readonly totalBytes: number, readonly usedBytes: number }
 interface Superblock extends BtrfsUsage { readonly uuid: string }
 
-/** `usedBytes` lags behind while the file is mounted. @returns null if it has another file system */
+/** `usedBytes` lags behind while the file is mounted. @returns null if the file has another file system */
 export function readBtrfs (file: string): Superblock | null {
   const [magic, block] = [Buffer.alloc(2), Buffer.alloc(SUPERBLOCK.end)]
   const opened = openSync(file, 'r')
   try {
-    // A small ext4 may have a file of its container where btrfs has its superblock.
+    // Check for ext4 first: a container could put a file where btrfs has its superblock.
     readSync(opened, magic, { position: EXT4_MAGIC.at })
     if (magic.readUInt16LE() === EXT4_MAGIC.value) return null
     readSync(opened, block, { position: SUPERBLOCK.at })
@@ -106,7 +107,7 @@ export function readBtrfs (file: string): Superblock | null {
 /** The file decides, and not the definition: a volume may wait for its conversion, and is never converted back. */
 export const isProtected = (file: string): boolean => readBtrfs(file) !== null
 
-/** As its user sees it, without the headroom for snapshots. */
+/** The size and usage of a volume as its user sees them, without the headroom for snapshots. */
 export function btrfsFill ({ totalBytes, usedBytes }: BtrfsUsage): { sizeMiB: number, usedPercent: number } {
   const sizeMiB = protectedSizeMiB(totalBytes / MIB)
   return { sizeMiB, usedPercent: Math.min(100, Math.round(100 * Math.max(0, usedBytes - EMPTY_BYTES) / MIB / sizeMiB)) }

@@ -37,16 +37,16 @@ export class FileCopy {
     this.#partial = `${target}${PARTIAL_SUFFIX}`
   }
 
-  /** @throws when it does not fit the disk */
+  /** @throws when the copy does not fit the disk */
   async reserve (): Promise<void> {
     await reserveFor(this.#target, (await stat(this.original)).size)
   }
 
-  /** @param expectWanted - is called again and again, and throws to end it */
+  /** @param expectWanted - is called for each chunk, and throws to cancel the copy */
   async fill (expectWanted: () => void): Promise<void> {
     expectWanted()
     if (isProtected(this.original)) throw new Error('its original has just been converted; try again')
-    // XFS and Btrfs share the blocks, in no time. A failure removes the file, so it is another one.
+    // XFS and btrfs can clone the file instantly. A failed clone removes its target, so that is not the reserved file.
     const shared = `${this.#partial}.shared`
     const isShared = await copyFile(this.original, shared, constants.COPYFILE_FICLONE_FORCE).then(
       () => true,
@@ -92,13 +92,13 @@ export class SnapshotCopy {
     this.place = place
   }
 
-  /** @throws when it does not fit the disk */
+  /** @throws when the copy does not fit the disk */
   async reserve (): Promise<void> {
     await reserveFor(volumeFile(this.place), statSync(this.snapshot.file).size)
     await this.snapshot.flush()
   }
 
-  /** After the snapshot was taken. */
+  /** Call this after the snapshot was taken. */
   async complete (signal: AbortSignal): Promise<void> {
     const { snapshot, place } = this
     const format = { sizeMiB: sizeMiBOf(snapshot.file), isProtected: true }

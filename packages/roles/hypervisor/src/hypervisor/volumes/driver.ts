@@ -25,7 +25,7 @@ const MEASURE_MS = 15_000
 const FILE = 'volume.ext4'
 
 export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, FILE)
-/** What containers see. It is below the root, which has `lost+found`. */
+/** The directory that containers see. It is not the root of the file system, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
 export const volumePlaceOf = (place: GuestPlace): VolumePlace =>
   ({ file: volumeFile(place), directory: place.directory })
@@ -38,7 +38,7 @@ export async function makeVolume (
   const format = { sizeMiB, isProtected: needsProtection(place.vm) }
   await makeFileSystem(volumeFile(place), format, pointOf(place), async root => {
     mkdirSync(contentOf(root))
-    chmodSync(contentOf(root), 0o755) // Whatever the umask of the agent is.
+    chmodSync(contentOf(root), 0o755) // The mode must not depend on the agent's umask.
     await fill(contentOf(root))
   })
 }
@@ -57,7 +57,7 @@ async function releaseOwnMounts (place: GuestPlace): Promise<void> {
   if (existsSync(file) && isProtected(file)) await sweepSnapshots(volumePlaceOf(place))
 }
 
-/** Empty if it has enough space, or will get more. */
+/** Empty if the volume has enough space, or will get more. */
 function spaceProblem (vm: Vm, file: string, fill: Fill): string {
   if (vm.grows === true) return floorProblem('it', file, fill)
   if (fill.usedPercent < FULL_PERCENT) return ''
@@ -74,7 +74,7 @@ interface Measured {
 class VolumeDriver implements Driver {
   readonly device = 'veth'
   readonly fileSystem = { name: FILE, pointOf }
-  /** By file. */
+  /** The last measurement of each file. */
   readonly #measured = new Map<string, Measured>()
 
   async problem (): Promise<string | null> { return fileSystemProblem() }
@@ -93,7 +93,10 @@ class VolumeDriver implements Driver {
     this.#measured.delete(file)
   }
 
-  /** It comes before a deletion. One that is refused only later would be finished when the container stops. */
+  /**
+   * Every deletion begins with this, so a volume in use is refused here. Later, it would already be marked as
+   * incomplete, and would be deleted as soon as its container stops.
+   */
   async stop (place: GuestPlace): Promise<void> {
     await thawLeftOver(volumeFile(place), pointOf(place))
     await releaseOwnMounts(place)
@@ -105,9 +108,9 @@ class VolumeDriver implements Driver {
   async status (place: GuestPlace): Promise<Process> {
     const { moveTo, move } = place.vm
     const file = volumeFile(place)
-    await unmountAbandoned(volumePlaceOf(place)).catch(() => {}) // The next look tries again.
+    await unmountAbandoned(volumePlaceOf(place)).catch(() => {}) // The next status check tries again.
     if (!existsSync(file)) return NONE
-    // All else would wait for the turn of its file, which a transfer can have for hours.
+    // A standby returns early: the rest needs the file's lock, which a transfer can hold for hours.
     const { received } = readStandby(place) ?? {}
     if (received !== undefined) return { ...NONE, isProtected: true, sizeMiB: sizeMiBOf(file), received }
     await thawLeftOver(file, pointOf(place))
@@ -118,19 +121,19 @@ class VolumeDriver implements Driver {
     }
     if (moveTo === '') return { ...idle, ...(await this.#measure(place)).found }
     giveUpSnapshots(file, 'the volume moves')
-    // Its file must not be copied before its containers have stopped. No other one mounts it from now on.
+    // `sending` holds the move up until all containers have unmounted the volume. No other one mounts it from now on.
     return await withFileLock(file, async () => deviceOf(file) === null ? idle : { ...idle, process: 'sending', move })
   }
 
-  /** A volume is never started, so this is also where one grows that is in use. */
+  /** Measure how full the volume is. A volume is never started, so this is also where a mounted one is enlarged. */
   async #measure ({ vm, disks }: GuestPlace): Promise<Measured> {
     const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
     const last = this.#measured.get(file)
     const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)
-    // What a snapshot keeps would count as used.
+    // Do not measure while there is a snapshot, whose blocks would count as used.
     if (isSameSize && (performance.now() - last.atMs < MEASURE_MS || hasSnapshots(file))) return last
     const next = await withFileLock(file, async () => {
-      // On a shared storage, another node may have it mounted unless this one has.
+      // Grow it only if it is mounted here. Otherwise another node may have mounted it, on a shared storage.
       const failure = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)
       const fill = { sizeMiB: sizeMiBOf(file), usedPercent: await percentUsed(file) }
       const problem = failure || spaceProblem(vm, file, fill)

@@ -29,7 +29,9 @@ import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { MIB } from '../os/files.ts'
 
 const BLOCK_BYTES = 4_096
-/** ext4 leaves out a last group of blocks that is too small. */
+/**
+ * A file system may be this much smaller than its file, because ext4 leaves out a last block group that is too small.
+ */
 const UNUSED_MIB_MAX = 8
 /** As statfs(2) names the type. */
 const BTRFS_SUPER_MAGIC = 0x9123_683E
@@ -55,7 +57,7 @@ export function fileSystemProblem (): string | null {
 export interface Format { readonly sizeMiB: number, readonly isProtected?: boolean | undefined }
 
 /**
- * The file appears, or is replaced, when it is complete.
+ * Make and fill a file system. It gets the name `file`, and replaces an older one, only when it is complete.
  *
  * @param point - where it is mounted meanwhile
  * @param fill - writes its first content into what will be its root; or a directory that `mkfs.ext4` copies
@@ -67,7 +69,7 @@ export async function makeFileSystem (
   await unmountAt(point)
   try {
     await reserveFor(file, (format.isProtected === true ? protectedFileMiB(sizeMiB) : sizeMiB) * MIB)
-    if (typeof fill === 'string') await run('mkfs.ext4', [...MKFS, '-d', fill, partial]) // It syncs the file.
+    if (typeof fill === 'string') await run('mkfs.ext4', [...MKFS, '-d', fill, partial]) // mkfs syncs the file.
     else {
       try {
         await fill(await (format.isProtected === true ? makeBtrfs(partial, point) : makeExt4(partial, point)))
@@ -118,9 +120,9 @@ export async function reserve (file: string, bytes: number): Promise<void> {
 }
 
 /**
- * Call it inside `withFileLock`. It may be mounted there already.
+ * Mount a file system, unless it is mounted there, and grow it to a size. Call this inside `withFileLock`.
  *
- * @returns why it does not have that size; empty if it has. Its data must be reachable anyway
+ * @returns why it cannot grow; empty if it can. That is no error, because its data must stay reachable
  */
 export async function mountFileSystem (file: string, point: string, sizeMiB: number): Promise<string> {
   if (!exists('file', file)) throw new Error(`${file} is missing`)
@@ -140,29 +142,32 @@ export async function mountAt (file: string, point: string): Promise<void> {
   else await mount('ext4', MOUNT, file, point)
 }
 
-/** All subvolumes of a protected volume. Times of access would make a snapshot copy its metadata. */
+/** Mount all subvolumes of a protected volume. Without `noatime`, reading a snapshot would copy its metadata. */
 export async function mountTopLevel (file: string, point: string): Promise<void> {
   await mount('btrfs', `${BTRFS_MOUNT},subvol=/,noatime`, file, point)
 }
 
 /**
- * The beginning of a command line whose program has an ext4 mounted at `point`. Nobody else sees that mount, and it
- * ends with the program, also if this process has crashed. Use it inside `withFileLock`.
+ * The beginning of a command line whose program has an ext4 mounted at `point`. The mount is in a private namespace,
+ * and ends with the program, also if this process has crashed. Use it inside `withFileLock`.
  */
 export const withOwnMount = (file: string, point: string): readonly string[] => [
   'unshare', '--mount', 'sh', '-c', `mount -t ext4 -o ${MOUNT},noatime "$1" "$2" && shift 2 && exec "$@"`,
   'sh', file, point
 ]
 
-/** Nobody may have mounted it. @throws when it is damaged so that a person must decide */
+/** Check an ext4, which must not be mounted. @throws when its damage needs the decision of a person */
 export async function repairFileSystem (file: string, signal?: AbortSignal): Promise<void> {
-  // 1: it has corrected something, such as replaying the journal.
+  // Exit code 1 means that e2fsck has corrected something, such as replaying the journal.
   await run('e2fsck', ['-f', '-p', file], { signal }).catch((error: ProgramError) => {
     if (error.exitCode !== 1) throw error
   })
 }
 
-/** That is safer, because of the journal. It needs CAP_SYS_RESOURCE, which root lacks in some sandboxes. */
+/**
+ * Whether ext4 can grow while it is mounted, which its journal makes the safer way. That needs CAP_SYS_RESOURCE, which
+ * root lacks in some sandboxes.
+ */
 export function canGrowMounted (): boolean {
   const [, effective = '0'] = /^CapEff:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? []
   return (BigInt(`0x${effective}`) & CAP_SYS_RESOURCE) !== 0n
@@ -195,7 +200,7 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
   } finally { if (held !== undefined) closeSync(held) }
 }
 
-/** With a mount of its own: if a container stopped meanwhile, its path would lead to the disk of the node. */
+/** This uses a private mount. A container's mount point would lead to the node's disk if the container stopped. */
 async function growBtrfs (file: string): Promise<void> {
   await runMounted(file, 'btrfs filesystem resize max "$1"')
 }
@@ -246,7 +251,7 @@ export function freeBytesAt (point: string): number {
   return bfree * bsize
 }
 
-/** A counter of the device that is mounted there, which its earlier users have advanced too; 0 without a device. */
+/** The bytes written to the device that is mounted there, including those of its earlier users; 0 without a device. */
 export function writtenBytesAt (point: string): number {
   const device = deviceAt(point)
   if (device === undefined) return 0
@@ -269,7 +274,7 @@ export function fillAt (point: string): Fill {
   return { sizeMiB: blocks * bsize / MIB, usedPercent }
 }
 
-/** The same for a file, which need not be mounted. */
+/** How full the file system in a file is. It need not be mounted. */
 export async function percentUsed (file: string): Promise<number> {
   const point = mountPointOf(file)
   if (point !== undefined) return fillAt(point).usedPercent
@@ -288,7 +293,7 @@ export const sizeMiBFor = (file: string, fileMiB: number): number =>
 /** The real size, which exceeds that of the definition once it has grown. */
 export const sizeMiBOf = (file: string): number => sizeMiBFor(file, Math.ceil(statSync(file).size / MIB))
 
-/** The part of that which the file system uses. It is smaller while it waits to grow. */
+/** The size of the file system itself, which is less than `sizeMiBOf` while it waits to grow. */
 export async function fileSystemMiB (file: string): Promise<number> {
   const usage = readBtrfs(file)
   return usage === null ? Math.ceil((await readSuperblock(file)).blocks * BLOCK_BYTES / MIB) : btrfsFill(usage).sizeMiB

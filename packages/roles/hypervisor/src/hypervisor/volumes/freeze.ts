@@ -1,8 +1,8 @@
 /**
- * Freezes the file systems of volumes, so that their files can be copied: writes wait, and reads go on.
+ * Freezes the file systems of volumes, so that their files can be copied: writes wait, and reads continue.
  *
- * Nothing may stay frozen. A process of its own freezes each, and thaws it when this one ends or the time is over. If
- * that is killed too, a mark beside the file lets the next look at the volume thaw it.
+ * No file system may stay frozen. So a separate shell freezes each one, and thaws it when this process ends or the time
+ * is over. If the shell is killed too, a mark beside the file makes the next status check thaw it.
  */
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { type ProgramError, run } from '@hivemind/system'
@@ -11,9 +11,11 @@ import { deviceOf, mountAt, mountPointOf, unmountAt } from './file-system.ts'
 import { withFileLock, withFileLocks } from '../os/file-lock.ts'
 
 /**
- * Its directory keeps the file system mounted. It exits with 0 only if that was frozen until its input has ended.
+ * The script's working directory keeps the file system mounted. It exits with 0 only if the file system stayed frozen
+ * until its input ended.
  *
- * A container that stops may have unmounted it a moment before, and fsfreeze would then take the disk of the node.
+ * It checks the device first. A stopping container may just have unmounted the volume, and fsfreeze would then freeze
+ * the disk of the node.
  */
 const FREEZER = `cd "$1" || exit
 [ "$(stat -c %d .)" = "$3" ] || { echo "it is no longer mounted at $1" >&2; exit 1; }
@@ -36,19 +38,19 @@ function freeze ({ point, device }: Mount, seconds: number, thawed: AbortControl
 
 /**
  * @param work - its signal says that the time is over
- * @throws when they did not stay frozen until it was done
+ * @throws when the file systems did not stay frozen until the work was done
  */
 export async function whileFrozen (
   files: readonly string[], seconds: number, work: (signal: AbortSignal) => Promise<void>
 ): Promise<void> {
   await withFileLocks([...new Set(files)].sort(), async () => {
     const mounts = mountsInUse(files)
-    // Writes would wait for that too.
+    // Sync first, because writes would otherwise wait while the freeze does it.
     for (const { point } of mounts.values()) await run('sync', ['--file-system', point])
     for (const file of mounts.keys()) writeFileSync(markOf(file), '')
     const thawed = new AbortController()
     const freezers = [...mounts.values()].map(mount => freeze(mount, seconds, thawed))
-    // No container can mount the others, which must not last longer.
+    // The time limit also holds for unmounted files, whose locks keep containers from starting.
     const timer = setTimeout(() => thawed.abort(), seconds * 1_000)
     let [held, isDone]: [readonly boolean[], boolean] = [[], false]
     try {
@@ -67,7 +69,7 @@ export async function whileFrozen (
   })
 }
 
-/** By file. */
+/** The mount of each file that is in use. */
 function mountsInUse (files: readonly string[]): ReadonlyMap<string, Mount> {
   return new Map(files.flatMap(file => {
     const [device, point] = [deviceOf(file), mountPointOf(file)]
@@ -77,7 +79,11 @@ function mountsInUse (files: readonly string[]): ReadonlyMap<string, Mount> {
   }))
 }
 
-/** @param spare - where it can be mounted: a frozen file system outlives its last mount */
+/**
+ * Thaw a file system that a crash has left frozen.
+ *
+ * @param spare - a mount point for it, because a frozen file system outlives its last mount
+ */
 export async function thawLeftOver (file: string, spare: string): Promise<void> {
   if (!existsSync(markOf(file))) return
   await withFileLock(file, async () => {

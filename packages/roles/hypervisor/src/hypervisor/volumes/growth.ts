@@ -13,27 +13,32 @@ import {
 import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
 
-/** From here on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart. */
+/**
+ * From this usage on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart.
+ */
 export const URGENT_PERCENT = 80
 
-/** A group of blocks, with which ext4 also gets more inodes. */
+/** The smallest step is one block group, with which ext4 also gets more inodes. */
 const STEP_MIN_MIB = 128
-/** Less room than this is not shared with others. */
+/** A step may take all remaining room up to this size, instead of half of it. */
 const LAST_STEP_MIB = 1_024
 const HEADROOM_MIB = 8_192
-/** The least still lets a new replica get its disk, so that the application can be corrected. */
+/** The bounds of `floorMiB`. The lower one still lets a new replica get its disk, so that a fix can be deployed. */
 const FLOOR_MIB = { least: 2_048, most: 10_240 } as const
 
 /** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
 const headroomMiB = (sizeMiB: number): number => Math.min(sizeMiB / 2, Math.max(HEADROOM_MIB, sizeMiB / 10))
 
-/** What can be written before it is due. */
+/** How much can be written before the file system needs to grow. */
 export const marginMiB = ({ sizeMiB, usedPercent }: Fill): number =>
   sizeMiB * (1 - usedPercent / 100) - headroomMiB(sizeMiB)
 
 export const isDue = (fill: Fill): boolean => marginMiB(fill) < 0
 
-/** What growth leaves free of a disk, for the log, for images, and for guests whose space is not reserved. */
+/**
+ * The *floor*: the space that growth leaves free on the node's disk, for the log, for images, and for guests whose
+ * space is not reserved.
+ */
 export const floorMiB = (diskMiB: number): number =>
   Math.min(FLOOR_MIB.most, Math.max(FLOOR_MIB.least, Math.floor(diskMiB / 10)))
 
@@ -53,7 +58,7 @@ function measureRoom (file: string, sizeMiB: number): { readonly roomMiB: number
   return { keptMiB, roomMiB: sizeMiBFor(file, fileMiBMax) - sizeMiB }
 }
 
-/** @returns the size to which it should grow now; 0 if it need not, or cannot */
+/** @returns the size to which the file system should grow now; 0 if it need not, or cannot */
 export async function planGrowth (file: string): Promise<number> {
   const fill = { sizeMiB: await fileSystemMiB(file), usedPercent: await percentUsed(file) }
   const nextMiB = nextSizeMiB(fill, measureRoom(file, fill.sizeMiB).roomMiB)
@@ -61,8 +66,8 @@ export async function planGrowth (file: string): Promise<number> {
 }
 
 /**
- * The same, and take that space. Call it inside `withFileLock`. The files of a storage also take turns, or several would count on
- * the same room.
+ * Plan the growth, and reserve its space. Call this inside `withFileLock`. It also locks the storage, so that several
+ * files do not count on the same free space.
  */
 export async function reserveGrowth (file: string): Promise<number> {
   return await withFileLock(dirname(dirname(file)), async () => {
@@ -72,7 +77,10 @@ export async function reserveGrowth (file: string): Promise<number> {
   })
 }
 
-/** The size with which to mount it, so that a program that has died of a full disk finds space. Call it inside `withFileLock`. */
+/**
+ * The size with which to mount a file system. It grows first, so that a program that has died of a full disk finds
+ * space when it restarts. Call this inside `withFileLock`.
+ */
 export async function sizeToMount ({ file, sizeMiB, grows }: Omit<VolumeFile, 'directory'>): Promise<number> {
   const canGrow = grows === true && exists('file', file) && (growsInUse(file) || deviceOf(file) === null)
   // Its data must be reachable also if it cannot grow.

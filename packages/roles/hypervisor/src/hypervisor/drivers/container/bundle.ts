@@ -85,19 +85,23 @@ export const readSupervision = (place: Pick<GuestPlace, 'directory'>): Supervisi
 
 const written = z.object({ root: z.object({ path: z.string() }) })
 
-/** Where the files of a container that runs are. */
+/** The root directory of a running container. */
 export const filesOf = (place: Pick<GuestPlace, 'directory'>): string =>
   written.parse(JSON.parse(readFileSync(join(bundleOf(place), CONFIG), 'utf8'))).root.path
 
 const MOUNT_POINTS = ['dev', 'proc', 'sys']
 
-/** @param files - of a container that does not run, and so cannot change them again */
+/**
+ * Replace links and files at the mount points.
+ *
+ * @param files - the root of a stopped container, which cannot undo that
+ */
 function ensureMountPoints (files: string): void {
   for (const path of MOUNT_POINTS.map(name => join(files, name))) {
     if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== false) continue // runc makes a missing one.
     unlinkSync(path)
     mkdirSync(path)
-    chmodSync(path, 0o755) // Whatever the umask of the agent is.
+    chmodSync(path, 0o755) // The mode must not depend on the agent's umask.
   }
 }
 

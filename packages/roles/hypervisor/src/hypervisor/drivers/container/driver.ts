@@ -33,7 +33,7 @@ import { limitGroups } from './spec/systemd.ts'
 import { isJob, isReplica } from '../../../shared/vm.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
-/** A program that ends sooner has not started. */
+/** A program that ends within this time counts as one that failed to start. */
 const YOUNG_MS = 1_000
 
 const healthChecks = new HealthChecks()
@@ -77,7 +77,7 @@ async function start (guest: Guest): Promise<void> {
   const { failures, atMs, problem } = planRestart(run, last, exit)
   if (Date.now() < atMs) throw new Error(problem)
   if (problem !== '') guest.log('warn', `${name}: ${problem}`)
-  forgetExit(guest) // First: it must not count for the new start.
+  forgetExit(guest) // This comes first, so that the old exit code cannot count for the new start.
   const record = {
     run, failures, startedAt: Date.now(), pid: 0, ticks: '', isAsked: false, ...readSupervision(guest),
     exit: last === null || exit === null ? last?.exit : exitFactOf(last, exit)
@@ -94,7 +94,7 @@ async function start (guest: Guest): Promise<void> {
 }
 
 async function connect (guest: Guest, pid: number, record: RunRecord): Promise<void> {
-  // runc has found the namespace by the number of a process, which another process may have got meanwhile.
+  // runc has found the namespace by its owner's pid, which another process may have got meanwhile.
   if (hasLostOwner(record)) {
     await stop(guest)
     throw new Error('the service whose network it uses has just ended')
@@ -123,13 +123,14 @@ async function shutdown (place: GuestPlace): Promise<void> {
   // Many programs take a second signal as the order to end at once, or no longer handle it.
   if (last.isSignalled === true) return
   const signal = signalNumber(last.stopSignal) ?? constants.signals.SIGTERM
-  // The kernel drops signals that the first process of a container does not handle. It may still be about to do that.
+  // The kernel drops signals that the first process of a container does not handle. The process may be about to install
+  // a handler, so only a repeated request kills it.
   const isHandled = last.hasFullGrace === true || handlesSignal(last.pid, signal)
   await signalContainer(place, last.isAsked && !isHandled && !last.isSystem ? constants.signals.SIGKILL : signal)
   if (isHandled && !last.isSystem) unlessFull(() => writeRun(place, { ...last, isAsked: true, isSignalled: true }))
 }
 
-/** One that does not run has nothing mounted, so that its files and volumes can be copied. */
+/** This also unmounts a container that has ended, so that its files and volumes can be copied. */
 async function status (place: GuestPlace): Promise<Process> {
   await endPause(place)
   const found = await findProcess(place)
@@ -137,7 +138,7 @@ async function status (place: GuestPlace): Promise<Process> {
   return found.process === 'running' ? { ...found, ...fullDisk(place) } : found
 }
 
-/** Called every second for each guest, so it starts no program if it can. */
+/** This runs every second for each guest, so it reads files and avoids starting runc. */
 async function findProcess (place: GuestPlace): Promise<Process> {
   const last = readRun(place)
   if (last === null) return NONE
@@ -145,11 +146,11 @@ async function findProcess (place: GuestPlace): Promise<Process> {
   if (isAlive(last)) return runningStatus(place, last)
   healthChecks.forget(place)
   const running: Process = { ...NONE, process: 'running', run: last.run, program: { young: true } }
-  const isMonitored = hasMonitor(place) // First: conmon writes the exit code just before it ends.
+  const isMonitored = hasMonitor(place) // Check this first, because conmon writes the exit code just before it ends.
   const exit = readExit(place)
   if (exit !== null) return endedStatus(place, last, { ...exit, code: last.programCode ?? exit.code })
   if (last.pid > 0) return isMonitored ? running : NONE // Its exit code is about to be written.
-  // We were interrupted while it was started.
+  // The role was interrupted while it started the container, so ask runc.
   const { status: found, pid = 0 } = await findContainer(place) ?? {}
   if (found === 'running') writeRun(place, { ...last, pid, ticks: statOf(pid)?.start ?? '' })
   if (found === 'running' || found === 'paused') return running
@@ -169,7 +170,7 @@ function endedStatus (place: GuestPlace, found: RunRecord, exit: Exit): Process 
 
 function runningStatus (place: GuestPlace, last: RunRecord): Process {
   const { startedAt, exit } = last
-  // Without its network it runs for no start that was ordered, so its node restarts it. A job has only one start.
+  // Run 0 matches no order, so a container that has lost its network is restarted. A job is never restarted.
   const run = hasLostOwner(last) && !isJob(place.vm) ? 0 : last.run
   const { program: health, ...problem } = healthChecks.poll(place, last)
   if (isForClient(place)) endIfAbandoned(last)
@@ -184,14 +185,14 @@ export async function runningOf (places: readonly GuestPlace[]): Promise<readonl
   return running
 }
 
-/** Empty if it has ended. */
+/** @returns an empty text if the process has ended */
 function statusOf (pid: number): string {
   try { return readFileSync(`/proc/${pid}/status`, 'utf8') } catch { return '' }
 }
 
 function handlesSignal (pid: number, number: number): boolean {
   const status = statusOf(pid)
-  // A blocked one is read later, for example from a descriptor.
+  // A blocked signal counts as handled, because the process reads it later, for example with signalfd(2).
   return ['SigCgt', 'SigBlk'].some(field => {
     const mask = new RegExp(`^${field}:\\s*([0-9a-f]+)$`, 'm').exec(status)?.[1] ?? '0'
     return (BigInt(`0x${mask}`) >> BigInt(number - 1) & 1n) === 1n

@@ -24,7 +24,7 @@ export async function findProblem (): Promise<string | null> {
     `mount them in ${CGROUPS}, writable; some systems need the kernel parameter cgroup_enable=memory`
 }
 
-/** With version 2, one file names them all; before, and on hybrid systems, each one has a directory. */
+/** With cgroups v2, one file lists all controllers. With v1, and on hybrid systems, each has a directory. */
 function missingControllers (): readonly string[] {
   const unified = join(CGROUPS, 'cgroup.controllers')
   const all = existsSync(unified) ? readFileSync(unified, 'utf8').trim().split(' ') : null

@@ -41,7 +41,7 @@ function keepLastFile (place: Place): void {
 
 function keepInLog (place: GuestPlace): void {
   const [[old, link, newest], log] = [pathsOf(place), logDirectoryOf(place.directory)]
-  // Release 0.1.2 has kept these.
+  // Release 0.1.2 kept the output of replicas in these files.
   for (const path of [old, link].filter(existsSync)) {
     addSegment(log, path, place.vm)
     rmSync(path)
@@ -49,7 +49,7 @@ function keepInLog (place: GuestPlace): void {
   if (statSync(newest, { throwIfNoEntry: false })?.nlink === 1) addSegment(log, newest, place.vm)
 }
 
-/** Before a start, whose first line would otherwise continue the unfinished one of the last run. */
+/** End the last line before a start, because the new run's first line would otherwise continue it. */
 export function endLine (place: Place): void {
   try {
     const records = readFileSync(outputOf(place), 'latin1')
@@ -59,7 +59,10 @@ export function endLine (place: Place): void {
   } catch { /* It is the first run, or the disk is full. */ }
 }
 
-/** Before a start. Each conmon only counts what it writes itself, so a container that crashes would have no limit. */
+/**
+ * Remove a full file before a start. Each conmon counts only what it writes itself, so the file of a container that
+ * keeps crashing would grow without a limit.
+ */
 export function limitOutput (place: GuestPlace): void {
   keepOutput(place)
   const path = outputOf(place)

@@ -1,4 +1,4 @@
-/** Files of a container on this node. */
+/** Where the files of a container are on this node, and how to read among them without following a link outside. */
 import { hash } from 'node:crypto'
 import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
@@ -7,7 +7,7 @@ import type { GuestPlace } from '../../driver.ts'
 const TEXT_MAX = 4_194_304
 export const LINKS_MAX = 40
 
-/** What belongs to its run: the bundle of runc, where conmon also puts its sockets. */
+/** The bundle of runc, with all files of the current run. conmon also puts its sockets there. */
 export const bundleOf = ({ directory }: Pick<GuestPlace, 'directory'>): string => join(directory, 'container')
 
 /** This file exists if its output also goes to the journal. */
@@ -20,14 +20,14 @@ export const journalMarkOf = (place: Pick<GuestPlace, 'directory'>): string => j
 export const containerIdOf = (place: Pick<GuestPlace, 'directory'>): string =>
   existsSync(journalMarkOf(place)) ? hash('sha256', basename(place.directory)) : 'guest'
 
-/** What differs from the image. It moves with the guest. */
+/** The directory with the container's changes to its image. It moves with the guest. */
 export const diskOf = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, 'root')
 
-/** Where the files of images are, once for all guests of this node, whose directories are beside each other. */
+/** The directory of unpacked images, which all guests of this node share. */
 export const unpackedOf = ({ directory }: Pick<GuestPlace, 'directory'>): string =>
   join(dirname(dirname(directory)), 'unpacked-images')
 
-/** @returns the real path of a file in a directory that others have filled; null if there is none, or it is outside */
+/** @returns the real path of a file in an untrusted directory; null if there is none, or it is outside */
 export function findInside (directory: string, name: string): string | null {
   try {
     const path = realpathSync(join(directory, name))
@@ -36,9 +36,9 @@ export function findInside (directory: string, name: string): string | null {
 }
 
 /**
- * Read a text in such a directory. Others can also put a pipe there that nobody writes to, or a device without an end.
+ * Read a text file in an untrusted directory, which could also have a pipe that blocks or an endless device there.
  *
- * @returns null if there is none, or it is too large
+ * @returns null if there is no such plain file, or it is too large
  */
 export function readInside (directory: string, name: string): string | null {
   const path = findInside(directory, name)

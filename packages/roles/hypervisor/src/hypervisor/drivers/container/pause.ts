@@ -6,7 +6,7 @@ import { findContainer, resumeContainer, runcOptions } from './runtime.ts'
 import type { GuestPlace } from '../../driver.ts'
 import { type Holder, startHolder } from '../../os/holder.ts'
 
-/** It exits with 0 only if the container was paused until its input has ended. */
+/** The script exits with 0 only if the container stayed paused until the script's input ended. */
 const PAUSER = `seconds=$1; id=$2; shift 2
 runc "$@" pause "$id" || exit
 echo paused
@@ -14,15 +14,17 @@ timeout --foreground --signal=KILL "$seconds" cat
 held=$?
 runc "$@" resume "$id" && exit $held`
 
-/** It is written first, so that the container goes on also if this process and the holder are both killed. */
+/**
+ * This file is written before the pause, so that the container is resumed even if the role and the script are killed.
+ */
 const markOf = (place: GuestPlace): string => join(bundleOf(place), 'paused')
 
-/** @param resume - lets the containers go on before the work is done */
+/** @param resume - resumes the containers before the work is done */
 export type PausedWork = (resume: () => Promise<void>) => Promise<void>
 
 /**
- * @param seconds - after which they go on in any case; 0 for no limit
- * @throws when one of them went on too early
+ * @param seconds - the time after which the containers resume in any case; 0 for no limit
+ * @throws when a container has resumed before the work was done
  */
 export async function whilePaused (places: readonly GuestPlace[], work: PausedWork, seconds = 0): Promise<void> {
   for (const place of places) writeFileSync(markOf(place), '')

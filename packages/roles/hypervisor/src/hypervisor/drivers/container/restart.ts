@@ -4,7 +4,7 @@ import { describeExit, type ExitFact } from '../../../shared/run-options.ts'
 import type { Exit, RunRecord } from './run-record.ts'
 
 const PAUSE_MS = { first: 1_000, most: 60_000 } as const
-/** After so long, a container counts as one that works. */
+/** After running for this long, a container's earlier failures no longer count. */
 const STABLE_MS = 600_000
 
 /** A whole system ends by a signal when it has shut itself down, or has to boot again: see reboot(2). */
@@ -17,14 +17,14 @@ export function exitFactOf ({ run, isSystem, isAsked }: RunRecord, { code, isOut
   return { run, code, outcome: code === KILLED && isOutOfMemory ? 'out-of-memory' : 'failed' }
 }
 
-/** Whether it has ended by itself, and is not to be started again. */
+/** Whether the container has ended by itself, and is not to be started again. */
 export function isFinished (last: RunRecord, exit: Exit): boolean {
   const { outcome } = exitFactOf(last, exit)
   return outcome !== 'asked' && last.restart !== 'always' && (outcome === 'finished' || last.restart === 'no')
 }
 
 export interface Restart {
-  /** Failures one after the other, with the last one. */
+  /** The number of consecutive failures, including the last one. */
   readonly failures: number
   readonly atMs: number
   /** Empty if it has not failed. */

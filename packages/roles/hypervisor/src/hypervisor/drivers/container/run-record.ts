@@ -18,24 +18,24 @@ export type Check = z.output<typeof check>
 const processId = z.object({
   /** The main process of a container; 0 while it has not begun. */
   pid: z.int().default(0),
-  /** When that process began, in ticks since the boot of the node: another one can have the same number later. */
+  /** When that process began, in ticks since the boot of the node: a later process can have the same pid. */
   ticks: z.string().default('')
 })
 export type ProcessId = z.output<typeof processId>
 
 export const isAlive = ({ pid, ticks }: ProcessId): boolean => pid > 0 && statOf(pid)?.start === ticks
 
-/** How a container is looked after, as its guest and its image said at its start. */
+/** How a container is supervised, as its definition and its image said when it was started. */
 export const supervision = z.object({
-  /** Whether it is a whole system, which can shut itself down. */
+  /** Whether the container runs an init system, which can shut itself down. */
   isSystem: z.boolean().default(false),
-  /** Empty for SIGTERM, or in a system for its program `poweroff`. */
+  /** If this is empty, the container gets SIGTERM, and an init system is stopped with its program `poweroff`. */
   stopSignal: z.string().default(''),
   restart: z.enum(RESTART_POLICIES).optional(),
   check: check.optional(),
   /** The TCP ports on which it may serve. If absent, the first check that passes makes it healthy. */
   ports: z.array(z.int()).readonly().optional(),
-  /** Whether it has all its time to end, even if it does not seem to handle its stop signal. */
+  /** Whether the container gets its whole grace period, even if it does not seem to handle its stop signal. */
   hasFullGrace: z.boolean().optional(),
   /** The name under which other replicas find its network namespace. */
   networkGroup: z.string().optional(),
@@ -52,11 +52,11 @@ const record = supervision.extend({
   /** In milliseconds since 1970. */
   startedAt: z.number(),
   ...processId.shape,
-  /** How often it has failed since it was ordered, without a longer time in which it ran. */
+  /** How often the container has failed since its start was ordered. A long run resets the count. */
   failures: z.int().default(0),
-  /** Whether somebody has asked it to end. */
+  /** Whether the node has asked the container to stop. */
   isAsked: z.boolean().default(false),
-  /** Whether it has got its stop signal while it handled that. */
+  /** Whether the stop signal was sent while the container had a handler for it. */
   isSignalled: z.boolean().optional(),
   health: programFacts.shape.health,
   wasHealthy: programFacts.shape.wasHealthy,
@@ -77,7 +77,7 @@ export function readRun (place: Place): RunRecord | null {
   try { return record.safeParse(JSON.parse(readFileSync(pathOf(place), 'utf8'))).data ?? null } catch { return null }
 }
 
-/** It is about a process, so it need not survive a power cut. */
+/** The record describes a process, so it need not survive a power cut. */
 export const writeRun = (place: Place, run: RunRecord): void =>
   replaceFileSync(pathOf(place), JSON.stringify(run), { durable: false })
 
@@ -88,7 +88,7 @@ export interface Exit {
   readonly isOutOfMemory: boolean
 }
 
-/** Null while it runs, and when nobody saw its end, for example because the node has lost its power. */
+/** @returns null while the container runs, and if conmon did not see its end, as after a power cut */
 export function readExit (place: Place): Exit | null {
   try {
     const text = readFileSync(exitOf(place), 'utf8')

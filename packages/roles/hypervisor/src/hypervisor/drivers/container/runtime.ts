@@ -1,6 +1,6 @@
 /**
- * Runs containers with runc. A process of conmon for each one keeps its streams, writes down what it prints, and how
- * it ends, so that it depends on no process of ours.
+ * Creates, signals and removes containers with runc. Each container has a conmon process, which holds its streams and
+ * records its output and exit code. So a container does not depend on any process of ours.
  */
 
 import { spawn } from 'node:child_process'
@@ -69,7 +69,7 @@ export async function createContainer (place: GuestPlace): Promise<number> {
     'log-path': `k8s-file:${outputOf(place)}`, 'log-size-max': String(outputBytesMax(place))
   }
   const child = spawn('nice', [
-    // Roles run at a low priority, and what they start would do the same.
+    // Roles run at a low priority, which `nice` undoes for the container.
     '-n', String(-getPriority()), 'conmon', '--full-attach', ...journal,
     ...hasTerminal(place.vm) ? ['--terminal'] : [],
     ...place.vm.replica?.runtime?.stdinOpen ? ['--stdin', '--leave-stdin-open'] : [],
@@ -88,12 +88,12 @@ export async function createContainer (place: GuestPlace): Promise<number> {
     const advice = message.includes('error setting rlimit') ? '; its "ulimits" exceed what this node can give' : ''
     throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}${advice}`)
   }
-  // runc gives the pipes to the first user. A server that changes its user may still log to /dev/stdout.
+  // runc gives the pipes to the initial user, but a server that changes its user may still log to /dev/stdout.
   if (!hasTerminal(place.vm)) for (const output of [1, 2]) chmodSync(`/proc/${data}/fd/${output}`, 0o666)
   return data
 }
 
-/** It stays open as long as conmon runs. */
+/** Only one line is read, because the pipe stays open for as long as conmon runs. */
 async function firstLine (input: Readable): Promise<string> {
   for await (const line of createInterface({ input })) return line
   return ''
@@ -122,7 +122,7 @@ export const signalContainer = async (place: Place, signal: number): Promise<unk
   await runc(place, ['kill'], String(signal))
 
 /**
- * The image decides what that program does, and the next step of the guest waits. So it goes on alone after a while.
+ * Run a program of the image. It may never end and would block the guest's next step, so we wait only for a while.
  *
  * @param program - in the container, without options
  */
@@ -132,7 +132,7 @@ export async function executeInside (place: Place, program: string): Promise<voi
   )
 }
 
-/** End everything in it, and wait until its exit code is written. There may be none, or one that is being made. */
+/** Kill the container, and wait until its exit code is written. It may not exist, or may still be being created. */
 export async function removeContainer (place: Place): Promise<void> {
   if (existsSync(stateOf(place))) await runc(place, ['delete', '--force'])
   while (hasMonitor(place)) {
@@ -141,7 +141,7 @@ export async function removeContainer (place: Place): Promise<void> {
   }
 }
 
-/** Whether conmon runs for it, and may still write its exit code. */
+/** Whether conmon runs for the container, and may still write its exit code. */
 export function hasMonitor (place: Place): boolean {
   try {
     const pid = readFileSync(join(bundleOf(place), 'conmon.pid'), 'utf8')

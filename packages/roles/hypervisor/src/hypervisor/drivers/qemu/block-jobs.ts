@@ -31,12 +31,12 @@ export async function dropJobs (qmp: Qmp, wait: () => Promise<void>, prefix: str
   const instances = names.map(name => ({ type: 'block-node', 'node-name': name }))
   await qmp.execute('yank', { instances }).catch(() => {})
   for (const { device } of await listJobs(qmp, prefix))
-    await qmp.execute('block-job-cancel', { device, force: true }).catch(() => {}) // It may have ended just now.
+    await qmp.execute('block-job-cancel', { device, force: true }).catch(() => {}) // The job may have ended just now.
   while ((await listJobs(qmp, prefix)).length > 0) await wait()
   await removeNodes(qmp, prefix)
 }
 
-/** Waits for the ends of jobs, which may come before somebody waits. */
+/** Collects the ends of jobs, because a job may end before the caller waits for it. */
 export class JobEnds {
   readonly #events = new Map<string, PromiseWithResolvers<QmpEvent>>()
   readonly #stop: () => void

@@ -12,6 +12,7 @@ import { type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
 import { ACCELERATION, PROCESSORS, processorFeature, UEFI_FEATURE } from '../../../shared/processors.ts'
 
+/** Cache the result of a slow check of this node. After a failure, the next call tries again. */
 function memoize<Result> (find: () => Promise<Result>): () => Promise<Result> {
   let result: Promise<Result> | null = null
   return () => result ??= find().catch(error => {
@@ -40,7 +41,7 @@ const EXIT_CODE = 33
 
 /** The BIOS does not boot a smaller disk. */
 const DISK_BYTES = 1_048_576
-/** Then nothing is known, and guests are emulated. */
+/** If no trial boot ends within this time, guests are emulated. */
 const BOOT_MS = 60_000
 
 /** The file of a device may be there without the device. */
@@ -52,8 +53,8 @@ function canOpen (path: string): boolean {
 }
 
 /**
- * A real machine has no such race: the emulation could win it by chance while the node boots, and guests would not find
- * the processor that they had before.
+ * Only a virtual node compares the two. On a physical one, the emulation could win by chance while the node boots, and
+ * guests would not find the processor that they had before.
  *
  * @param cpuInfo - as in /proc/cpuinfo
  */

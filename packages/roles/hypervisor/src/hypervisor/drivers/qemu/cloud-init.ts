@@ -19,25 +19,25 @@ export function instanceOf (vm: Vm): string {
   return vm.restored === undefined ? vm.imported?.instance ?? ownInstance(vm) : ''
 }
 
-/** Otherwise only the first boot configures the network, and a changed address would never arrive. */
+/** Without this, only the first boot configures the network, and a changed address would never arrive. */
 const NETWORK_AT_EACH_BOOT = {
   type: 'text/cloud-config', content: JSON.stringify({ updates: { network: { when: ['boot-new-instance', 'boot'] } } })
 }
-/** For a machine whose instance is unknown: what was done for earlier ones counts as done. It runs before all that. */
+/** A hook for a machine whose instance id is unknown. It runs first, and marks as done what earlier instances did. */
 const NO_FIRST_BOOT = {
   type: 'text/cloud-boothook',
   content: '#!/bin/sh\ncp -n /var/lib/cloud/instances/*/sem/* /var/lib/cloud/instance/sem/ 2>/dev/null || true\n'
 }
 
-/** By name. JSON is valid YAML. */
+/** The files of the seed disk, by name. They are JSON, which is valid YAML. */
 export function seedFiles ({ vm, links }: Pick<Guest, 'vm' | 'links'>): Readonly<Record<string, string>> {
-  // Other gateways would compete with it.
+  // Only the first gateway gets a default route, because several routes would compete.
   const router = links.find(({ gateway }) => gateway !== '')
   const instance = instanceOf(vm)
   const vendorParts = [NETWORK_AT_EACH_BOOT, ...instance === '' ? [NO_FIRST_BOOT] : []]
   return {
     'meta-data': JSON.stringify({ 'instance-id': instance || ownInstance(vm), 'local-hostname': hostName(vm.name) }),
-    // User data takes precedence over it.
+    // User data takes precedence over vendor data.
     'vendor-data': `#cloud-config-archive\n${JSON.stringify(vendorParts)}\n`,
     'user-data': vm.userData === '' ? '#cloud-config\n{}\n' : vm.userData,
     'network-config': JSON.stringify({

@@ -15,7 +15,7 @@ const diskNode = (index: number): string => `disk${index}`
 
 export const diskPath = (disks: string, name: string): string => join(disks, `${name}.qcow2`)
 
-/** Name of the file with the variables of UEFI, and of its node in QEMU. No disk can have it. */
+/** Name of the file with the variables of UEFI, and of its node in QEMU. No disk can have this name. */
 export const VARIABLES = 'uefi_variables'
 
 /** What a guest writes to, and so what moves with it and is in its snapshots. */
@@ -28,15 +28,15 @@ export const blockFiles = (vm: Vm, { uefi }: Architecture): readonly BlockFile[]
 
 export interface Architecture {
   readonly program: string
-  /** With a version, so that guests can move between versions of QEMU. */
+  /** The machine type. It has a version, so that guests can move between versions of QEMU. */
   readonly machine: string
-  /** For guests that were given none: all servers of the last ten years have it. */
+  /** The processor of guests that name none. All servers of the last ten years support it. */
   readonly processor: string
   /** Serial port in the guest. */
   readonly console: string
-  /** File that boots disks; empty for the one that QEMU has. */
+  /** The firmware file that boots disks; empty for QEMU's own. */
   readonly firmware: string
-  /** For guests that want UEFI instead: its program, and what its variables begin with. */
+  /** The firmware for guests that want UEFI, and the template of its variables. */
   readonly uefi?: { readonly code: string, readonly variables: string }
 }
 
@@ -55,7 +55,7 @@ export interface StartOptions {
   readonly architecture: Architecture
   /** `kvm`, or `tcg` to emulate. */
   readonly accelerator: 'kvm' | 'tcg'
-  /** Whether the kernel carries the packages of guests, which is faster. */
+  /** Whether the kernel carries the packets of guests, which is faster. */
   readonly vhost: boolean
   /** Memory besides that of its definition: see migration/emulation.ts. */
   readonly paddingKiB?: number
@@ -63,7 +63,7 @@ export interface StartOptions {
   readonly more?: readonly string[]
 }
 
-/** The guest is stopped until QEMU is told to go on. */
+/** With these options, the guest stays paused until QEMU gets the command `cont`. */
 export function commandLine (
   guest: Pick<Guest, 'vm' | 'disks' | 'directory' | 'image' | 'links'>, options: StartOptions
 ): readonly string[] {
@@ -87,7 +87,7 @@ export function commandLine (
   ]
 }
 
-/** With `enforce`, QEMU does not start rather than leave out a feature, which a guest that arrives would miss. */
+/** With `enforce`, QEMU refuses to start if it lacks a feature, which a migrated guest may already be using. */
 function processorOption (vm: Vm, architecture: Architecture): string {
   const name = processorOf(vm)
   if (name === '') return architecture.processor
@@ -112,7 +112,7 @@ function uefiOptions ({ vm, disks }: Pick<Guest, 'vm' | 'disks'>, { uefi }: Arch
 /** In lists of options, a comma ends a value. */
 const escapeComma = (value: string): string => value.replaceAll(',', ',,')
 
-/** As JSON, in which nothing needs QEMU's escapes. */
+/** An option with its value as JSON, which needs none of QEMU's escapes. */
 const json = (option: string, value: object): readonly string[] => [option, JSON.stringify(value)]
 
 function diskOptions (
@@ -123,7 +123,7 @@ function diskOptions (
       ...json('-blockdev', {
         driver: 'qcow2', 'node-name': diskNode(index), discard: 'unmap',
         file: { driver: 'file', filename: diskPath(disks, name), discard: 'unmap' },
-        // The path in the file may be that of another node.
+        // The backing file is given here, because the path in the disk's header may be that of another node.
         backing: index === 0 && isDisk(image) ? imageNode(image) : null
       }),
       ...json('-device', {
@@ -131,7 +131,7 @@ function diskOptions (
         bootindex: index + 1
       })
     ]),
-    // The last disk, so that the names of the others do not depend on it.
+    // The seed is the last disk, so that the names of the others do not depend on it.
     ...json('-blockdev', {
       driver: 'raw', 'node-name': 'seed', 'read-only': true,
       file: { driver: 'file', filename: join(directory, FILES.seed) }
@@ -140,7 +140,7 @@ function diskOptions (
   ]
 }
 
-/** Whether a disk begins as its copy. */
+/** Whether the image can be the backing file of a disk. */
 export const isDisk = (image: ImageFile | null): image is ImageFile =>
   image?.format === 'qcow2' || image?.format === 'raw'
 
@@ -150,7 +150,7 @@ const imageNode = ({ format, path }: ImageFile): object =>
 function linkOptions ({ device, mac, mtu }: GuestLink, index: number, vhost: boolean): readonly string[] {
   return [
     ...json('-netdev', { type: 'tap', id: `net${index}`, ifname: device, script: 'no', downscript: 'no', vhost }),
-    // Without a program to boot from the network.
+    // The empty `romfile` leaves out the firmware for booting from the network.
     ...json('-device', {
       driver: 'virtio-net-pci', netdev: `net${index}`, id: `card${index}`, mac, host_mtu: mtu, romfile: ''
     })

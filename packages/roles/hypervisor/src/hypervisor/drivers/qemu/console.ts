@@ -12,13 +12,10 @@ import { connectSocket } from './qemu-process.ts'
 type Place = Pick<GuestPlace, 'directory'>
 
 const LOG_BYTES_MAX = 1_048_576
-/** What a user sees of the time before. */
+/** How much earlier output a user sees on opening the console. */
 const RECENT_BYTES = 2_048
 
-/**
- * It begins with the last lines that the guest has written. QEMU has one connection: another one waits until the first
- * one has ended.
- */
+/** The stream begins with the guest's last lines. QEMU serves one connection at a time, so a second one waits. */
 export async function openConsole (place: Place): Promise<Duplex> {
   try {
     const socket = await connectSocket(place.directory, FILES.console)
@@ -36,7 +33,7 @@ function recentOutput (place: Place): Buffer {
 export const consoleFiles = ({ directory }: Place): OutputFiles =>
   ({ paths: [`${FILES.consoleLog}.old`, FILES.consoleLog].map(name => join(directory, name)) })
 
-/** A user who opens the console of a new run does not see the last one. */
+/** Rotate the log at a start, so that the console does not begin with the output of the previous run. */
 export function beginConsoleLog ({ directory }: Place): void {
   const path = join(directory, FILES.consoleLog)
   if (!existsSync(path)) return

@@ -28,13 +28,13 @@ const diskInfo = z.object({
   'format-specific': z.object({ data: z.object({ 'data-file': z.string().optional() }).optional() }).optional()
 })
 
-/** Also while QEMU uses it. */
+/** This also works while QEMU uses the file. */
 async function inspect (path: string, format: string, signal?: AbortSignal): Promise<z.output<typeof diskInfo>> {
   const { stdout } = await run('qemu-img', ['info', '-U', '--output=json', '-f', format, path], { signal })
   return diskInfo.parse(JSON.parse(stdout))
 }
 
-/** @throws when the image is not a disk on its own: others could name any file of this node */
+/** @throws when the image refers to another file, which could be any file of this node */
 async function imageBytes ({ format, path }: ImageFile, signal: AbortSignal): Promise<number> {
   const found = await inspect(path, format, signal)
   const other = found['backing-filename'] ?? found['format-specific']?.data?.['data-file']
@@ -57,7 +57,7 @@ export async function createDisks ({ vm, disks, image, signal }: Guest): Promise
   syncDirectory(disks)
 }
 
-/** Before a start: a guest with UEFI keeps its variables beside its disks. They appear when they are complete. */
+/** Before a start, create the UEFI variables beside the disks. The file gets its name only when it is complete. */
 export async function ensureVariables ({ vm, disks, signal }: Guest): Promise<void> {
   const { uefi } = architecture()
   if (vm.firmware !== 'uefi' || uefi === undefined) return
@@ -80,7 +80,7 @@ async function createFile (
   await syncFile(path)
 }
 
-/** Make an empty file of the same size and with the same image, for what a disk has besides that. */
+/** Make an empty file with the size and backing image of a disk, to receive the disk's differences from that image. */
 export async function createCopyTarget (disk: string, path: string): Promise<void> {
   const {
     'virtual-size': bytes, 'backing-filename': image, 'backing-filename-format': format = 'raw'
@@ -88,7 +88,10 @@ export async function createCopyTarget (disk: string, path: string): Promise<voi
   await createFile(path, bytes, image === undefined ? [] : ['-u', '-b', image, '-F', format])
 }
 
-/** Before qemu-img reads a disk that was made from an image: another node has written the name of its backing file. */
+/**
+ * Set the backing file to this node's image. Call it before qemu-img reads the disk, because another node may have
+ * written any path there.
+ */
 export async function attachImage (path: string, image: ImageFile | null, signal: AbortSignal): Promise<void> {
   if (!isDisk(image)) throw changedDisk(`${path} is said to be made from an image that is no disk`)
   const found = await inspect(path, 'qcow2', signal)
@@ -137,7 +140,7 @@ function truncateFiles (directory: string): void {
 
 type Disks = Pick<GuestPlace, 'disks'>
 
-/** Says from which image the first disk was made: the file has only what is different. */
+/** This file names the image that the first disk was made from. The disk holds only the differences from it. */
 export const ORIGIN = 'image.json'
 
 const origin = z.object({ disk: z.string(), sha256: z.string() })
@@ -149,8 +152,8 @@ export function originOf ({ disks }: Disks): z.output<typeof origin> | null {
 }
 
 /**
- * Covers snapshots and the variables of UEFI too. Only the disk that was made from an image may have a backing file,
- * whose name is never believed: `attachImage` replaces it.
+ * Check the disks, their snapshots and the variables of UEFI. Only the disk that was made from an image may have a
+ * backing file, whose name is never trusted: `attachImage` replaces it.
  *
  * @throws when a file could lead to another one of this node
  */
@@ -167,7 +170,7 @@ export function checkOwnDisks (place: Disks): void {
   check(place.disks)
 }
 
-/** qemu-img cannot be asked: it opens a data file to describe the disk (CVE-2024-4467). */
+/** We read the header ourselves, because `qemu-img info` would open an external data file (CVE-2024-4467). */
 function checkHeader (path: string, isFromImage: boolean): void {
   const head = Buffer.alloc(QCOW2_HEADER_BYTES)
   const file = openSync(path, 'r')

@@ -46,7 +46,7 @@ async function define (guest: Guest): Promise<void> {
 async function start (guest: Guest): Promise<void> {
   if ((await status(guest)).process !== 'none') return
   const started = await useDisks(guest, async () => {
-    checkOwnDisks(guest) // They may be on a shared storage, or have arrived under an earlier release.
+    checkOwnDisks(guest) // The disks may be on a shared storage, or have arrived under an earlier release.
     finishRestore(guest)
     await updateDisks(guest)
     await ensureVariables(guest)
@@ -74,7 +74,7 @@ async function status (place: GuestPlace): Promise<Process> {
   })
   if (state === undefined) return { process: 'none', run: 0, ended, move }
   if (state === 'shutdown') unlessFull(() => writeRun(place, { ended: run }))
-  // Its start was interrupted, it shut itself down, or the processor of the node refused to go on.
+  // The start was interrupted, the guest shut itself down, or the node's processor could not continue it.
   if (state === 'prelaunch' || state === 'shutdown' || state === 'internal-error') {
     await endProcess(place)
     return { process: 'none', run: 0, ended: state === 'shutdown' ? run : ended, move }
@@ -82,7 +82,7 @@ async function status (place: GuestPlace): Promise<Process> {
   unlessFull(() => limitConsoleLog(place))
   const running = { process: MOVE_STATES[state] ?? 'running', run, ended: 0, move }
   if (state !== 'io-error') return running
-  // It tries again to write, and pauses again if that fails.
+  // The guest retries its write, and pauses again if that fails.
   await found?.qmp.execute('cont')
   return { ...running, problem: 'it waits, because its disks cannot be written: is the storage full?' }
 }

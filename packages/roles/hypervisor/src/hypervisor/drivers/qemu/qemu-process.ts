@@ -21,9 +21,9 @@ type Place = Pick<GuestPlace, 'directory'>
 const POLL_MS = 10
 /** A new process listens soon, unless the node is overloaded. */
 const LISTEN_MS = 30_000
-/** Time to write what disks have in memory. */
+/** The time that QEMU gets to flush its disks before it is killed. */
 const END_MS = 10_000
-/** Time until the system has ended a killed process. It waits for its disks. */
+/** How long to wait for QEMU's end in all. Even a killed process waits for its disks. */
 const KILL_MS = 60_000
 
 export class QemuProcess {
@@ -40,8 +40,8 @@ export class QemuProcess {
   }
 
   /**
-   * The run state in the words of QEMU. While it is `running`, it is only asked for after an event. At the end of a
-   * migration it changes without one.
+   * QEMU's run state. Only `running` is cached, until the next event: at the end of a migration, the other states
+   * change without one.
    */
   async state (): Promise<string> {
     if (this.#state !== null) return this.#state
@@ -90,13 +90,13 @@ export function processId ({ directory }: Place): number | null {
   const file = join(directory, FILES.pid)
   try {
     const pid = Number(readFileSync(file, 'utf8'))
-    // After a restart of the node, another process may have the number.
+    // After a restart of the node, another process may have the same pid.
     return commandLineOf(pid).includes(file) ? pid : null
   } catch { return null }
 }
 
 /**
- * Start QEMU. The guest is stopped until QEMU is told to go on, so one whose start was interrupted never runs.
+ * Start QEMU. The guest is paused until QEMU gets `cont`, so a guest whose start was interrupted never runs.
  *
  * @throws with what QEMU says
  */
@@ -128,7 +128,7 @@ function lastLine ({ directory }: Place): string {
   return lines.at(-1)?.slice(0, 1_000) || 'it said nothing'
 }
 
-/** End QEMU, which then writes what disks have in memory. Resolves when it has gone. */
+/** End QEMU, which flushes its disks first. Resolves when the process is gone. */
 export async function endProcess (place: Place): Promise<void> {
   const since = performance.now()
   let sent: NodeJS.Signals | null = null
@@ -140,7 +140,7 @@ export async function endProcess (place: Place): Promise<void> {
     sent = next
     await delay(POLL_MS)
   }
-  // Its end may not have been read from the connection yet.
+  // The connection may not have noticed QEMU's end yet.
   const known = await open.get(place.directory)?.catch(() => null)
   known?.qmp.close()
 }
@@ -185,7 +185,7 @@ export function readRun ({ directory }: Pick<GuestPlace, 'directory'>): RunRecor
   } catch { return record.parse({}) }
 }
 
-/** Change what is given. It is on the disk when this returns. */
+/** Update the given fields. The record is on the disk when this returns. */
 export function writeRun (place: Pick<GuestPlace, 'directory'>, change: Partial<RunRecord>): void {
   replaceFileSync(join(place.directory, FILE), JSON.stringify({ ...readRun(place), ...change }))
 }

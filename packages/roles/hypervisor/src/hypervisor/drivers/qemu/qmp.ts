@@ -72,7 +72,7 @@ export class Qmp {
   }
 
   get isOpen (): boolean { return this.#isOpen }
-  /** Resolves when the connection has ended: mostly, since QEMU has. */
+  /** Resolves when the connection has ended, usually because QEMU has. */
   get closed (): Promise<void> { return this.#closed.promise }
 
   close (): void {
@@ -80,7 +80,7 @@ export class Qmp {
     this.#end()
   }
 
-  /** @returns a function that ends it */
+  /** @returns a function that removes the listener */
   listen (listener: (event: QmpEvent) => void): () => void {
     this.#listeners.add(listener)
     return () => { this.#listeners.delete(listener) }

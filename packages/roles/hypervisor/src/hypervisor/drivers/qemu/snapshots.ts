@@ -1,6 +1,6 @@
 /**
- * Snapshots: a directory for each one, with a copy of what each disk has besides the image. They are files beside the
- * disks, so that they move with the guest, and appear when they are complete.
+ * Snapshots of virtual machines. Each is a directory with a copy of every disk's differences from the image. It lies
+ * beside the disks, so that it moves with the guest, and gets its name only when it is complete.
  */
 
 import { constants, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
@@ -36,7 +36,7 @@ export function snapshotPath ({ disks }: Disks, name: string): string {
   return join(disks, DIRECTORY, name)
 }
 
-/** Disks that are copied or replaced, or of a guest that starts: only one of that happens at a time. */
+/** Directories of disks that a snapshot, a restore or a start uses. Only one of these may happen at a time. */
 const busy = new Set<string>()
 
 export const areDisksBusy = ({ disks }: Disks): boolean => busy.has(disks)
@@ -73,7 +73,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
   syncDirectory(join(place.disks, DIRECTORY))
 }
 
-/** What was interrupted, under any name. */
+/** Remove what interrupted work has left, whichever snapshot it was for. */
 function removeIncomplete ({ disks }: Disks): void {
   const directory = join(disks, DIRECTORY)
   if (!existsSync(directory)) return
@@ -113,7 +113,7 @@ async function backUp ({ vm, disks }: GuestPlace, directory: string, qmp: Qmp): 
   }
 }
 
-/** End what QEMU still copies for a snapshot. This process may have ended in the middle of it. */
+/** Cancel QEMU's jobs for a snapshot, which an earlier role process may have left running. */
 export const dropCopies = async (qmp: Qmp): Promise<void> =>
   await dropJobs(qmp, async () => await delay(POLL_MS), COPY)
 
@@ -131,7 +131,9 @@ async function restore (place: GuestPlace, name: string): Promise<void> {
   })
 }
 
-/** From the moment that all files are there, the disks are those of the snapshot, even if this was interrupted. */
+/**
+ * Complete a restore, also after a crash. It is committed once the directory `restore` exists, with all files in it.
+ */
 export function finishRestore ({ disks }: Disks): void {
   const from = join(disks, RESTORE)
   rmSync(`${from}.new`, { recursive: true, force: true })
@@ -156,7 +158,7 @@ function list (place: Disks): readonly Snapshot[] {
     .map(name => {
       const path = join(directory, name)
       const { createdAt } = about.parse(JSON.parse(readFileSync(join(path, ABOUT), 'utf8')))
-      // What it takes on the disk, in which files can have holes.
+      // Count blocks and not lengths, because the files can have holes.
       const bytes = readdirSync(path).reduce((sum, file) => sum + statSync(join(path, file)).blocks * 512, 0)
       return { name, createdAt, bytes }
     })
@@ -168,7 +170,7 @@ export const snapshots: Snapshots = {
   restore,
   remove: async (place, name) => {
     const path = existing(place, name)
-    // It is gone at once, or not at all.
+    // The rename removes the snapshot atomically.
     renameSync(path, `${path}.new`)
     rmSync(`${path}.new`, { recursive: true })
   },

@@ -47,9 +47,9 @@ export class Keeper {
   /** The resources that were saved last. */
   #rows: readonly ResourceRow[] = []
   #discard: PromiseWithResolvers<void> | null = null
-  /** What an adoption needs, while the disks are kept. */
+  /** The resources that an adoption would restore; null unless the disks are kept. */
   saved: SavedGuest | null = null
-  /** For the fact about a guest that follows the log. */
+  /** Fields that the worker adds to the guest's fact. */
   marks: Pick<GuestFact, 'lineage' | 'mayExpire'> = {}
 
   constructor (id: string, node: NodeServices, actions: GuestActions, report: GuestReport) {
@@ -115,7 +115,7 @@ export class Keeper {
     const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
       rows.length === this.#rows.length && rows.every((one, index) => one === this.#rows[index])
     if (isOtherLog || !isSame || !file.isSaved) {
-      // The log may have lost an image or a network, and not the guest.
+      // The log may have lost an image or a network of the guest. Its saved copy then stays.
       const lost = known?.saved.needs.filter(({ kind, name }) =>
         neededNames(vm).includes(`${kind}/${name}`) && !needs.some(one => one.kind === kind && one.name === name)) ?? []
       file.write({ binding, saved: { row: savedRow(row), needs: [...needs.map(savedRow), ...lost] } })
@@ -134,7 +134,7 @@ export class Keeper {
     return true
   }
 
-  /** A guest that was paused for a move of another log must not go on: another node may have used its disks since. */
+  /** A guest that was paused for a move of another log must not resume: another node may have used its disks since. */
   async #dropPaused (place: GuestPlace, followedLog: string): Promise<void> {
     const record = this.#actions.file.present
     if (record === null || record.followedLog === followedLog) return
@@ -145,7 +145,7 @@ export class Keeper {
     this.#actions.file.write(place.vm, { followedLog, ...isOutdated ? { copy: '', ports: {} } : {} })
   }
 
-  /** Another log may order a start with the number of one after which the guest has shut itself down. */
+  /** Forget that the guest shut itself down. Another log may reuse the number of that start, which must then run. */
   async #forgetEnd (place: GuestPlace): Promise<void> {
     if (this.#actions.file.present === null) return
     const { process, ended } = await this.#node.driver(place.vm.driver).status(place)
@@ -159,7 +159,7 @@ export class Keeper {
     this.#actions.file.write(place.vm, { copy: '', copied: 0, ports: {} })
   }
 
-  /** Absence from the log is no order: only `vm undefine` lets disks expire. */
+  /** Handle a guest that the log lacks. That alone deletes no complete disks: only `vm undefine` lets them expire. */
   async #withoutVm (isDiscarded: boolean): Promise<'again' | 'soon' | 'rest' | 'gone'> {
     const record = this.#actions.file.present
     if (record === null) {
@@ -206,7 +206,8 @@ export class Keeper {
     const driver = this.#node.driver(found.disks.driver)
     const status = await driver.status(found.place)
     if (status.process !== 'running') return await this.#delete(found)
-    return await this.#actions.run('reboot', found.place.vm, status, driver) // It is stopped if it takes too long.
+    // `reboot` shuts the replica down, and stops it by force if that takes too long.
+    return await this.#actions.run('reboot', found.place.vm, status, driver)
   }
 
   /** Whether another node has the disks, and nothing of the guest runs here. */
@@ -240,10 +241,10 @@ export class Keeper {
       throw new Error(`${place.disks} has files that this node has no record of; move them away to install the guest`)
     const { install = 0, origin = 0, claimedAs } = record ?? {}
     const marked = isShared || install === 0 ? readInstallation(place.disks) : { install: 0, node: '' }
-    // They would count as incomplete, and be deleted.
+    // The disks would count as incomplete, and be deleted.
     if (!isShared && marked.install > 0)
       throw new Error(`the storage ${storage} was shared: set that again. If it is not, delete ${place.disks}.install`)
-    // Without a mark, it was installed before its storage was shared.
+    // Without a mark, the guest was installed before its storage was shared.
     const isOwn = !isShared || marked.node === ''
     const path = isShared ? `${place.disks}.json` : join(place.directory, FILE)
     if (this.#file?.path !== path) this.#file = new ProvenanceFile(path, isShared)
@@ -282,7 +283,7 @@ export class Keeper {
     return kept
   }
 
-  /** What is here is incomplete, or another node has it. */
+  /** Forget a guest whose disks here are incomplete, or belong to another node. */
   async #leave (found: LocatedDisks): Promise<'gone'> {
     if (!found.disks.isShared) return await this.#delete(found)
     const driver = this.#node.driver(found.disks.driver)

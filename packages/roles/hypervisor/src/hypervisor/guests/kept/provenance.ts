@@ -21,7 +21,7 @@ export type Provenance = z.output<typeof provenance>
 export class ProvenanceFile {
   readonly path: string
   readonly #isShared: boolean
-  /** Undefined until it was read. */
+  /** Undefined until the file was read. */
   #present: Provenance | null | undefined
   #isSaved = true
 
@@ -40,7 +40,9 @@ export class ProvenanceFile {
     return this.#present
   }
 
-  /** A guest must be stopped also when the disk is full. An old file is safe: with it, more disks are kept. */
+  /**
+   * A full disk is no error, because the guest must still be stoppable. An old file is safe: it only keeps more disks.
+   */
   write (next: Provenance): void {
     this.#present = next
     try {

@@ -12,44 +12,44 @@ import type { Log } from '../services.ts'
 export interface Disks extends Pick<Vm, 'driver' | 'storage'> {
   /** Number of the installation that is complete; 0 for none. */
   readonly install: number
-  /** Number of the move that brought them. */
+  /** Number of the move that brought the disks. */
   readonly origin: number
   readonly isShared: boolean
   /** Whether this node used them last. Only shared ones can have another holder. */
   readonly isHolder: boolean
-  /** Only release 0.1.1 has used them, also here. It did not note the id that this node had then. */
+  /** Whether this node may have used the disks last, under an id that it did not record: see `predatesDiskClaims`. */
   readonly mayBeHolder?: boolean
 }
 
 /** What is remembered of the log that disks belong to. */
 export interface Binding {
-  /** As `bindingName` makes it; empty if they belong to none. */
+  /** The result of `bindingName`; empty if the disks belong to no log. */
   readonly log: string
-  /** Of the resource. */
+  /** The version of the guest's resource. */
   readonly version: number
-  /** Of the installation; empty if it has none. */
+  /** The stamp of the installation; empty if it has none. */
   readonly stamp: string
-  /** Whether it said that the guest has disks, or gets them. */
+  /** Whether the resource said that the guest has disks, or gets them. */
   readonly isInstalled: boolean
   /** Names of the disks that the guest has used. */
   readonly disks: readonly string[]
 }
 
 export type Verdict =
-  /** Follow the log, and remember it. */
+  /** Follow the log, and record that the disks belong to it. */
   | { readonly action: 'bind' }
-  /** Follow it: it orders nothing that harms them. */
+  /** Follow the log without recording it. It orders nothing that harms the disks. */
   | { readonly action: 'use' }
-  /** Another node may still be making them, for another log. */
+  /** Another node may still be making the disks, for another log. */
   | { readonly action: 'wait' }
-  /** Change nothing. `unbind`: also not later, when the numbers of this log have caught up. */
+  /** Keep the disks unchanged. With `unbind`, they stay kept even when the numbers of this log have caught up. */
   | { readonly action: 'keep' | 'unbind', readonly why: string }
 
-/** A node that has joined again is another one. Shared disks are the same for all. */
+/** The name includes the node's id, which changes when it joins again. Shared disks belong to no node, and omit it. */
 export const logName = ({ cluster, lineage, self }: Log, isShared: boolean): string =>
   `${cluster} ${lineage} ${isShared ? '' : self} `
 
-/** An adoption is a new beginning too: it says nothing about other copies. */
+/** An adoption starts a new binding too, so that it gives no orders for copies of the disks on other nodes. */
 export const bindingName = (log: Log, isShared: boolean, { adopted = '' }: Vm): string =>
   `${logName(log, isShared)}${adopted}`
 
@@ -64,7 +64,7 @@ export function judge (vm: Vm, version: number, disks: Disks, binding: Binding |
   if (binding === null || isOtherLog)
     return why === null ? { action: isParent ? 'bind' : 'use' } : { action: 'keep', why }
   if (version >= binding.version && !contradicts(vm, disks, log.self)) return { action: 'bind' }
-  // It was put back without a recovery, or this node has not read all of it yet.
+  // The log is behind the disks: it was rolled back without a recovery, or this node has not read all of it yet.
   if (!disks.isHolder) return { action: 'keep', why: USED_ELSEWHERE }
   if (log.hasCaughtUp) return { action: 'unbind', why: why ?? OLDER }
   return why === null ? { action: 'use' } : { action: 'keep', why }
@@ -73,7 +73,7 @@ export function judge (vm: Vm, version: number, disks: Disks, binding: Binding |
 const OLDER = 'the log is older than they are'
 const USED_ELSEWHERE = 'another node has used them last'
 
-/** No order leads from these disks to that resource. */
+/** Whether no sequence of orders could have led from these disks to that resource. */
 function contradicts (vm: Vm, { install, origin, isShared }: Disks, self: string): boolean {
   if (install > vm.install) return true
   if (isShared) return false

@@ -1,4 +1,4 @@
-/** What a node checks when a guest arrives. Root on the other node may have written all that it says and sends. */
+/** Checks a guest that arrives from another node. That node may be compromised, so all that it sends is untrusted. */
 import { type Vm, withDefinition } from '../../../shared/vm.ts'
 import { type Driver, type GuestPlace, MoveRefusedError } from '../../driver.ts'
 import { ChangedDiskError } from '../../os/untrusted-paths.ts'
@@ -22,8 +22,8 @@ export async function fetchChecked (
 }
 
 /**
- * A guest that runs is received as it was started, which only its node knows. That gets it into no other network, and
- * changes neither its driver nor its storage.
+ * A running guest must be received with the definition that it was started with, which only its node knows. That
+ * definition is untrusted, so it may add no network, and cannot change the driver or the storage.
  *
  * @throws {MoveRefusedError}
  */
@@ -38,8 +38,8 @@ export function startedGuest (vm: Vm, driver: Driver, definition: Readonly<Recor
 }
 
 /**
- * A replica with rights on its node begins with its image again. With files of the other node, it would run that node's
- * programs here, with those rights. Its data is in its volumes.
+ * A replica with rights on its node starts afresh from its image after a move. With the other node's files, it could
+ * run that node's programs here with those rights. Its data is in its volumes, which do move.
  */
 export const leavesFilesBehind = ({ replica }: Vm): boolean =>
   replica?.runtime?.hostNetwork === true || replica?.runtime?.unconfined === true ||

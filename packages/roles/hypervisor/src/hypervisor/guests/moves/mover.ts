@@ -27,10 +27,10 @@ import { readdirSync } from 'node:fs'
  */
 export type Prepare = (place: GuestPlace, driver: Driver, image?: string) => Promise<Guest>
 
-/** Beside the ports in a fact: a later attempt to receive the guest may listen at the same ones. */
+/** The key of a random number among the ports in a fact. It tells apart two attempts that listen on the same ports. */
 const ATTEMPT = 'attempt'
 
-/** One of them, while it is done. */
+/** What a running step works with. */
 interface Work { readonly peer: MovePeer, readonly signal: AbortSignal, readonly say: ReportProgress }
 
 export class Mover {
@@ -61,13 +61,15 @@ export class Mover {
     if (vm === null || vm.moveTo === '' || vm.move !== move || vm.wanted !== wanted) end.abort()
   }
 
-  /** For a moment, the next node still offers the ports at which it has received everything. */
+  /**
+   * For a moment, the target still offers the ports on which it has received everything. They must not be used again.
+   */
   withoutOldPorts (fact: MoveFact): MoveFact {
     const { ports, ...rest } = fact
     return JSON.stringify(ports) === this.#sentTo ? rest : fact
   }
 
-  /** Something has failed while the guest was to move. */
+  /** Count a failure during a move, and give the move up if it keeps failing. */
   noteFailure ({ move }: Vm, error: Error): void {
     if (this.#failures.add(move, error, performance.now())) this.refused = move
   }
@@ -113,19 +115,19 @@ export class Mover {
     const { vm } = place
     const { bytes = 0, image } = fact.needs ?? {}
     if (image !== undefined) await this.#node.images.get(image, signal, say)
-    // One that is received gets its networks as it was started, in the next step.
+    // In a live migration, the next step connects the networks that the guest was started with.
     if (vm.wanted === 'running' && fact.source !== 'running') {
       const guest = await this.#prepare(place, driver, image)
       say('preparing the next node')
       await driver.prepare?.({ ...guest, signal })
     }
-    // Last, because the image takes space, too.
+    // The space is checked last, because the image takes space, too.
     await checkSpace(place, bytes)
     this.preparation.ready = vm.move
   }
 
   async #send (place: GuestPlace, driver: Driver, { peer: { fact, host }, signal, say }: Work): Promise<void> {
-    // What was changed since the guest was started is not in the process that is sent.
+    // The running process has the definition of its start, and none of the later changes.
     const vm = withDefinition(place.vm, this.#file.present?.definition ?? {})
     const guest = await this.#prepare({ ...place, vm }, driver)
     const key = await this.#keyOf(vm)
@@ -138,7 +140,7 @@ export class Mover {
     const { run = place.vm.run, definition = {}, image, machine } = peer.fact.started ?? {}
     const vm = { ...startedGuest(place.vm, driver, definition), run }
     await this.#clear(place, driver, 'live')
-    // What is beside the disks, such as snapshots. It does not change while the guest moves.
+    // Fetch the directories beside the disks, such as snapshots. They do not change while the guest moves.
     if (!this.#isShared(vm)) await fetchChecked(place, driver, peer, this.#node, signal)
     const guest = { ...await this.#prepare({ ...place, vm }, driver, image), signal }
     this.#file.write(vm, { definition: startDefinition(vm) })
@@ -151,7 +153,7 @@ export class Mover {
     const { vm, disks } = place
     const before = this.#file.present
     if (this.#isShared(vm)) {
-      // It has ended while it was received here.
+      // The guest has ended during a live migration to this node.
       if (before?.copy === 'live') return this.#file.write(vm, { copy: '' })
       throw new MoveRefusedError(`its disks are not in ${disks}, although the storage ${vm.storage} is shared`)
     }
@@ -167,16 +169,16 @@ export class Mover {
     }
     const copy = fetchChecked(place, driver, peer, this.#node, signal)
     await showCopy(copy, disks, driver.fileSystem?.pointOf(place), peer.fact.needs?.bytes ?? 0, say)
-    // Before they count as complete: the other node may be the last one with the image, and deletes it afterwards.
+    // Fetch the image before the disks count as complete. The other node may have the last copy, and delete it then.
     const image = driver.imageOf?.(place) ?? null
     if (image !== null) await this.#node.images.get(image, signal, say)
     this.#file.write(vm, { install: vm.install })
   }
 
-  /** What is here of the guest is out of date. */
+  /** Stop and delete what this node has of the guest, which is out of date. */
   async #clear (place: GuestPlace, driver: Driver, copy: 'live' | 'files'): Promise<void> {
     const { vm } = place
-    // The record is written before the first file.
+    // This node writes the record before any file, so files without a record are not its own.
     if (this.#file.present === null && !this.#isShared(vm)) checkEmpty(place)
     this.#file.write(vm, { install: 0, copy, copied: 0, origin: vm.move, ports: {} })
     await driver.stop(place)
@@ -190,7 +192,7 @@ export class Mover {
 
 const PROGRESS_MS = 2_000
 
-/** A step that is over sooner says nothing. */
+/** Each message reaches the whole cluster, so pass on only one in each interval. A short step reports nothing. */
 function throttled (say: ReportProgress): ReportProgress {
   let lastMs = performance.now()
   return progress => {
@@ -201,8 +203,10 @@ function throttled (say: ReportProgress): ReportProgress {
 }
 
 /**
- * @param point - where a file system of the directory is filled, which takes all its space at once
- * @param bytes - what the directory will have when the copy is complete; 0 if that is unknown
+ * Report the progress of a copy into a directory.
+ *
+ * @param point - the mount point of a file system in it, whose space is reserved at once and so shows no progress
+ * @param bytes - the size of the complete copy; 0 if that is unknown
  */
 async function showCopy (
   copy: Promise<void>, directory: string, point: string | undefined, bytes: number, say: ReportProgress
@@ -221,11 +225,11 @@ async function showCopy (
 }
 
 /**
- * A node whose role has ended, or the guest that it was receiving, gets ready again within seconds. Until then, each
- * attempt fails.
+ * A move is given up after this many failures over this much time. If the target's role or QEMU has ended, every
+ * attempt fails for some seconds, until the target is ready again.
  */
 const LASTING = { failures: 3, ms: 5_000 } as const
-/** Later failures have nothing to do with earlier ones. */
+/** After this long without a failure, the count begins again. */
 const FORGET_MS = 60_000
 
 export class MoveFailures {

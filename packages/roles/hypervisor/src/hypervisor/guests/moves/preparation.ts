@@ -1,6 +1,6 @@
 /**
- * What happens before a guest is touched for a move: its node says what it needs, and the next one gets the image,
- * checks its space and tries the networks. A guest that cannot move while it runs is only shut down after that.
+ * Prepares a move before the guest is touched. The source node says what the guest needs. The target fetches the image,
+ * checks its space and tries the networks. A guest that cannot move while it runs is shut down only after that.
  */
 import { statfs } from 'node:fs/promises'
 import { formatSize } from '@hivemind/system'
@@ -17,7 +17,7 @@ import { isStillPreparing } from '../../../compat.ts'
  */
 const HANDOVER_MS = { serving: 3_000, finishing: 3_000 } as const
 
-/** @throws when the disks do not fit. What is here of them already is replaced, or a part of them */
+/** @throws when the disks do not fit. Their files that are already here count as free: they are replaced or resumed */
 export async function checkSpace ({ vm, disks }: GuestPlace, bytes: number): Promise<void> {
   const { bavail, bsize } = await statfs(disks)
   const free = bavail * bsize
@@ -34,7 +34,7 @@ export class Preparation {
   #measured: { readonly move: number, bytes: number | null } = { move: 0, bytes: null }
   #handover = { move: 0, sinceMs: 0 }
 
-  /** What to do before a step that was chosen; the same step if there is nothing. */
+  /** Replace the chosen step while the move is not prepared. Otherwise return it as it is. */
   before (step: Step, vm: Vm, local: LocalGuest, context: StepContext, nowMs = performance.now()): PreparedStep {
     const { self, peer, refused } = context
     if (vm.moveTo === '' || vm.moveTo === vm.parent) return step
@@ -59,7 +59,7 @@ export class Preparation {
     return withdrawnMs < 0 ? 'running' : withdrawnMs < HANDOVER_MS.finishing ? 'stopping' : 'migrating'
   }
 
-  /** On the node that has the guest: add what it needs. @returns null while its disks are measured */
+  /** On the source node, add the space and image that the guest needs. @returns null while its disks are measured */
   withNeeds (fact: MoveFact, { disks }: GuestPlace, image: string | null, isShared: boolean): MoveFact | null {
     if (this.#measured.move !== fact.move) {
       const measured = { move: fact.move, bytes: isShared ? 0 : null as number | null }

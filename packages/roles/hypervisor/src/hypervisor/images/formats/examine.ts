@@ -10,7 +10,7 @@ import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { readFrom } from '../../os/files.ts'
 import { missingProgram } from './tools.ts'
 
-/** @throws when it is no image, or refers to other files */
+/** @throws when the file is no image, or refers to other files */
 export async function examine (path: string): Promise<DetectedFormat> {
   const file = await open(path)
   try {
@@ -62,7 +62,7 @@ async function * decompressWith (
     stdio: ['ignore', 'pipe', 'pipe'], signal
   })
   const ended = once(child, 'close') as Promise<[number | null]>
-  ended.catch(() => {}) // Until it is awaited.
+  ended.catch(() => {}) // An early failure must not count as unhandled. It is awaited below.
   let stderr = ''
   child.stderr.on('data', (chunk: Buffer) => { stderr = (stderr + chunk.toString()).slice(-1_000) })
   yield * child.stdout

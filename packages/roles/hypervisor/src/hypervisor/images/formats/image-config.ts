@@ -27,7 +27,7 @@ export interface ImageConfig {
   readonly user: string
   /** Empty for SIGTERM. */
   readonly stopSignal: string
-  /** Directories in which it keeps data. Like all here, they are the words of a stranger. */
+  /** Directories in which the container keeps data. Like all fields here, they are untrusted. */
   readonly volumes: readonly string[]
   /** `80/tcp` */
   readonly ports: readonly string[]
@@ -44,7 +44,7 @@ export interface HealthCheck {
   readonly retries: number
 }
 
-/** Of an archive of files that says nothing. */
+/** The configuration of a plain archive of files, which has none of its own. */
 export const NO_CONFIG: ImageConfig = {
   entrypoint: [], command: [], environment: [], directory: '', user: '', stopSignal: '', volumes: [], ports: [],
   healthCheck: null
@@ -64,7 +64,7 @@ export function readImageConfig (json: unknown): ImageConfig {
   }
 }
 
-/** With the defaults of Docker. */
+/** Missing values get the defaults of Docker. */
 function readHealthCheck (check: z.output<typeof settings>['Healthcheck']): HealthCheck | null {
   if (check === undefined || check === null) return null
   const { Test: [form, ...words], Interval, Timeout, StartPeriod, Retries } = check

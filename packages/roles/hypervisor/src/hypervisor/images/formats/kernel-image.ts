@@ -10,7 +10,7 @@ const FILES = ['kernel', 'initrd'] as const
 const EMPTY_INITRD = `070701${'0'.repeat(8 * 11)}0000000b${'0'.repeat(8)}TRAILER!!!\0`.padEnd(512, '\0')
 
 /**
- * The same kernel gives the same file.
+ * Owners and times are fixed, so that the same kernel always gets the same hash.
  *
  * @param directory - has `kernel`, and `initrd` if there is one
  */
@@ -21,7 +21,10 @@ export async function packKernel (directory: string, path: string, signal: Abort
   await runTool('tar', ['--create', '--file', path, ...fixed, '--directory', directory, ...FILES], { signal })
 }
 
-/** The directory appears when it is complete. Only data is taken, so that no link in the archive leads elsewhere. */
+/**
+ * The directory gets its name when it is complete. Only the content of the two files is extracted, so no link in the
+ * archive can lead elsewhere.
+ */
 export async function unpackKernel (path: string, directory: string, signal: AbortSignal): Promise<void> {
   if (existsSync(directory)) return
   const work = await mkdtemp(`${directory}.new-`)

@@ -6,11 +6,11 @@ import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import { LAYERS_MAX } from '../../../shared/image.ts'
 
-/** With which such a file begins. */
+/** Every manifest begins with this text. */
 export const MANIFEST_HEAD = '{"hivemindImage":1,'
 
 const manifest = z.object({
-  /** As the image has it. */
+  /** The OCI configuration of the image. */
   config: z.unknown(),
   /** The lowest one first. */
   layers: z.array(z.object({ sha256: z.string().regex(/^[0-9a-f]{64}$/), bytes: z.int().min(0) }))

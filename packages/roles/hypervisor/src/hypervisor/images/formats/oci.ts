@@ -10,7 +10,7 @@ export interface ImageFiles { readonly config: string, readonly layers: readonly
 /** @returns the JSON in a file; null if there is none */
 export type ReadJson = (name: string) => Promise<unknown>
 
-/** Of a manifest, an index or a configuration. Registries accept no larger manifests. */
+/** The largest manifest, index or configuration. Registries accept no larger manifests. */
 export const JSON_BYTES_MAX = 4 * 1_048_576
 
 const text = z.string().nullish().transform(value => value ?? '')
@@ -29,7 +29,7 @@ const ociManifest = z.object({ config: descriptor, layers: z.array(descriptor).m
 const TAG = 'org.opencontainers.image.ref.name'
 const INDEXES_MAX = 3
 
-/** In the words of Go, which images use. @param architecture - as in `process.arch` */
+/** Images name architectures as Go does. @param architecture - as in `process.arch` */
 export const goArchitecture = (architecture: string): string =>
   ({ x64: 'amd64', ia32: '386', ppc64: 'ppc64le' })[architecture] ?? architecture
 
@@ -47,7 +47,7 @@ export function checkPlatform (config: unknown, architecture: string): void {
 /**
  * @param architecture - as in `process.arch`
  * @param tag - chooses one of several images; empty if there is only one
- * @returns null for an archive that is no image, but has the files of a system
+ * @returns null for an archive that is no image, but a plain root file system
  */
 export async function findImage (read: ReadJson, architecture: string, tag = ''): Promise<ImageFiles | null> {
   const docker = dockerManifest.safeParse(await read('manifest.json')).data
@@ -85,7 +85,7 @@ function readIndex (json: unknown): z.output<typeof ociIndex> {
   return index
 }
 
-/** @throws when there is none */
+/** @throws when no manifest is for this platform */
 function forPlatform (manifests: readonly Descriptor[], architecture: string): readonly Descriptor[] {
   const wanted = goArchitecture(architecture)
   const fitting = manifests.filter(({ platform }) =>

@@ -11,7 +11,7 @@ const MIB = 1_048_576
 
 /** The beginning and the end of a file. */
 export interface Ends {
-  /** At least `HEAD_BYTES` of them, or the whole file. */
+  /** At least `HEAD_BYTES` bytes, or the whole file. */
   readonly head: Buffer
   readonly tail: Buffer
 }
@@ -19,7 +19,7 @@ export const HEAD_BYTES = 64 * KIB
 export const TAIL_BYTES = 512
 
 const MAGIC = { gzip: '\x1f\x8b', xz: '\xfd7zXZ\0', zstd: '\x28\xb5\x2f\xfd' } as const
-/** With its first block, since the name of the first file in an archive can begin with the same letters. */
+/** This includes the magic of the first block, because a tar archive could begin with a file named `BZh1`. */
 const BZIP2 = /^BZh[1-9]1AY&SY/
 export const MAGIC_BYTES = 10
 export type Compression = keyof typeof MAGIC | 'bzip2'
@@ -32,7 +32,7 @@ export function compressionIn (head: Buffer): Compression | null {
 
 export type DetectedFormat =
   | { readonly type: 'compressed', readonly by: Compression }
-  /** Used as it is. */
+  /** A disk that needs no conversion. */
   | { readonly type: 'qcow2', readonly sizeMiB: number }
   | { readonly type: 'rootfs' }
   | { readonly type: 'kernel' }
@@ -42,7 +42,7 @@ export type DetectedFormat =
 const SUPPORTED = 'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files (tar, docker save, OCI) or a Linux ' +
   'kernel, also compressed with gzip, bzip2, xz or zstd'
 
-/** @throws when it is unknown, or cannot be used on its own */
+/** @throws when the format is unknown, or cannot be used on its own */
 export function recognize ({ head, tail }: Ends): DetectedFormat {
   const has = (offset: number, text: string): boolean => head.toString('latin1', offset, offset + text.length) === text
   const by = compressionIn(head)

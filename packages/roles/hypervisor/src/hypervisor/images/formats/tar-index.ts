@@ -12,14 +12,14 @@ export type ReadRange = (start: number, bytes: number) => Promise<Buffer>
 const BLOCK = 512
 const HEADERS_MAX = 5_000
 const EXTENSION_BYTES_MAX = 65_536
-/** The archive of a system has thousands of files, and is known by them. */
+/** Paths that mark a plain root file system, whose thousands of headers are not worth reading. */
 const SYSTEM = /^(bin|boot|dev|etc|home|lib|opt|sbin|srv|usr|var)(\/|$)/
 
 interface Header { readonly type: string, readonly name: string, readonly link: string, readonly bytes: number }
 
 export const normalName = (name: string): string => posix.join('/', name).slice(1)
 
-/** @returns its files by `normalName`, also those that are links; null for the archive of a system */
+/** @returns the files by `normalName`, including links to them; null for a plain root file system */
 export async function indexTar (read: ReadRange): Promise<ReadonlyMap<string, TarFile> | null> {
   const [files, links] = [new Map<string, TarFile>(), new Map<string, string>()]
   let extension: Partial<Header> = {}

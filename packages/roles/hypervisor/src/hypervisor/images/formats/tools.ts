@@ -7,7 +7,7 @@ const ERROR_CHARS = 2_000
 
 export interface ToolOptions {
   readonly signal: AbortSignal
-  /** File descriptor that gets what it writes. */
+  /** File descriptor that gets the program's stdout. */
   readonly output?: number
   readonly onText?: (text: string) => void
   /** Exit codes that are no failure; by default 0. */
@@ -17,7 +17,7 @@ export interface ToolOptions {
 export const missingProgram = (program: keyof typeof PACKAGES): Error =>
   new Error(`this node lacks the program ${program}; in Debian and Ubuntu: apt install ${PACKAGES[program]}`)
 
-/** @throws with what it said when it fails, or the package to install when it is missing */
+/** @throws with the program's stderr when it fails, or with the package to install when it is missing */
 export async function runTool (
   program: keyof typeof PACKAGES, args: readonly string[], { signal, output, onText, good = [0] }: ToolOptions
 ): Promise<void> {

@@ -39,7 +39,7 @@ export async function pullImage ({ reference, access, bytesMax }: PullRequest, t
   if (!imageConfig.safeParse(config).success)
     throw new Error('this is no image for containers, but another thing that registries keep')
   checkPlatform(config, process.arch)
-  // The configuration has their hashes.
+  // `assemble` checks the layers against the hashes in the configuration.
   const layers = files.layers.map(name => () => client.stream(`blobs/${digestIn(name)}`))
   const { path, facts } = await assemble({ config, layers }, bytesMax, tools)
   return { path, facts: { ...facts, source: formatReference({ ...reference, digest }) } }
@@ -106,7 +106,7 @@ class RegistryClient {
 
   async #open (url: URL): Promise<IncomingMessage> {
     let { from, response } = await this.#follow(url, this.#authorization)
-    // Also when a token has expired. A server to which the registry has sent us must not ask for its password.
+    // Sign in, or renew an expired token. A server that we were redirected to never gets the registry's password.
     if (response.statusCode === 401 && from.origin === url.origin) {
       response.destroy()
       this.#authorization = await this.#signIn(response.headers['www-authenticate'] ?? '')

@@ -29,7 +29,7 @@ const basicAuth = (user: string, password: string): string => Buffer.from(`${use
 export async function credentialsFor (registry: string, secret: string): Promise<string | null> {
   const { auths = {}, credHelpers = {} } = parseSecret(file, secret,
     `the secret ${REGISTRY_SECRET} is not like {"auths":{"HOST":{"username":"…","password":"…"}}}`)
-  // Docker writes `https://index.docker.io/v1/` for its own.
+  // Docker writes `https://index.docker.io/v1/` for Docker Hub.
   const isFor = (key: string): boolean => registryName(key.replace(/^https?:\/\/([^/]*).*$/, '$1')) === registry
   const [server = '', suffix = ''] = Object.entries(credHelpers).find(([key]) => isFor(key)) ?? []
   const program = /^[\w.-]+$/.test(suffix) ? findProgram(`docker-credential-${suffix}`) : undefined
@@ -44,7 +44,7 @@ async function askForPassword (program: string, server: string): Promise<string>
   return basicAuth(answer.Username, answer.Secret)
 }
 
-/** The error of a parser would quote its input. */
+/** The parser's own error is dropped, because it could quote the secret. */
 function parseSecret<Schema extends z.ZodType> (schema: Schema, json: string, problem: string): z.output<Schema> {
   try { return schema.parse(JSON.parse(json)) } catch { throw new Error(problem) }
 }

@@ -21,7 +21,7 @@ const NAME_MAX = 255
 export const registryName = (host: string): string =>
   host.toLowerCase().replace(/^(index|registry-1)\.docker\.io$/, DOCKER_HUB)
 
-/** @throws when it is none */
+/** @throws when the text is no valid reference */
 export function parseReference (text: string): Reference {
   const fail = (expected: string): never => {
     throw new Error(`"${text}" is no reference of an image such as nginx:1.27 or example.org:5000/team/app: ` +

@@ -30,10 +30,10 @@ const configFile = z.object({
   rootfs: z.object({ diff_ids: z.array(z.string().regex(/^sha256:[0-9a-f]{64}$/)) }).optional()
 })
 
-/** @param bytesMax - of all layers without compression */
+/** @param bytesMax - the limit for all layers without compression */
 export async function assemble (parts: ImageParts, bytesMax: number, tools: LayerTools): Promise<Imported> {
   const { config, hashes } = readConfig(parts)
-  // What no container could start with is refused now.
+  // This also refuses a configuration that no container could start with, before any layer is read.
   const volumes = readImageConfig(parts.config).volumes
     .filter(path => Buffer.byteLength(path) <= VOLUME.characters).slice(0, VOLUME.count)
   const layers: Layer[] = []

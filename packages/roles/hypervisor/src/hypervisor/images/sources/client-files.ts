@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto'
 import { zstdDecompressSync } from 'node:zlib'
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** In base64 it fits into one message to a role. */
+/** A part of this size still fits into one message to a role when it is encoded as base64. */
 export const PART_BYTES = 512 * 1_024
 const PARTS_AHEAD = 4
 const ANSWER_MS = 120_000
@@ -57,7 +57,7 @@ export class Uploads {
   }
 }
 
-/** A file, or a range of it, while the next parts are on their way. */
+/** Read a file, or a range of it, with several parts requested ahead. */
 export async function * chunksOf (
   read: ReadPart, file: string, start = 0, bytes = Number.POSITIVE_INFINITY
 ): AsyncGenerator<Buffer, void, void> {
@@ -65,7 +65,7 @@ export async function * chunksOf (
   for (let offset = 0; ;) {
     for (; coming.length < PARTS_AHEAD && offset < bytes; offset += PART_BYTES) {
       const next = read(file, start + offset, Math.min(PART_BYTES, bytes - offset))
-      next.catch(() => {}) // Thrown when it is its turn.
+      next.catch(() => {}) // The error is thrown when this part is awaited.
       coming.push(next)
     }
     const chunk = await coming.shift()
@@ -77,7 +77,7 @@ export async function * chunksOf (
 
 const PROGRESS_MS = 500
 
-/** `say` replaces the last text, and each value of `send` is delivered at once. */
+/** Long work whose progress is streamed. `say` replaces the last message; each value of `send` is delivered at once. */
 export type ReportedWork<Result> = (say: (text: string) => void, send: (value: object) => void) => Promise<Result>
 
 export async function * withProgress<Result> (work: ReportedWork<Result>): AsyncGenerator<unknown, void, void> {

@@ -12,12 +12,12 @@ const REDIRECTS_MAX = 10
 /** A server that sends nothing for so long has stopped. */
 const IDLE_MS = 60_000
 
-/** Without what may be secret: the password of a user, and the signature of a link that expires. */
+/** A URL for messages, without what may be secret: a password, or the signature of an expiring link. */
 const nameOf = ({ protocol, host, pathname }: URL): string => `${protocol}//${host}${pathname}`
 
 export interface Download {
   readonly url: string
-  /** Whether it has to have a certain hash. */
+  /** Whether the file's hash is known, which makes plain HTTP safe. */
   readonly isKnown: boolean
   /** Called with the size; 0 if the server does not tell it. */
   readonly count: (bytes: number) => Count
@@ -40,7 +40,7 @@ export async function download (
   } finally { response.destroy() }
 }
 
-/** On the way, no address may be one that others can change, unless the hash of the file is known. */
+/** Follow redirects. Every URL on the way must use HTTPS, unless the hash of the file is known. */
 async function follow (
   url: string, isKnown: boolean, signal: AbortSignal
 ): Promise<{ readonly from: URL, readonly response: IncomingMessage }> {
@@ -65,7 +65,7 @@ export async function request (
   let response: IncomingMessage | null = null
   try {
     const request = get(url, { ...options, signal, agent: false, timeout: IDLE_MS })
-    request.on('error', () => {}) // After the response has begun, it has the error.
+    request.on('error', () => {}) // Once the response has begun, it reports the same error.
     request.on('timeout', () => {
       (response ?? request).destroy(new Error(`the server has sent nothing for ${IDLE_MS / 1_000} seconds`))
     })

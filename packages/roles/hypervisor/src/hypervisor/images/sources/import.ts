@@ -28,7 +28,7 @@ export interface ImportRequest {
   readonly initrd: string
   /** Kernel parameters. */
   readonly parameters: string
-  /** What the source must have; empty if it does not matter. */
+  /** The hash that the source must have; empty for no check. */
   readonly sha256: string
 }
 
@@ -39,14 +39,15 @@ export interface ImportTools {
   readonly say: (text: string) => void
 }
 
-/** In which systems count the space of a file, whatever its disk uses. */
+/** The unit of `blocks` in stat(2), whatever the file system uses. */
 const BLOCK_BYTES = 512
 
 export async function importImage (request: ImportRequest, tools: ImportTools): Promise<Imported> {
   const { work, signal, say } = tools
   if (request.source === '') return await importDemo(tools)
   const isPlain = `${request.sha256}${request.initrd}${request.parameters}` === ''
-  // The only format of disks that cannot refer to other files, also if somebody changes it meanwhile. It can be large.
+  // A raw disk can be large, so it is converted without a copy. That is safe only for this format, which cannot refer
+  // to other files even if the source is changed meanwhile.
   if (isPlain && isFile(request.source) && await isRawDisk(request.source))
     return await convert(request.source, 'raw', tools)
   let path = join(work, 'source')
@@ -79,7 +80,7 @@ async function finish (
   }
   if (found.type === 'qcow2') {
     say('checking it')
-    // 3: clusters that are not used, which harms nobody.
+    // Exit code 3 means leaked clusters, which are harmless.
     await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
     return { path, facts: { ...copied, format: 'qcow2', sizeMiB: found.sizeMiB, parameters: '' } }
   }
@@ -87,7 +88,7 @@ async function finish (
 }
 
 async function isRawDisk (path: string): Promise<boolean> {
-  // What is wrong is said when it is copied.
+  // Errors are ignored here, because copying the file reports them.
   const found = (await stat(path).catch(() => null))?.isFile() === true ? await examine(path).catch(() => null) : null
   return found?.type === 'disk' && found.format === 'raw'
 }
@@ -132,10 +133,10 @@ async function packed (
   return { path, facts: { ...await hashStream(readFrom(path, signal)), format: 'kernel', sizeMiB: 0, parameters } }
 }
 
-/** Whether it is a path, and not a URL. */
+/** Whether the source is a path, and not a URL. */
 export const isFile = (source: string): boolean => !/^https?:\/\//i.test(source)
 
-/** @throws when it cannot be read, or has another hash than it must have */
+/** @throws when the source cannot be read, or has the wrong hash */
 export async function copySource (
   { source, sha256 }: { readonly source: string, readonly sha256: string },
   path: string, signal: AbortSignal, say: ReportProgress
@@ -159,7 +160,7 @@ async function openSource (source: string, signal: AbortSignal): Promise<AsyncIt
   return readFrom(source, signal)
 }
 
-/** Tells how far it is, as a percentage if the end is known. */
+/** Reports progress as a percentage if the total is known, and otherwise as a size. */
 export const counter = (what: string, total: number | null, say: ReportProgress): Count => bytes => {
   say(total ? `${what}, ${Math.floor(100 * Math.min(1, bytes / total))} %` : `${what}, ${formatSize(bytes)}`)
 }

@@ -10,7 +10,7 @@ import { checkPlatform, findImage, JSON_BYTES_MAX } from '../formats/oci.ts'
 import { indexTar, normalName } from '../formats/tar-index.ts'
 import { limitBytes } from '@hivemind/system/transfer'
 
-/** What the client calls them. The files of a layout are below the first one. */
+/** The names under which the client offers its files. Those of an OCI layout are below `file/`. */
 const [FILE, INITRD] = ['file', 'initrd']
 
 export interface UploadRequest {
@@ -21,7 +21,7 @@ export interface UploadRequest {
   /** Whether an image for another processor is accepted. */
   readonly anyPlatform: boolean
   readonly parameters: string
-  /** Of an image for containers. */
+  /** The size limit of an image for containers. */
   readonly bytesMax: number
 }
 
@@ -60,7 +60,7 @@ async function uploadAny (
   return await importImage({ source, initrd, parameters, sha256: '' }, tools)
 }
 
-/** @returns null for the archive of a system */
+/** @returns null for a plain root file system */
 async function openArchive (read: ReadPart): Promise<Open | null> {
   const index = await indexTar(async (start, bytes) => await read(FILE, start, bytes))
   if (index === null) return null
@@ -71,7 +71,7 @@ async function openArchive (read: ReadPart): Promise<Open | null> {
   }
 }
 
-/** The files of a system can have the same names, and any content. */
+/** Invalid JSON is no error, because a plain root file system may have a file of the same name. */
 async function readJson (open: Open, name: string): Promise<unknown> {
   try {
     const chunks = limitBytes(open(name), JSON_BYTES_MAX, () => new SyntaxError('too large'))

@@ -44,8 +44,9 @@ function claimantsIn (vms: readonly Vm[]): Claimants {
 }
 
 /**
- * The log says which guests should run, where, and with which names, so no node can claim others. Their nodes say
- * whether they do. Guests outlive the agent: while a node says nothing, they are answered unless others have the name.
+ * The log decides which guests should run, where, and with which names, so no node can claim other names. The nodes
+ * report whether the guests do run. Guests outlive the agent, so those of a silent node are still answered, unless
+ * another guest has the name.
  */
 export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: RoleState['self']): readonly NameRecord[] {
   const reachable = new Set(net.members.filter(one => one.reachable || one.id === self.id).map(({ id }) => id))

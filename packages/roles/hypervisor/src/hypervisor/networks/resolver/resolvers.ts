@@ -11,10 +11,10 @@ import { join } from 'node:path'
 import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
 import { RESOLVER_PORTS, resolverOptions, type Scope, visitorsOf } from './scopes.ts'
 
-/** dnsmasq gives up its rights, and could not read the data directory. */
+/** The files are not in the data directory, which dnsmasq cannot read after it has dropped its rights. */
 const RESOLVERS_DIRECTORY = '/run/hivemind-resolvers'
 const START_MS = 10_000
-/** Its exit code when it cannot listen. */
+/** The exit code of dnsmasq when it cannot listen. */
 const NETWORK_FAILURE = 2
 
 export interface Resolver { readonly scope: Scope, readonly directory: string, readonly port: number }
@@ -35,14 +35,10 @@ export class Resolvers {
   #failures: ReadonlyMap<Scope, string> = new Map()
 
   get running (): readonly Resolver[] { return this.#running }
-  /** Why the others do not run. */
+  /** Why a scope has no running resolver. */
   get failures (): ReadonlyMap<Scope, string> { return this.#failures }
 
-  /**
-   * Run those of exactly these scopes.
-   *
-   * @param owner - tells the nodes of one machine apart
-   */
+  /** Run the resolvers of exactly these scopes. @param owner - tells the nodes of one machine apart */
   async keep (owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
     const wanted = new Map(scopes.map(scope => {
       const text = JSON.stringify([scope.networks.map(({ id }) => id), resolverOptions(scope), ...visitorsOf(scope)])
@@ -63,7 +59,7 @@ export class Resolvers {
     this.#failures = failures
   }
 
-  /** Names have changed. */
+  /** Give the running resolvers their new names. */
   updateHosts (hostsOf: (scope: Scope) => string): void {
     for (const { scope, directory } of this.#running) writeHosts(directory, hostsOf(scope))
   }
@@ -82,7 +78,7 @@ function writeHosts (directory: string, text: string): void {
   if (found !== null) sendSignal(found.pid, 'SIGHUP')
 }
 
-/** It goes into the background when it listens. @returns the first port that was free */
+/** dnsmasq goes into the background when it listens. @returns the first port that was free */
 async function start (directory: string, scope: Scope): Promise<number> {
   const options = [...resolverOptions(scope), pidOption(directory), `--addn-hosts=${join(directory, 'hosts')}`]
   const [first, last] = RESOLVER_PORTS

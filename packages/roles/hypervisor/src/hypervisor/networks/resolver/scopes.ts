@@ -8,17 +8,17 @@ import { guestPart, type GuestPort, nodePrefix } from '../names.ts'
 
 export const ZONE = 'hive.internal'
 export const GUEST_ZONE = `guest.${ZONE}`
-/** Each resolver listens on one of them, since another program may have port 53 of all addresses. */
+/** Each resolver listens on one port of this range, since another program may have port 53 of all addresses. */
 export const RESOLVER_PORTS = [7_460, 7_499] as const
 
 export interface Scope {
-  /** By name. The resolver listens in the first. */
+  /** Sorted by name. The resolver listens in the first. */
   readonly networks: readonly [Network, ...Network[]]
   /** Addresses of the guests on this node that have exactly these networks. */
   readonly clients: readonly string[]
   /** The name servers that these guests have chosen for other names. */
   readonly dns?: readonly string[]
-  /** That of its replicas. */
+  /** The application of the replicas in this scope. */
   readonly application?: string | undefined
 }
 
@@ -28,7 +28,7 @@ export interface NameRecord {
   readonly name: string
   readonly address: string
   readonly isConfirmed: boolean
-  /** That of a replica, and all that have a service of this name. */
+  /** The application of a replica, and all applications that have a service of this name. */
   readonly application?: string | undefined
   readonly claimants?: ReadonlySet<string> | undefined
 }
@@ -100,7 +100,7 @@ export function hostsFile (scope: Scope, records: readonly NameRecord[], all: re
 /** The options of dnsmasq(8) that follow from a scope. */
 export function resolverOptions (scope: Scope): readonly string[] {
   const { networks, dns = [] } = scope
-  // Without a way out, even the names that a guest asks for must not leave.
+  // Without a gateway, no query may leave the network, because the names themselves could carry data.
   const servers = dns.length > 0 ? [] : networks.flatMap(network =>
     network.nameServers.filter(server => network.gateway !== '' || contains(network, server)))
   const usesNode = servers.length + dns.length === 0 && hasWayOut(scope)

@@ -14,11 +14,11 @@ import { expectProtection, isProtected, type VolumePlace } from '../btrfs.ts'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { MIB } from '../../os/files.ts'
 
-/** It is mounted and unmounted only inside `withFileLock`, so that the files cannot end up in the bare directory. */
+/** This point is mounted and unmounted only under the file's lock, so no file can end up in the bare directory. */
 const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')
 const sizeToConvert = ({ file, sizeMiB }: VolumeFile): number => Math.max(sizeMiB, sizeMiBOf(file))
 
-/** Before any container stops for it. @throws when the node lacks a program, or the space */
+/** Reserve the space, before any container is stopped. @throws when the node lacks a program, or the space */
 export async function prepareConversion (volume: VolumeFile): Promise<void> {
   await expectProtection()
   await withFileLock(volume.file, async () =>
@@ -27,7 +27,7 @@ export async function prepareConversion (volume: VolumeFile): Promise<void> {
 
 /**
  * @param find - throws unless the volume is on this node, and stays there
- * @returns false while somebody has it mounted
+ * @returns false while the volume is still mounted
  */
 export async function convertVolume (find: () => VolumeFile, signal: AbortSignal): Promise<boolean> {
   return await withFileLock(find().file, async () => {

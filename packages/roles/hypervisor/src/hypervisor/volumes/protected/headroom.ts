@@ -14,7 +14,7 @@ export const SPACE_NEEDED = 'the service needs the space; enlarge the volume'
 
 /** The part of the headroom that is left for the service while the kernel frees the blocks of a snapshot. */
 const MARGIN = 1 / 4
-/** What these leave of the file system can still be written. */
+/** The counters of space that can no longer be written. */
 const TAKEN = [
   'system/total_bytes', 'metadata/total_bytes', 'data/bytes_used', 'data/bytes_may_use', 'data/bytes_reserved'
 ]
@@ -43,14 +43,19 @@ export class Headroom {
     this.sysfs = `${SYSFS}/${readBtrfs(file)?.uuid}`
   }
 
-  /** They change when the volume grows, for which the file is enlarged first. */
+  /** The limits are read again when the length of the file has changed, which is the first step of growing. */
   get limits (): { readonly totalBytes: number, readonly marginBytes: number } {
     if (this.#totalBytes !== statSync(this.#file).size) this.#totalBytes = readBtrfs(this.#file)?.totalBytes ?? 0
     const totalBytes = this.#totalBytes
     return { totalBytes, marginBytes: MARGIN * (totalBytes - protectedSizeMiB(totalBytes / MIB) * MIB) }
   }
 
-  /** A volume that was nearly full before keeps its snapshots while little is written. @throws unless it is mounted */
+  /**
+   * Whether the free space is below the margin, and below half of its peak. So a volume that was nearly full from the
+   * start keeps its snapshots while little is written.
+   *
+   * @throws unless the volume is mounted
+   */
   isLow (): boolean {
     const { totalBytes, marginBytes } = this.limits
     const counters = TAKEN.map(name => Number(readFileSync(`${this.sysfs}/allocation/${name}`, 'utf8')))

@@ -31,7 +31,7 @@ export async function holdMount ({ file, directory }: VolumePlace, subvolume = '
   return { path, [Symbol.asyncDispose]: async () => void await holder.release() }
 }
 
-/** End the mounts whose holders were killed too. */
+/** Unmount what is left when this process and the shell that held a mount were both killed. */
 export async function unmountAbandoned ({ directory }: VolumePlace): Promise<void> {
   const paths = readdirSync(directory).filter(name => name.startsWith(PREFIX)).map(name => join(directory, name))
   for (const path of paths) if (!held.has(path)) await unmountAt(path)

@@ -13,13 +13,14 @@ import { BTRFS_OPTIONS, type VolumePlace } from '../btrfs.ts'
 import { Headroom, IS_LOW, POLL_MS, SPACE_NEEDED } from './headroom.ts'
 
 const PREFIX = 'parent.'
-/** It tells a guard the limits of the headroom, and whether another process has taken over. */
+/** This file tells the guarding shell the limits of the headroom, and whether another process has taken over. */
 const GUARD_FILE = 'parent-guard'
 const RETRY_MS = 1_000
 
 /**
- * It runs in a mount namespace of its own. It mounts the loop device and not the file, so it never waits for a turn.
- * While the device is open, it is not given to another file. A `btrfs send` that is about to end refuses the deletion.
+ * The script that deletes parents. It runs in a mount namespace of its own. It mounts the loop device and not the file,
+ * so it never waits for the file's lock. While the device is open, it is not given to another file. A `btrfs send` that
+ * is about to end blocks the deletion, so that is retried.
  */
 const DELETE = `sysfs=$0 point=$1 prefix=$2 kept=$3
 set -- "$sysfs"/devices/*
@@ -50,7 +51,7 @@ done`
 /** @param transfer - names the snapshots of one moment, and has no dot */
 export const parentName = (standby: string, transfer: string): string => `${PREFIX}${standby}.${transfer}`
 
-/** By file. Like the turns of files, these belong to the process. */
+/** The watched volumes, by file. Like the file locks, they are shared by the whole process. */
 const watched = new Map<string, Parents>()
 
 export const parentsOf = (file: string): Parents | undefined => watched.get(file)
@@ -88,7 +89,7 @@ class Parents {
     this.#pollAfter(0)
   }
 
-  /** Ends the sends that have begun so far. */
+  /** This signal aborts the sends that have begun so far. */
   get signal (): AbortSignal { return this.#sends.signal }
 
   /** @throws unless a new parent would still be watched after the end of this process */
@@ -114,7 +115,7 @@ class Parents {
     if (this.standbys.size === 0) this.close()
   }
 
-  /** Nobody needs to watch a volume that is not mounted, or has no parents. */
+  /** End the watch, when the volume is no longer mounted or has no parents. */
   close (): void {
     if (watched.get(this.#volume.file) !== this) return
     watched.delete(this.#volume.file)

@@ -24,10 +24,13 @@ import { feed, outputOf } from '../../os/tar.ts'
 /** Only the snapshot for a backup can be changed. */
 type Purpose = 'backup' | 'export' | 'copy' | 'move'
 
-/** Of the subvolume, and of the directory at which the top level is mounted for it. */
+/** The prefix of a snapshot's subvolume, and of the directory at which the top level is mounted for it. */
 const PREFIX = 'snapshot-'
 
-/** A `btrfs send` that is about to end refuses the deletion. The sync wakes the thread that frees the blocks. */
+/**
+ * The script takes a snapshot, and deletes it when its input ends. It retries, because a `btrfs send` that is about to
+ * end blocks the deletion. The sync wakes the thread that frees the blocks.
+ */
 const KEEPER = `point=$1 snapshot=$1/$2; shift 2
 btrfs subvolume snapshot "$@" "$point/${SUBVOLUME}" "$snapshot" > /dev/null || exit
 echo taken
@@ -39,9 +42,11 @@ done
 btrfs filesystem sync "$point" > /dev/null 2>&1
 [ ! -e "$snapshot" ] && umount --lazy "$point"`
 
-/** Like the turns of files, these belong to the process: the driver, moves, exports and backups all use them. */
+/**
+ * The open snapshots. They are shared by the whole process, because the driver, moves, exports and backups use them.
+ */
 const opened = new Set<VolumeSnapshot>()
-/** Files in which this process knows of nothing that is left over. */
+/** The files that have been cleared of leftover snapshots since they were mounted. */
 const swept = new Set<string>()
 
 const snapshotsOf = (file: string): readonly VolumeSnapshot[] => [...opened].filter(one => one.file === file)
@@ -62,7 +67,10 @@ export class VolumeSnapshot {
     this.#point = join(directory, this.name)
   }
 
-  /** Prepare one, with a mount of its own, because containers may stop. Call it inside `withFileLock`, and `release` it later. */
+  /**
+   * Prepare a snapshot. It gets its own mount, because those of containers may end. Call this inside `withFileLock`,
+   * and `release` the snapshot later.
+   */
   static async open (volume: VolumePlace, purpose: Purpose): Promise<VolumeSnapshot> {
     const snapshot = new VolumeSnapshot(volume, purpose)
     opened.add(snapshot)
@@ -77,9 +85,9 @@ export class VolumeSnapshot {
     }
   }
 
-  /** Its files, once it is taken. */
+  /** The snapshot's files, once it is taken. */
   get path (): string { return join(this.#point, this.name) }
-  /** Says that it is given up, and why. Its user must then stop reading, and release it at once. */
+  /** Is aborted when the snapshot is given up. Its user must then stop reading, and release it at once. */
   get signal (): AbortSignal { return this.#givenUp.signal }
 
   async flush (): Promise<void> { await flush(this.#point) }
@@ -94,7 +102,7 @@ export class VolumeSnapshot {
 
   giveUp (why: string): void { this.#givenUp.abort(new Error(`its snapshot was given up, because ${why}`)) }
 
-  /** It can be repeated, and never fails: what stays is removed by the next look at the volume. */
+  /** Delete the snapshot. This can be repeated, and never fails: the next status check removes what is left. */
   async release (): Promise<void> {
     clearInterval(this.#watch)
     const isDeleted = await this.#keeper?.release() ?? true
@@ -115,7 +123,7 @@ export class VolumeSnapshot {
   }
 }
 
-/** @param find - throws unless the volume is on this node, which may change while it waits for its turn */
+/** @param find - throws unless the volume is on this node, which may change while this waits for the lock */
 export const openSnapshot = async (find: () => VolumePlace, purpose: Purpose): Promise<VolumeSnapshot> =>
   await withFileLock(find().file, async () => await VolumeSnapshot.open(find(), purpose))
 
@@ -141,7 +149,7 @@ async function deleteLeftOver (file: string, top: string): Promise<void> {
  */
 export async function sweepSnapshots (volume: VolumePlace): Promise<void> {
   const { file, directory } = volume
-  // On a shared storage, another node may have it mounted unless this one has, and may leave snapshots in it.
+  // Sweep only a volume that is mounted here. On a shared storage, another node may use it, and leave new snapshots.
   if (deviceOf(file) === null) {
     parentsOf(file)?.close()
     return void swept.delete(file)
@@ -163,8 +171,8 @@ export const sendSnapshot = (snapshot: VolumeSnapshot, signal: AbortSignal): Asy
   outputOf(['btrfs', 'send', '--quiet', snapshot.path], AbortSignal.any([signal, snapshot.signal]))
 
 /**
- * Anybody may have written the stream. `--chroot` keeps its paths and links in one directory, and no device can be
- * opened there. The program ends with this process, so it changes nothing after the next one has checked the result.
+ * The stream is untrusted. `--chroot` keeps its paths and links in one directory, and no device can be opened there.
+ * The program ends with this process, so it changes nothing after the next one has checked the result.
  *
  * @param point - the root of a mount, because btrfs looks for parents and for the sources of clones in the whole mount,
  *   also outside of the chroot

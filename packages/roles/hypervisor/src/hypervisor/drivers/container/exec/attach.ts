@@ -11,7 +11,7 @@ import type { GuestPlace, Program, TerminalSize } from '../../../driver.ts'
 import { isAlive, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { execute } from './exec.ts'
 
-/** Time for the client to come. */
+/** How long the container waits for its client. */
 const ATTACH_MS = 60_000
 
 export const isForClient = ({ vm }: Pick<GuestPlace, 'vm'>): boolean => vm.replica?.attachHash !== undefined

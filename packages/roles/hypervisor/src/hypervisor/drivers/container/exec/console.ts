@@ -1,6 +1,6 @@
 /**
- * A terminal in a container. It shows what the container prints, until somebody types: then it is a shell, and ends
- * with that.
+ * The console of a container. It shows the container's output until the user types. From then on it is a shell, and
+ * ends when that shell does.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ export class ContainerConsole extends Duplex implements GuestConsole {
   #shell: Program | null = null
   #size: TerminalSize = { rows: 24, columns: 80 }
 
-  /** @param pid - main process of the container, with which this ends */
+  /** @param pid - main process of the container, with which the console ends */
   constructor (place: GuestPlace, pid: number) {
     super({ allowHalfOpen: false })
     this.#place = place
@@ -56,7 +56,7 @@ export class ContainerConsole extends Duplex implements GuestConsole {
 
   #stopFollowing (): void {
     this.#follower.kill()
-    this.#follower.stdout.destroy() // While it is paused, it would stay open.
+    this.#follower.stdout.destroy() // A paused stream would stay open.
   }
 
   get #hasShell (): boolean { return existsInside(join(bundleOf(this.#place), 'files'), '/bin/sh') }
@@ -66,7 +66,7 @@ export class ContainerConsole extends Duplex implements GuestConsole {
   override _write (typed: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
     if (this.#shell === null && this.#hasShell) this.#shell = this.#openShell()
     if (this.#shell === null) done()
-    else this.#shell.stdin.write(typed, () => done()) // If it has ended, its exit code says so.
+    else this.#shell.stdin.write(typed, () => done()) // If the shell has ended, its exit code says so.
   }
 
   override _destroy (error: Error | null, done: (error?: Error | null) => void): void {

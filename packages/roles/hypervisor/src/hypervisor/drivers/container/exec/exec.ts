@@ -21,8 +21,8 @@ import { type Readable, Transform } from 'node:stream'
 const HANG_UP_MS = 2_000
 
 /**
- * runc reads the process from a file. This one is a pipe, so it also works on a full disk. The shell does not look into
- * the values of variables.
+ * runc reads the description of the process from a file. The here-document makes that a pipe, which also works on a
+ * full disk. The shell does not interpret the values of the variables.
  */
 const RUNC = 'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/fd/3 "$RUNC_ID" 3<<END\n$RUNC_PROCESS\nEND\n'
 
@@ -42,12 +42,12 @@ export function execute (place: Place, request: ProgramRequest): Program {
     PATH: process.env['PATH'], SHELL: '/bin/sh', RUNC_ROOT: root, RUNC_ID: containerIdOf(place),
     RUNC_PROCESS: processOf(place, request)
   }
-  // Roles run at a low priority, and what they start would do the same.
+  // Roles run at a low priority, which `nice` undoes for the program.
   const child = spawn('nice', ['-n', String(-getPriority()), ...words], { env, detached: true })
-  child.on('error', () => {}) // It was not started, and closes with a negative code.
+  child.on('error', () => {}) // A child that could not start closes with a negative code.
   const { stdin } = child
   const { stdout, stderr } = terminal === undefined ? outputsOf(child) : child
-  stdin.on('error', () => {}) // It has ended, or reads no more.
+  stdin.on('error', () => {}) // The program has ended, or has closed its input.
   const exit = new Promise<number>(resolve => child.once('close', (code, signal) =>
     resolve(signal !== null ? 128 + osConstants.signals[signal] : (code ?? 0) & 0xFF)))
   const findRunc = (): readonly number[] => {
@@ -59,7 +59,7 @@ export function execute (place: Place, request: ProgramRequest): Program {
     exit: place.vm?.replica?.runtime === undefined || terminal !== undefined ? exit : dockerCodeOf(child, exit),
     async resize (size) {
       for (const pid of terminal === undefined ? [] : findRunc())
-        await run('stty', ['--file', `/proc/${pid}/fd/0`, ...sizeWords(size)]).catch(() => {}) // It has ended.
+        await run('stty', ['--file', `/proc/${pid}/fd/0`, ...sizeWords(size)]).catch(() => {}) // runc has ended.
     },
     kill: () => hangUp(child, findRunc)
   }
@@ -72,7 +72,7 @@ async function dockerCodeOf ({ stderr }: ChildProcessWithoutNullStreams, exit: P
   return isRefused && code === NOT_RUN.runcCode ? NOT_RUN.dockerCode : code
 }
 
-/** A terminal needs none of this: runc closes it when the program ends. */
+/** Outputs that end with the program. A terminal does not need this, because runc closes it then. */
 function outputsOf (child: ChildProcessWithoutNullStreams): Pick<Program, 'stdout' | 'stderr'> {
   const end = new OutputEnd()
   if (child.pid !== undefined) child.once('exit', end.watch(child.pid))
@@ -83,7 +83,7 @@ const sizeWords = ({ rows, columns }: TerminalSize): string[] => ['rows', String
 const isRunning = ({ pid, exitCode, signalCode }: ChildProcess): boolean =>
   pid !== undefined && exitCode === null && signalCode === null
 
-/** The program leads a process group, and would go on without runc. */
+/** Signal the program's whole process group, which would keep running if only runc were killed. */
 function hangUp (child: ChildProcess, findRunc: () => readonly number[]): void {
   for (const pid of childrenOf(findRunc())) sendSignal(-pid, 'SIGHUP')
   setTimeout(() => {
@@ -113,9 +113,9 @@ export function processOf (place: Place, { command, user, terminal }: ProgramReq
 }
 
 const POLL_MS = 250
-/** A pipe may be full, so a process waits for room. It ends when runc closes the pipe. */
+/** A separate process writes the mark, because the pipe may be full. It ends when runc closes the pipe. */
 const MARKER = 'while printf %s "$0"; do sleep 0.05; done'
-/** runc has got the first ones from us. */
+/** The number of file descriptors that runc inherits from us. */
 const GIVEN_FILES = 4
 
 export const childrenOf = (parents: readonly number[]): readonly number[] =>
@@ -133,7 +133,7 @@ class OutputEnd {
         if (!this.#isMarked || held === null) return done(null, held === null ? undefined : chunk)
         const bytes = Buffer.concat([held, chunk])
         const markAt = bytes.indexOf(this.#mark)
-        const end = markAt < 0 ? Math.max(0, bytes.length - this.#mark.length) : markAt // It may come in two pieces.
+        const end = markAt < 0 ? Math.max(0, bytes.length - this.#mark.length) : markAt // The mark may span two chunks.
         held = markAt < 0 ? bytes.subarray(end) : null
         if (markAt >= 0) source.destroy()
         done(null, bytes.subarray(0, end))
@@ -144,15 +144,20 @@ class OutputEnd {
     return source.pipe(output, { end: false }).on('close', () => source.destroy())
   }
 
-  /** @returns what stops it, which must be called when runc has ended */
+  /**
+   * Write the mark once the program has ended.
+   *
+   * @returns a function that stops the watch; call it when runc has ended
+   */
   watch (runc: number): () => void {
     let [children, before]: [readonly number[], string] = [[], '']
     const timer = setInterval(() => {
       if (children.some(pid => statOf(pid)?.parent === runc)) return
-      const pipes = outputPipes(runc) // First: once it has only their reading ends, it has started the program.
+      // List the pipes before the children: once runc has only their reading ends, it has started the program.
+      const pipes = outputPipes(runc)
       children = childrenOf([runc])
       const found = children.length > 0 ? '' : [...pipes.keys()].join()
-      // Twice, since its files may change while they are listed.
+      // Two rounds must agree, because runc's files may change while they are listed.
       if (found !== '' && found === before) {
         clearInterval(timer)
         this.#isMarked = true
@@ -184,5 +189,5 @@ function outputPipes (pid: number): ReadonlyMap<number, string> {
     })
     const others = new Set(pipes.filter(({ isOutput }) => !isOutput).map(({ inode }) => inode))
     return new Map(pipes.filter(({ inode }) => !others.has(inode)).map(({ inode, path }) => [inode, path]))
-  } catch { return new Map() } // It has closed a file, or has ended.
+  } catch { return new Map() } // The process has closed a file, or has ended.
 }

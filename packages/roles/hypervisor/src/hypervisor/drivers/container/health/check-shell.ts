@@ -19,10 +19,12 @@ import { childrenOf, processOf } from '../exec/exec.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
-/** The check is not among its arguments, where `pgrep -f` would find it. It ends when our end of its input closes. */
+/**
+ * The shell reads checks from its input, because `pgrep -f` would find them in its arguments. It ends with that input.
+ */
 const SHELL = ['/bin/sh', '-c', 'exec /bin/sh -s hivemind <&3 >&4 3<&- 4>&-']
 
-/** conmon reaps the shell, without which the container could not end. A waiting runc would take megabytes. */
+/** The container cannot end until something reaps the shell. conmon does that with far less memory than runc. */
 const CONMON = 'exec conmon "$@" --exec-process-spec=/dev/fd/5 5<<END\n$RUNC_PROCESS\nEND\n'
 
 /** The last round kills all that is left, such as a script that keeps starting programs. */
@@ -46,7 +48,7 @@ export class CheckShell {
     for (const end of [this.#input, this.#output]) end.on('error', () => {}).on('close', () => this.close())
   }
 
-  /** Node would connect a child by sockets, which would show the container the network namespace of the node. */
+  /** This uses named pipes. Node's usual sockets would show the container the network namespace of the node. */
   static async start (place: Place): Promise<CheckShell> {
     const env = { PATH: process.env['PATH'], RUNC_PROCESS: processOf(place, { command: SHELL }) }
     const paths = [join(bundleOf(place), 'check-shell.in'), join(bundleOf(place), 'check-shell.out')] as const
@@ -61,7 +63,7 @@ export class CheckShell {
     ]
     const shell = new CheckShell(place, input.writing, output.reading)
     try {
-      // Roles run at a low priority, and what they start would do the same.
+      // Roles run at a low priority, which `nice` undoes for the shell.
       spawn('nice', ['-n', String(-getPriority()), 'sh', '-c', CONMON, 'sh', ...options], {
         env, cwd: bundleOf(place), detached: true, stdio: ['ignore', 'ignore', 'ignore', input.reading, output.writing]
       }).on('error', () => shell.close())
@@ -69,7 +71,7 @@ export class CheckShell {
     return shell
   }
 
-  /** One at a time. @returns its exit code; null if the shell has ended, or the image has none */
+  /** Run one check at a time. @returns its exit code; null if the shell has ended, or the image has no shell */
   async run (command: readonly string[]): Promise<number | null> {
     // A shell that answers without reading would let its input pile up here.
     if (this.#input.destroyed || this.#input.writableLength > 0) return null
@@ -79,7 +81,7 @@ export class CheckShell {
     })
   }
 
-  /** End its check. The shell reaps that, and then finds its pipes closed. */
+  /** Kill the running check. The shell reaps it, finds its pipes closed, and ends. */
   kill (): void {
     void killCheck(this.#place).catch(() => {}) // The shell has not begun.
     this.close()
@@ -103,7 +105,7 @@ export class CheckShell {
  */
 async function killCheck (place: Place): Promise<void> {
   const shell = Number(readFileSync(pidFileOf(place), 'utf8'))
-  // Another process may get its number.
+  // Another process may get the shell's pid.
   const isThere = (): boolean => commandLineOf(statOf(shell)?.parent ?? 0).includes(pidOption(place))
   for (let round = 1; round <= KILL.rounds && isThere(); round++) {
     const generations: Array<readonly number[]> = []

@@ -17,13 +17,13 @@ type Place = Pick<GuestPlace, 'directory'>
 
 /** How soon the result of a check is noticed. */
 const CHECKING_MS = 100
-/** So much is kept of each of its two outputs. The rest is read with pauses, because it may have no end. */
+/** This much of a check's stdout and stderr is kept. The rest is read with pauses, because it may be endless. */
 const OUTPUT_BYTES_MAX = 4_096
 const SURPLUS_PAUSE_MS = 2
 
 interface Watched {
   readonly startedAt: number
-  /** The same time, by a clock that nobody sets. */
+  /** `startedAt` on the monotonic clock. */
   readonly zeroMs: number
   health: Health
   wasHealthy: boolean
@@ -33,7 +33,9 @@ interface Watched {
   shell: CheckShell | 'none' | 'unfit'
 }
 
-/** `failure` is empty if it has passed. Viewers read that, so it has nothing of the output, which may be secret. */
+/**
+ * `failure` is empty if the check has passed. Viewers can read it, so it never quotes the output, which may be secret.
+ */
 interface Result { readonly failure: string, readonly output: string }
 
 export class HealthChecks {
@@ -73,7 +75,7 @@ export class HealthChecks {
     return watched.isChecking || dueMs <= 0 ? CHECKING_MS : Math.ceil(dueMs) + 1 // Timers may fire a little early.
   }
 
-  /** It does not run any more. */
+  /** Stop watching a container that has ended. */
   forget ({ directory }: Place): void {
     const shell = this.#watched.get(directory)?.shell
     if (shell instanceof CheckShell) shell.close()
@@ -98,7 +100,7 @@ export class HealthChecks {
     watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs, isInitializing)
     watched.wasHealthy ||= watched.health.state === 'healthy'
     watched.isChecking = false
-    // So that a restart of the role does not make a healthy container `starting`.
+    // Save the state, so that a healthy container is not `starting` again after a restart of the role.
     const [record, { health: { state }, wasHealthy }] = [readRun(place), watched]
     if (record?.startedAt !== watched.startedAt) return
     try {
@@ -123,7 +125,7 @@ async function runCheck (place: Place, watched: Watched): Promise<Result> {
   return failure === null ? await runWithRunc(place, watched.check) : { failure, output: '' }
 }
 
-/** @returns why it has failed; empty if it has passed; null if the shell has no answer */
+/** @returns why the check has failed; empty if it has passed; null if the shell has no answer */
 async function runInShell (place: Place, watched: Watched): Promise<string | null> {
   const isNew = watched.shell === 'none'
   if (isNew) watched.shell = await CheckShell.start(place).catch(() => 'unfit' as const)

@@ -8,15 +8,18 @@ import type { HealthCheck } from '../../../../shared/run-options.ts'
 import type { Vm } from '../../../../shared/vm.ts'
 import type { Check } from '../run-record.ts'
 
-/** While it starts: who waits for it should not wait for a whole interval. */
+/** The time between checks of a starting container, so that a rollout need not wait for a whole interval. */
 const STARTING_MS = 500
-/** After the start period. A script that only ever serves on a Unix socket must become healthy, too. */
+/**
+ * How long after the start period a container can count as initializing. There is a limit, because a script that only
+ * ever serves on a Unix socket must become healthy too.
+ */
 const INITIALIZING_MS_MAX = 300_000
 const INTERVAL_MS_MIN = 1_000
 const DAY_MS = 86_400_000
 const DEFAULTS: Check = { command: [], intervalMs: 30_000, timeoutMs: 30_000, retries: 3, startMs: 0 }
 
-/** @param image - its numbers may be anything. @returns undefined for no check */
+/** Merge the guest's check with that of its image, whose numbers are untrusted. @returns undefined for no check */
 export function checkOf (own: HealthCheck = {}, image: Check | null = null): Check | undefined {
   const { intervalMs, timeoutMs, startMs, ...rest } = image ?? DEFAULTS
   const { command = rest.command, retries = rest.retries } = own
@@ -50,7 +53,7 @@ export interface Health {
   readonly state: 'starting' | 'healthy' | 'unhealthy'
   /** Why the last check has failed; empty if it has not. */
   readonly failure: string
-  /** Those in a row that count, and when the last one did. */
+  /** The number of consecutive failures that count, and the time of the last one. */
   readonly failures: number
   readonly countedMs: number
   /** When the last check has ended. */
@@ -60,7 +63,10 @@ export interface Health {
 
 export const STARTING: Health = { state: 'starting', failure: '', failures: 0, countedMs: 0, checkedMs: 0, nextMs: 0 }
 
-/** Whether the next check leaves it healthy whatever its result is, so that nobody waits for it or needs its output. */
+/**
+ * Whether the next check leaves the container healthy whatever its result is, so that nobody waits for it or needs its
+ * output.
+ */
 export const isRoutine = ({ state, failures }: Health, { retries }: Check): boolean =>
   state === 'healthy' && failures === 0 && retries > 1
 
@@ -82,7 +88,7 @@ export function afterCheck (
   if (failure === '' && isInitializing && atMs < startMs + INITIALIZING_MS_MAX)
     return { ...STARTING, countedMs: atMs, checkedMs: atMs, nextMs: atMs + STARTING_MS }
   if (failure === '') return { ...STARTING, state: 'healthy', checkedMs: atMs, nextMs: atMs + intervalMs }
-  // The additional checks of a start can only make it healthy sooner.
+  // The extra checks during a start can make a container healthy sooner, but never unhealthy.
   const counts = health.state !== 'starting' || (atMs >= startMs && atMs - health.countedMs >= intervalMs)
   const failures = health.failures + (counts ? 1 : 0)
   const state = failures >= retries ? 'unhealthy' : health.state

@@ -14,7 +14,7 @@ const TCP = { files: ['tcp', 'tcp6'], column: 3, listening: '0A', inode: 9 }
 const UNIX = { files: ['unix'], column: 3, listening: '00010000', inode: 6 }
 
 interface Listener {
-  /** As a descriptor links to it. */
+  /** The name that the socket has in /proc/PID/fd. */
   readonly name: string
   /** Undefined for a Unix socket, and for one on the loopback. */
   readonly publicPort: number | undefined
@@ -42,13 +42,16 @@ function openFiles (main: number): ReadonlySet<string | undefined> {
     unlessGone(() => readdirSync(`/proc/${pid}/fd`))?.map(number => targetOf(`/proc/${pid}/fd/${number}`)) ?? []))
 }
 
-/** The script of an entry point ends by replacing itself with the real server. */
+/** Whether the entry point's script still runs. Such a script ends by replacing itself with the real server. */
 function runsScript (pid: number): boolean {
   const program = basename(commandLineOf(pid)[0] ?? '')
   return INIT.test(program) ? childrenOf([pid]).some(runsScript) : SHELL.test(program)
 }
 
-/** @param pid - its main process. @param ports - on which it may serve */
+/**
+ * @param pid - the container's main process
+ * @param ports - the ports on which it may serve
+ */
 export function stageOf (pid: number, ports: readonly number[]): Stage {
   const listeners = ports.length === 0 ? [] : listenersOf(pid)
   if (listeners.some(({ publicPort = 0 }) => ports.includes(publicPort))) return 'serving'

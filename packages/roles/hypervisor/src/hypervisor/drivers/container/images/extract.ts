@@ -13,7 +13,7 @@ import { NAME_ENCODING } from '../../../os/untrusted-paths.ts'
 import { readFrom } from '../../../os/files.ts'
 import { compressionOf, decompress } from '../../../images/formats/examine.ts'
 
-/** An archive can contain far more than its own size. */
+/** Extraction stops below this free space, because an archive can unpack to far more than its own size. */
 const FREE_MIN_BYTES = 512 * 1_048_576
 const FREE_MIN_FILES = 10_000
 /** The names of about a million files. */
@@ -23,7 +23,7 @@ const BLOCK = 512
 
 const OPTIONS = [
   '--extract', '--numeric-owner', '--same-owner', '--preserve-permissions', '--delay-directory-restore',
-  // With attributes of the overlay, an image could give orders to the kernel of the node.
+  // overlayfs obeys `trusted.*` attributes, so an image must not set them.
   '--xattrs', '--xattrs-include=*', '--xattrs-exclude=trusted.*', '--verbose', '--quoting-style=literal'
 ] as const
 
@@ -65,7 +65,7 @@ async function * withEnd (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer,
 /** @returns the names of its entries, one in each line */
 async function extract (chunks: AsyncIterable<Buffer>, to: string, signal: AbortSignal): Promise<string> {
   mkdirSync(to)
-  chmodSync(to, 0o755) // Whatever the umask of the agent is: it can become the root directory of a container.
+  chmodSync(to, 0o755) // This can become the root of a container, so its mode must not depend on the agent's umask.
   const names = `${to}.names`
   const excess = new AbortController()
   const check = (): void => {
@@ -92,7 +92,7 @@ function excessIn (directory: string, names: string): string | null {
   return size > NAMES_BYTES_MAX ? 'a layer of the image has too many files' : null
 }
 
-/** Ends when tar has: until then it writes to the directory. */
+/** This waits for tar even after an abort, because tar writes to the directory until it has ended. */
 async function runTar (args: readonly string[], input: AsyncIterable<Buffer>, signals: AbortSignal[]): Promise<void> {
   const signal = AbortSignal.any(signals)
   signal.throwIfAborted()
@@ -101,7 +101,7 @@ async function runTar (args: readonly string[], input: AsyncIterable<Buffer>, si
   signal.addEventListener('abort', kill)
   let stderr = ''
   tar.stderr.setEncoding('utf8').on('data', (text: string) => { stderr = (stderr + text).slice(-500) })
-  // It reads nothing behind the end of the archive.
+  // tar reads nothing behind the end of the archive, so a closed pipe is no failure.
   const fed = pipeline(input, tar.stdin).then(() => null, (error: NodeJS.ErrnoException) =>
     error.code === 'EPIPE' || error.code === 'ERR_STREAM_PREMATURE_CLOSE' ? null : error)
   const [code] = await once(tar, 'close').finally(() => signal.removeEventListener('abort', kill))

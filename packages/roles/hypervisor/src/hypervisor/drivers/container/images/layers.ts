@@ -41,7 +41,10 @@ async function addFile (from: Path, to: Path, listed: Listed, path: string): Pro
   if (isDirectory) await tidyNewDirectory(to, listed, path)
 }
 
-/** Its whiteouts have nothing to hide, and directories without an entry have the agent's umask in their mode. */
+/**
+ * Remove whiteouts, which have nothing to hide in a new directory. Also correct the mode of directories without an
+ * entry in the archive, which has come from the agent's umask.
+ */
 async function tidyNewDirectory (directory: Path, listed: Listed, path: string): Promise<void> {
   await pause()
   if (!listed.has(path)) chmodSync(directory, 0o755)
@@ -54,9 +57,9 @@ async function tidyNewDirectory (directory: Path, listed: Listed, path: string):
 
 export function copyAttributes ({ uid, gid, mode, atime, mtime }: Stats, to: Path): void {
   chownSync(to, uid, gid)
-  chmodSync(to, mode & 0o7777) // After the owner, which clears some bits.
+  chmodSync(to, mode & 0o7777) // The mode comes second, because chown clears setuid bits.
   utimesSync(to, atime, mtime)
 }
 
-/** There may be none. */
+/** The path may be missing. */
 export const remove = async (path: Path): Promise<void> => await rm(path, { recursive: true, force: true })

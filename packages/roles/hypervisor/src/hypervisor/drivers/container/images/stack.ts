@@ -21,7 +21,11 @@ export class NoWhiteoutsError extends Error {}
 /** Layers that are unpacked now, by directory. Drivers are plain objects, and all guests of a node share these. */
 const pending = new Map<string, Promise<void>>()
 
-/** Guests that begin at the same time wait for each other. @returns the directories, the highest one first */
+/**
+ * Unpack the missing layers, each only once however many guests need it.
+ *
+ * @returns the directories, the highest first
+ */
 export async function stackLayers (layers: readonly ImageLayer[], signal: AbortSignal): Promise<readonly string[]> {
   const stack: string[] = []
   for (const layer of layers) {
@@ -36,7 +40,7 @@ export async function stackLayers (layers: readonly ImageLayer[], signal: AbortS
   return stack
 }
 
-/** The directory appears when it is complete, and on the disk. */
+/** The directory gets its name only when it is complete and synced. */
 async function unpackLayer (
   { path, unpacked }: ImageLayer, below: readonly string[], signal: AbortSignal
 ): Promise<void> {
@@ -50,7 +54,7 @@ async function unpackLayer (
     await run('sync', ['--file-system', partial])
     renameSync(partial, unpacked)
   } catch (error) {
-    await removeTree(partial) // It may have filled the disk.
+    await removeTree(partial) // The partial layer may have filled the disk.
     throw error
   }
 }
@@ -87,7 +91,7 @@ async function adapt (layer: Extracted, path: string, below: readonly Path[], is
   copyAttributes(attributes, directory)
 }
 
-/** An overlay merges directories of one name down to the first thing that is none. */
+/** An overlay merges directories of the same name, down to the first layer that has something else there. */
 function directoriesIn (layers: readonly Path[], name: string): readonly Path[] {
   const found: Path[] = []
   for (const path of layers.map(layer => pathIn(layer, name))) {
@@ -98,7 +102,7 @@ function directoriesIn (layers: readonly Path[], name: string): readonly Path[] 
   return found
 }
 
-/** Node makes no devices, so whiteouts are links to one. A file can only have so many. */
+/** Node cannot make devices, so whiteouts are hard links to one device. A new one is made at the limit of links. */
 function hide (path: Path, whiteout: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return
   try {

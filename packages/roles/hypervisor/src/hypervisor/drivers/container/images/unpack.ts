@@ -35,7 +35,7 @@ export class UnpackedImages {
     return { files: join(path, FILES), config: { ...NO_CONFIG, ...config } }
   }
 
-  /** Guests that begin at the same time wait for each other. */
+  /** Unpack the image if necessary, and only once however many guests need it. */
   async get (image: ImageFile, signal: AbortSignal): Promise<UnpackedImage> {
     const path = join(this.#directory, image.sha256)
     const pending = UnpackedImages.#pending
@@ -46,12 +46,12 @@ export class UnpackedImages {
     return this.find(image.sha256) ?? { files: join(path, FILES), config: NO_CONFIG }
   }
 
-  /** Delete those that no guest uses. */
+  /** Delete the unpacked images that no guest uses. */
   async keep (used: ReadonlySet<string>): Promise<void> {
     if (!existsSync(this.#directory)) return
     const unused = readdirSync(this.#directory).map(name => join(this.#directory, name))
       .filter(path => !used.has(basename(path)) && !UnpackedImages.#pending.has(path.replace(/\.new$/, '')))
-    // Somebody may need them while they are deleted, and must not find a part of them.
+    // Rename them first: a guest may need one during the deletion, and must not find half of its files.
     const renamed = unused.map(path => {
       const to = join(this.#directory, `unused-${randomUUID()}`)
       renameSync(path, to)
@@ -61,7 +61,7 @@ export class UnpackedImages {
   }
 }
 
-/** The directory appears when it is complete, and on the disk. */
+/** The directory gets its name only when it is complete and synced. */
 async function unpack (image: ImageFile, to: string, signal: AbortSignal): Promise<void> {
   const partial = `${to}.new`
   await removeTree(partial)
@@ -73,7 +73,7 @@ async function unpack (image: ImageFile, to: string, signal: AbortSignal): Promi
     await run('sync', ['--file-system', partial])
     renameSync(partial, to)
   } catch (error) {
-    await removeTree(partial) // It may have filled the disk.
+    await removeTree(partial) // The partial image may have filled the disk.
     throw error
   }
 }

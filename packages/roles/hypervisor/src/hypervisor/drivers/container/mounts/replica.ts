@@ -23,13 +23,13 @@ import { UnpackedImages } from '../images/unpack.ts'
 import { type PrivatePart, privatePart } from '@hivemind/contracts'
 import { NO_RIGHTS, type Rights } from '../spec/rights.ts'
 
-/** Do what takes time while the replica before it still runs. */
+/** Do the slow preparations of a new replica while its predecessor still runs. */
 export async function prepareReplica (guest: Guest): Promise<void> {
   if (guest.filesImage !== undefined) await lowerOf(guest, guest.filesImage)
   try { await mountChanges(guest) } finally { await unmount(guest) }
 }
 
-/** Call it while no program of the container runs: that could turn a path into a link. */
+/** Call this only while the container is stopped, because its programs could turn a checked path into a link. */
 export async function mountProject (guest: Guest, { changes, isCopy }: ContainerFiles): Promise<readonly BindMount[]> {
   const { filesImage, vm: { replica } } = guest
   if (filesImage === undefined || replica === undefined) return []
@@ -56,7 +56,7 @@ async function projectCopy (guest: Guest, image: ImageFile, own: string): Promis
   return own
 }
 
-/** A secret has 64 KiB, and can be at 32 paths. */
+/** The size is enough for the largest secret, of 64 KiB, at the most paths, which are 32. */
 const OPTIONS = 'size=4m,mode=700,nosuid,nodev'
 
 export interface PrivateFiles {
@@ -73,7 +73,7 @@ export async function mountPrivate (guest: Guest): Promise<PrivateFiles | null> 
   const directory = join(mountsOf(guest), 'private')
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const mount = async (options: string) => await run('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory])
-  await mount(`${OPTIONS},noswap`).catch(async () => await mount(OPTIONS)) // Since Linux 6.4.
+  await mount(`${OPTIONS},noswap`).catch(async () => await mount(OPTIONS)) // noswap needs Linux 6.4.
   const binds = (replica?.secrets ?? []).map(({ name, path, mode, uid, gid }, index) => {
     const content = Object.hasOwn(secrets, name) ? secrets[name] : undefined
     if (content === undefined) throw new Error(`its secret has no file ${name}`)
@@ -86,14 +86,17 @@ export async function mountPrivate (guest: Guest): Promise<PrivateFiles | null> 
   return { directory, environment, binds }
 }
 
-/** The errors of parsers quote their input. */
+/** The parser's own error is dropped, because it could quote the secret. */
 function readPrivate (secret: string): PrivatePart {
   try { return privatePart.parse(JSON.parse(secret)) } catch {
     throw new Error('its secret is not the environment and files of a replica; apply its application again')
   }
 }
 
-/** A path that cannot be shown in that way is left out. */
+/**
+ * What the replica of a clone gets in place of its service's rights. A path of the node that can be neither overlaid
+ * nor copied is left out.
+ */
 export async function cloneRights (guest: Guest, { changes }: ContainerFiles): Promise<Rights> {
   const hostPaths: BindMount[] = []
   for (const [index, bind] of (guest.vm.replica?.rights?.hostPaths ?? []).entries()) {
@@ -105,7 +108,7 @@ export async function cloneRights (guest: Guest, { changes }: ContainerFiles): P
   return { ...NO_RIGHTS, hostPaths }
 }
 
-/** @param own - a directory for it on the disk of the replica */
+/** Overlay a directory of the node, or copy a file. @param own - where the changes go, on the replica's disk */
 async function viewOf (guest: Guest, source: string, own: string, name: string): Promise<string> {
   const [upper, file] = [ownDirectory(own, 'upper'), join(own, 'file')]
   const found = statSync(source, { throwIfNoEntry: false })

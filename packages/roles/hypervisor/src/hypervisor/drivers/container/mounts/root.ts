@@ -26,9 +26,9 @@ const origin = z.object({ sha256: hash, filesImage: hash.optional() })
 export interface ContainerFiles {
   readonly path: string
   readonly config: ImageConfig
-  /** The directory with what it has changed. */
+  /** The directory with what the container has changed. */
   readonly changes: string
-  /** Whether that has no overlays. */
+  /** Whether the container has a full copy of its image, because its disk supports no overlays. */
   readonly isCopy: boolean
 }
 
@@ -53,7 +53,7 @@ export async function createDisk (guest: Guest): Promise<void> {
   }
 }
 
-/** Trials that are under way, by storage and layers. */
+/** Trial mounts that are under way, by storage and layers. */
 const trials = new Map<string, Promise<void>>()
 
 /** Containers that are made together share a trial that succeeds, because unmounting syncs the whole storage. */
@@ -71,7 +71,7 @@ function linkInBundle (guest: Guest, name: string, target: string): void {
   symlinkSync(target, join(bundleOf(guest), name))
 }
 
-/** What the image of its files says. */
+/** The configuration of the image that the container was made from. */
 export async function configOf (guest: Guest): Promise<ImageConfig> {
   const image = findOrigin(guest)
   return image.layers === undefined
@@ -89,7 +89,12 @@ export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
   return { path, config, changes, isCopy }
 }
 
-/** What the files of a running container consist of. @param root - where they are. @returns null for a copy */
+/**
+ * The directories of a running container's overlay.
+ *
+ * @param root - its root directory
+ * @returns null for a copy
+ */
 export async function overlayOf (
   guest: Guest, root: string
 ): Promise<{ readonly upper: string, readonly lower: readonly string[] } | null> {
@@ -106,7 +111,7 @@ export async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly
   return [(await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).files]
 }
 
-/** @throws when its changes belong to another image, with which they would make no sense */
+/** @throws when the container's changes were made on another image, and would make no sense on this one */
 function findOrigin (guest: Guest): ImageFile {
   const { image, vm: { name } } = guest
   const sha256 = originOf(diskOf(guest))
@@ -131,7 +136,8 @@ export function usedImages ({ directory }: Pick<GuestPlace, 'directory'>): Reado
 }
 
 /**
- * Short names in the current directory: options of a mount end at a comma, and at 4,096 bytes.
+ * The layers are given as short links in the current directory, because mount options cannot contain a comma, and are
+ * limited to 4,096 bytes.
  *
  * @param changes - gets the directories `upper` and `work`
  */
@@ -155,7 +161,7 @@ export async function mountOverlay (
   return path
 }
 
-/** It may not be mounted. */
+/** Unmount all that the container has mounted, which may be nothing. */
 export async function unmount (place: Pick<GuestPlace, 'directory'>): Promise<void> {
   const path = join(bundleOf(place), 'files')
   const isMounted = (): boolean => readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${escapeMount(path)} `)
@@ -164,10 +170,10 @@ export async function unmount (place: Pick<GuestPlace, 'directory'>): Promise<vo
   await releaseMounts(place)
 }
 
-/** Costs little: a mount point is removed with its mount. */
+/** A cheap test without the table of mounts. It works because each mount point is removed with its mount. */
 export const mayBeMounted = (place: Pick<GuestPlace, 'directory'>): boolean =>
   existsSync(join(bundleOf(place), 'files')) || hasMounts(place)
 
-/** As the kernel writes paths in its tables. */
+/** Escape a path as the kernel does in /proc/self/mountinfo. */
 const escapeMount = (path: string): string =>
   path.replace(/[ \t\n\\]/g, character => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`)

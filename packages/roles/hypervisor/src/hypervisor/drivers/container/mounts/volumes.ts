@@ -19,7 +19,7 @@ import { isReplica } from '../../../../shared/vm.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
-/** A volume is made, or arrives, a moment after its container. */
+/** How long a container waits for a volume, which may be made or arrive a moment later. */
 const WAIT = { limitMs: 3_000, pollMs: 25 } as const
 const FULL_PERCENT = 98
 
@@ -29,7 +29,10 @@ export const ROOT_FILE = 'root.ext4'
 export const rootOf = (place: Place): string => join(mountsOf(place), 'root')
 export const volumePointOf = (place: Place, name: string): string => join(mountsOf(place), `volume-${name}`)
 
-/** @param files - of the container, from which empty volumes are filled. @returns outer paths before inner ones */
+/**
+ * @param files - the root of the container, from which empty volumes are filled
+ * @returns outer paths before inner ones
+ */
 export async function mountVolumes (guest: Guest, files: string): Promise<readonly BindMount[]> {
   const binds: BindMount[] = []
   for (const { name, path, readOnly } of guest.vm.volumes ?? []) {
@@ -39,7 +42,10 @@ export async function mountVolumes (guest: Guest, files: string): Promise<readon
   return binds.sort((one, other) => one.path.length - other.path.length)
 }
 
-/** @param prepare - runs while no other container mounts it. @returns where it is mounted */
+/**
+ * @param prepare - runs while no other container mounts the volume
+ * @returns where it is mounted
+ */
 export async function mountVolume (
   guest: Guest, name: string, prepare = async (_point: string): Promise<void> => {}
 ): Promise<string> {
@@ -47,9 +53,10 @@ export async function mountVolume (
   const volume = await awaitVolume(guest, name)
   const { file } = volume
   await withFileLock(file, async () => {
-    // It may have begun to move meanwhile.
+    // The volume may have begun to move while we waited for the lock.
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
-    await mountFileSystem(file, point, await sizeToMount(volume)) // The volume reports it if it cannot grow.
+    // A failure to grow is ignored here, because the volume's own status reports it.
+    await mountFileSystem(file, point, await sizeToMount(volume))
     if (!exists('directory', contentOf(point)))
       throw new Error(`the volume ${name} has lost the directory of its files`)
     await prepare(point)
@@ -87,7 +94,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
     const copy = async (): Promise<void> => {
       await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
     }
-    // The empty directories of a new container need no mount. Its files are left to cp, which keeps all about them.
+    // mkfs can copy the empty directories of a new container without a mount. Files need cp, to keep all attributes.
     const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
     await makeFileSystem(file, { sizeMiB }, point, isNew ? disk : copy).catch((cause: Error) => {
       throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
@@ -119,18 +126,18 @@ export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB
 export const hasMounts = (place: Place): boolean =>
   existsSync(mountsOf(place)) && readdirSync(mountsOf(place)).length > 0
 
-/** After its overlay was unmounted. */
+/** Call this after the container's overlay was unmounted. */
 export async function releaseMounts (place: Place): Promise<void> {
   if (!hasMounts(place)) return
   for (const name of readdirSync(mountsOf(place))) await unmountAt(join(mountsOf(place), name))
 }
 
 /**
- * Another container may use the volume, and could lead a copy out of it with links. So the files are copied beside
- * what it sees, and then renamed.
+ * Fill an empty volume from the image. Another container may use the volume, and could redirect a copy out of it with
+ * links. So the files are copied to a directory that no container sees, and then renamed.
  *
  * @param point - where the volume is mounted
- * @param root - the files of a container that does not run
+ * @param root - the root directory of a stopped container
  */
 export async function seedVolume (point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
   const [content, seed, partial] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]

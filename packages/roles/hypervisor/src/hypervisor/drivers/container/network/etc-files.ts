@@ -78,7 +78,7 @@ function writeFiles (directory: string, files: EtcFiles): void {
   mkdirSync(directory, { recursive: true })
   for (const [name, text] of Object.entries(files)) {
     writeFileSync(join(directory, name), text)
-    chmodSync(join(directory, name), 0o644) // Whatever the umask of the agent is: not only root reads them.
+    chmodSync(join(directory, name), 0o644) // Every user must read them, whatever the agent's umask is.
   }
 }
 

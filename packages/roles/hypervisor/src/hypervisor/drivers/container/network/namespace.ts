@@ -42,7 +42,7 @@ export const hasLostOwner = ({ networkOwner }: Supervision): boolean =>
 /** Configurations of nginx and other proxies name this address. */
 export const DOCKER_RESOLVER = '127.0.0.11'
 
-/** @param pid - its main process, which has not begun yet */
+/** @param pid - the container's main process, which has not started its program yet */
 export async function attachLinks (pid: number, links: readonly GuestLink[]): Promise<void> {
   const commands = ['link set lo up']
   for (const [index, { device, mac, mtu, address, prefix }] of links.entries()) {

@@ -1,6 +1,6 @@
 /** The escapes from containers that are known for a runc. Pure. See https://github.com/opencontainers/runc/security */
 
-/** With the first release of each line that has the fix. CVE-2026-41579 is not among them: see `mount-points.ts`. */
+/** Each entry has the first fixed release of each line. CVE-2026-41579 is absent, because `bundle.ts` prevents it. */
 const ESCAPES = [
   { names: ['CVE-2024-21626'], fixedIn: ['1.1.12'] },
   { names: ['CVE-2025-31133', 'CVE-2025-52565', 'CVE-2025-52881'], fixedIn: ['1.2.8', '1.3.3', '1.4.0-rc.3'] }
@@ -21,7 +21,7 @@ function hasFix (version: string, fixedIn: readonly string[]): boolean {
   return fix !== undefined && compare(own, fix) >= 0
 }
 
-/** @param changelog - of its package: distributions take over fixes and keep the version */
+/** @param changelog - that of runc's package, because distributions backport fixes without changing the version */
 export const escapesOf = (version: string, changelog = ''): string[] => ESCAPES
   .flatMap(({ names, fixedIn }) => hasFix(version, fixedIn) ? [] : names)
   .filter(name => !changelog.includes(name))

@@ -1,4 +1,4 @@
-/** Which runc this node uses, and what is known against it. Starts runc, and dpkg-query or rpm. */
+/** Chooses the runc of this node, and finds its known vulnerabilities. Starts runc, and dpkg-query or rpm. */
 
 import {
   accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync
@@ -13,7 +13,7 @@ import { escapesOf } from './escapes.ts'
 
 type RuncFact = NonNullable<HypervisorFact['runc']>
 
-/** In the working directory of the role, and first in its PATH. It has the link `runc` if the setting names one. */
+/** A folder in the role's working directory, and the first in its PATH. It has a link to the runc of the setting. */
 const PROGRAMS = 'programs'
 
 /** From now on this process, and those that it starts, find the runc of the setting. */
@@ -29,7 +29,7 @@ export class RuncProgram {
   #failure = ''
   #checked = ''
 
-  /** A setting that names no runc leaves the node with that of its system, so that containers still start. */
+  /** If the setting names no usable runc, the node uses that of its system, so that containers still start. */
   async check (chosen: string | undefined): Promise<void> {
     const files = JSON.stringify([chosen, findProgram('runc')].map(identityOf))
     if (files === this.#checked && this.fact?.version !== UNKNOWN_RUNC) return
@@ -68,7 +68,7 @@ async function examine (program: string): Promise<RuncFact> {
   return { version, escapes: isSuspect ? escapesOf(version, await changelogOf(realpathSync(program))) : [] }
 }
 
-/** Of the package that has brought that file; empty if there is none, or the system keeps no changelogs. */
+/** The changelog of the package that owns a file; empty if there is no package, or the system keeps no changelogs. */
 async function changelogOf (path: string): Promise<string> {
   try {
     if (findProgram('dpkg-query') === undefined)

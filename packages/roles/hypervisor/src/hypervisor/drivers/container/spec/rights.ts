@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
 import type { BindMount } from '../paths.ts'
 
-/** In the order of their numbers: see capabilities(7). */
+/** All capabilities in the order of their numbers: see capabilities(7). */
 const ALL = [
   'CHOWN', 'DAC_OVERRIDE', 'DAC_READ_SEARCH', 'FOWNER', 'FSETID', 'KILL', 'SETGID', 'SETUID', 'SETPCAP',
   'LINUX_IMMUTABLE', 'NET_BIND_SERVICE', 'NET_BROADCAST', 'NET_ADMIN', 'NET_RAW', 'IPC_LOCK', 'IPC_OWNER', 'SYS_MODULE',
@@ -12,10 +12,10 @@ const ALL = [
   'SYS_TTY_CONFIG', 'MKNOD', 'LEASE', 'AUDIT_WRITE', 'AUDIT_CONTROL', 'SETFCAP', 'MAC_OVERRIDE', 'MAC_ADMIN', 'SYSLOG',
   'WAKE_ALARM', 'BLOCK_SUSPEND', 'AUDIT_READ', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE'
 ]
-/** A container has its own. */
+/** A container has its own instances of these devices, so it never gets those of the node. */
 const OWN_DEVICES = /^\/dev\/(console|ptmx|tty|pts\/.*|shm\/.*|mqueue\/.*)$/
 
-/** As runc wants it. */
+/** A device in the format of runc's configuration. */
 export interface Device {
   readonly path: string
   readonly type: 'b' | 'c'
@@ -56,7 +56,7 @@ export function findRights (replica: ReplicaFields | undefined): Rights {
   }
 }
 
-/** Root lacks some in a sandbox. */
+/** The capabilities that this process can pass on. In a sandbox, even root lacks some. */
 function heldCapabilities (): readonly string[] {
   const [, mask = '0'] = /^CapBnd:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? []
   return ALL.filter((_, bit) => (BigInt(`0x${mask}`) >> BigInt(bit) & 1n) === 1n)

@@ -22,7 +22,7 @@ export interface ContainerInput {
   readonly ids: Ids
   /** What runs if neither the guest nor the image says it. */
   readonly init: string
-  /** Path of its files. */
+  /** The path of the container's root directory. */
   readonly files: string
   /** Directory with the files of `networkFiles`. */
   readonly etc: string
@@ -30,7 +30,7 @@ export interface ContainerInput {
   readonly network: Namespace
   /** Path of tini on the node, if that is to be the first process. */
   readonly tini?: string | undefined
-  /** Whether its changes may only take so much of the disk. */
+  /** Whether the size of the container's changes is limited. */
   readonly hasDiskLimit?: boolean
   /** Its volumes, and the files of its project and its secret. */
   readonly binds?: readonly BindMount[]
@@ -41,7 +41,7 @@ export interface ContainerInput {
   readonly systemdGroup?: string | undefined
   /** Open files that the node allows. */
   readonly filesMax: number
-  /** Of this node, as in `process.arch`; null if its system calls are not filtered. */
+  /** The architecture for the seccomp filter, as in `process.arch`; null for no filter. */
   readonly seccomp: string | null
 }
 
@@ -78,7 +78,8 @@ export const runtimeConfig = (input: ContainerInput): object => ({
   process: processOf(input),
   root: { path: input.files, ...input.vm.replica?.readOnly === true && { readonly: true } },
   hostname: input.hostname,
-  // A later one hides what is below it: a volume can be in /run, and no link of an image puts one over /proc.
+  // A later mount hides earlier ones. In this order a volume can be in /run, and no link of an image can put a volume
+  // over /proc.
   mounts: [...input.systemdGroup === undefined ? [] : SYSTEMD_MOUNTS, ...chosenMounts(input), ...mountsOf(input)],
   linux: linuxOf(input)
 })
@@ -157,7 +158,7 @@ function rlimitsOf ({ vm: { replica }, filesMax }: ContainerInput): readonly obj
   })
 }
 
-/** Each name once: programs would use the first one. */
+/** Each variable appears once, because programs would use the first of two values. */
 function mergeEnvironment (lines: readonly string[], own: Vm['environment']): readonly string[] {
   const values = new Map(lines.map(line => [line.split('=', 1)[0] ?? '', line]))
   for (const [name, value] of Object.entries(own)) values.set(name, `${name}=${value}`)
@@ -167,7 +168,7 @@ function mergeEnvironment (lines: readonly string[], own: Vm['environment']): re
 const bindOf = ({ source, path, readOnly }: BindMount, options: readonly string[]) =>
   ({ destination: path, type: 'bind', source, options: [...options, readOnly ? 'ro' : 'rw'] })
 
-/** A tmpfs counts as its memory. Of two options that contradict each other, the later one holds. */
+/** A tmpfs counts as memory of the container. Of two options that contradict each other, the later one holds. */
 function tmpfsMounts ({ replica, memoryMiB }: ContainerInput['vm']): ReadonlyArray<{ readonly destination: string }> {
   const { tmpfs = [], runtime, sharesMemory } = replica ?? {}
   return tmpfs.map(({ path, sizeMiB = sharesMemory ? undefined : memoryMiB }) => ({
@@ -179,7 +180,7 @@ function tmpfsMounts ({ replica, memoryMiB }: ContainerInput['vm']): ReadonlyArr
   }))
 }
 
-/** Those that its definition asks for, outer paths before inner ones. */
+/** The mounts that the definition asks for, outer paths before inner ones. */
 const chosenMounts = ({ vm, binds = [], rights = NO_RIGHTS }: ContainerInput): readonly object[] =>
   [
     ...binds.map(bind => bindOf(bind, ['bind', 'rprivate', 'nodev'])),

@@ -13,7 +13,9 @@ const BLOCKED = [
   'sysfs', 'umount', 'umount2', 'uselib', 'userfaultfd', 'ustat', 'vm86', 'vm86old'
 ]
 
-/** Those of them that a capability is for. CAP_SYS_ADMIN is for nearly all, so it has no filter. */
+/**
+ * The blocked calls that a capability allows again. CAP_SYS_ADMIN would allow nearly all, so it turns the filter off.
+ */
 const BY_CAPABILITY: Readonly<Record<string, readonly string[]>> = {
   BPF: ['bpf'], DAC_READ_SEARCH: ['open_by_handle_at'], PERFMON: ['perf_event_open'],
   SYS_MODULE: ['delete_module', 'finit_module', 'init_module'], SYS_NICE: ['get_mempolicy', 'mbind', 'set_mempolicy'],
@@ -53,7 +55,7 @@ export const seccompProfile = (architecture: string, added: readonly string[] = 
       names: ['socket'], action: 'SCMP_ACT_ERRNO', errnoRet: EPERM,
       args: [{ index: 0, value: INT_BITS, valueTwo: family, op: 'SCMP_CMP_MASKED_EQ' }]
     })),
-    // Its flags cannot be checked. Programs use `clone` instead.
+    // seccomp cannot read the flags of `clone3`. After ENOSYS, programs fall back to `clone`.
     { names: ['clone3'], action: 'SCMP_ACT_ERRNO', errnoRet: ENOSYS }
   ]
 })

@@ -15,10 +15,10 @@ const GROUPS_MAX = 1_024
 
 export const SYSTEM_INIT = '/sbin/init'
 
-/** A system as a whole starts with one of these programs, and may shut itself down. */
+/** A whole system starts with one of these programs, and may shut itself down. */
 export const isInit = (program = ''): boolean => [SYSTEM_INIT, '/usr/sbin/init', ...PROGRAMS].includes(program)
 
-/** Which makes systemd shut down. */
+/** The signal that makes systemd shut down. */
 export const SYSTEMD_STOP_SIGNAL = 'SIGRTMIN+3'
 
 /**
@@ -37,7 +37,7 @@ export const SYSTEMD_MOUNTS: readonly object[] = Object.entries({ '/run': '755',
   .map(([destination, mode]) =>
     ({ destination, type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'nodev', `mode=${mode}`] }))
 
-/** In place of the control groups of other containers, which are read-only. */
+/** A writable mount of the container's own group. Containers without systemd get a read-only one. */
 export const systemdGroupMount = (group: string): object =>
   ({ destination: CGROUPS, type: 'bind', source: group, options: ['bind', 'rprivate', 'nosuid', 'noexec', 'nodev'] })
 
@@ -51,6 +51,6 @@ export const LIMIT_FILES: readonly string[] = Object.entries({
   memory: ['high', 'low', 'max', 'min', 'swap.high', 'swap.max'], pids: ['max']
 }).flatMap(([controller, names]) => names.map(name => `${CGROUPS}/${controller}.${name}`))
 
-/** After runc has made the group, and before the program begins. */
+/** Call this after runc has made the group, and before the program begins. */
 export const limitGroups = (group: string): void =>
   writeFileSync(join(group, 'cgroup.max.descendants'), String(GROUPS_MAX))

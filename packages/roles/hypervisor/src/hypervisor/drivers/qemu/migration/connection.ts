@@ -18,7 +18,7 @@ type Place = Pick<GuestPlace, 'directory'>
 export const CREDENTIALS = 'move-key'
 
 const USER = 'move'
-/** With a Diffie-Hellman exchange, so that a key that leaks later opens nothing recorded before. */
+/** TLS 1.3 has a Diffie-Hellman exchange, so a key that leaks later decrypts no traffic that was recorded before. */
 const PRIORITY = 'NORMAL:-VERS-ALL:+VERS-TLS1.3'
 
 /** PKCS #3, with group 14 of RFC 3526. Without the file, QEMU stands still while it looks for a group. */
@@ -28,7 +28,7 @@ const GROUP = Buffer.concat([
 
 const directoryOf = ({ directory }: Place): string => join(directory, 'move')
 
-/** QEMU reads the file at each connection. */
+/** The key stays in a file during the move, because QEMU reads it for each connection. */
 export async function addCredentials (
   place: Place, qmp: Qmp, key: Buffer, endpoint: 'client' | 'server'
 ): Promise<void> {
@@ -44,16 +44,16 @@ export async function addCredentials (
   })
 }
 
-/** They may be gone already. */
+/** The credentials may be gone already. */
 export async function removeCredentials (place: Place, qmp: Qmp): Promise<void> {
   await qmp.execute('object-del', { id: CREDENTIALS }).catch(() => {})
   rmSync(directoryOf(place), { recursive: true, force: true })
 }
 
-/** As libvirt uses them, so that the rules of firewalls fit. */
+/** This is the range of libvirt, so that existing firewall rules fit. */
 export const PORTS = { first: 49_152, count: 64 } as const
 
-/** Those that a QEMU is about to take. */
+/** Ports that a QEMU process is about to take. */
 const promised = new Set<number>()
 
 /**

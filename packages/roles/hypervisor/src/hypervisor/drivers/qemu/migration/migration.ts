@@ -1,6 +1,6 @@
 /**
- * Moves guests to another node while they run. The next node offers new disks by NBD, the present one copies its disks
- * there, and then the memory. QEMU pauses the guest for the last part of both.
+ * Live migration: moves a guest to another node while it runs. The target offers new disks by NBD. The source copies
+ * the disks there, and then the memory. QEMU pauses the guest for the last part of both, the *switchover*.
  */
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -25,7 +25,7 @@ const POLL_MS = 500
 const QUICK_MS = 5
 /** QEMU sends 128 MiB/s by default. */
 const BYTES_PER_SECOND = 100 * 1_024 ** 3
-/** Time for the last part while the guest is paused. Without an answer of the other node, it goes on here. */
+/** The time for the switchover, in which the guest is paused. If the target does not answer, the guest resumes here. */
 const SWITCH_MS = 10_000
 /** How long the last part of the memory may take. */
 const PAUSE_MS = 50
@@ -38,7 +38,7 @@ const exportsOf = ({ vm, disks }: Pick<GuestPlace, 'vm' | 'disks'>): readonly Ex
 /** What the steps of one attempt to send a guest share. */
 interface Sending {
   readonly mirrors: Mirrors
-  /** Until something happens. */
+  /** Waits for the next event of QEMU, or a short time. */
   readonly wait: () => Promise<void>
   readonly say: (progress: string) => void
 }
@@ -48,7 +48,7 @@ async function receive (
 ): Promise<Readonly<Record<string, number>>> {
   const { vm, signal } = guest
   checkOwnDisks(guest)
-  // On a shared storage, they are the ones that the guest uses.
+  // If the disks exist already, they are on a shared storage, and the running guest uses them.
   const isShared = vm.disks.some(({ name }) => existsSync(diskPath(guest.disks, name)))
   if (!isShared) await createDisks(guest)
   await ensureVariables(guest)
@@ -110,7 +110,7 @@ async function send (guest: Guest, to: Peer, say: Sending['say'] = () => {}): Pr
 }
 
 /**
- * When the last part is on its way, the other node may have all of it in a moment, so that is waited for, if not long.
+ * Wait a limited time for a switchover that is under way, because the target may have everything in a moment.
  *
  * @returns the run state after that
  */
@@ -163,7 +163,7 @@ async function sendMemory (
       return
     }
     if (status === 'failed' || status === 'cancelled') {
-      // Without a connection, the other node may just get ready again.
+      // If nothing was sent, the target may only be restarting, and another attempt can succeed.
       const Failure = hasBegun ? MoveRefusedError : Error
       throw new Failure(`the memory did not arrive: ${state['error-desc']}`)
     }
@@ -182,14 +182,15 @@ async function sendMemory (
   }
 }
 
-/** The guest goes on here, with its own disks. */
+/** Cancel the migration. The guest continues on this node, with its own disks. */
 async function cancel (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<void> {
   const pause = async (): Promise<void> => { await delay(QUICK_MS) }
   const isEnded = async (): Promise<boolean> =>
     ['none', 'completed', 'failed', 'cancelled'].includes((await migrationState(qmp)).status)
   if (!await isEnded()) {
     await qmp.execute('migrate_cancel')
-    await qmp.execute('yank', { instances: [{ type: 'migration' }] }).catch(() => {}) // It may have ended just now.
+    // The migration may have ended just now.
+    await qmp.execute('yank', { instances: [{ type: 'migration' }] }).catch(() => {})
     while (!await isEnded()) {
       // Cancelled just as it enters `pre-switchover`, QEMU would wait for ever to be continued, with the guest paused.
       await qmp.execute('migrate-continue', { state: 'cancelling' }).catch(() => {})
@@ -201,14 +202,14 @@ async function cancel (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<
   writeRun(place, { move: 0 })
 }
 
-/** Let a guest go on: one that was received or sent completely, or whose move was given up. */
+/** Resume a guest that was received or sent completely, or whose move was given up. */
 export async function resume (place: GuestPlace): Promise<void> {
   const found = await findProcess(place)
   if (found === null) return
   const { qmp } = found
-  // What was not sent completely goes on when that is cancelled.
+  // A guest that was not sent completely resumes when the migration is cancelled.
   if (await endOfSwitch(found) === 'finish-migrate') await cancel(place, qmp)
-  await qmp.execute('nbd-server-stop').catch(() => {}) // Only where it was received.
+  await qmp.execute('nbd-server-stop').catch(() => {}) // Only the target has such a server.
   await qmp.execute('cont')
   await cancel(place, qmp)
   // Bridges send frames to where they saw the guest last.

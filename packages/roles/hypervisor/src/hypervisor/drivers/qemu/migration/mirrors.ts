@@ -7,12 +7,12 @@ import { dropJobs, listJobs } from '../block-jobs.ts'
 const OPEN_SECONDS = 5
 const PREFIX = 'move-'
 
-/** A node of QEMU, and the name under which the next node offers it. */
+/** A block node of QEMU, and the name under which the target offers it. */
 export interface Export { readonly node: string, readonly name: string }
 
 /**
- * Name under which the next node offers a disk. It contains what the copy depends on, so nothing is copied when that
- * differs there.
+ * The NBD name under which the target offers a disk. It includes the size and image, so the copy fails if the target's
+ * disk differs in these.
  */
 export const exportName = (index: number, { name, sizeMiB }: Disk, image: string): string =>
   [index, name, sizeMiB, ...index === 0 ? [image] : []].join('-')
@@ -45,7 +45,7 @@ export class Mirrors {
         'tls-creds': CREDENTIALS, 'open-timeout': OPEN_SECONDS
       })
       await this.#qmp.execute('blockdev-mirror', {
-        // Only what is not in the image, which is there already.
+        // The target has the image, so only the differences from it are sent.
         'job-id': node, device, target: node, sync: 'top',
         // Writes wait for both nodes, so little is left to do while the guest is paused.
         'copy-mode': 'write-blocking'
@@ -68,7 +68,7 @@ export class Mirrors {
     }
   }
 
-  /** The guest is paused: end all copies as they are now. They are on the disk of the other node then. */
+  /** End all mirrors while the guest is paused. The target's disks are complete afterwards. */
   async finish (wait: () => Promise<void>, endMs: number): Promise<void> {
     this.#check()
     for (const name of this.#names) await this.#qmp.execute('block-job-cancel', { device: name })

@@ -1,8 +1,8 @@
-/** Decides when a migration has no chance any more: when it does not advance, however long it takes. Pure. */
+/** Decides when to give up a migration. It may take any time, for as long as it makes progress. Pure. */
 
-/** The other node has stopped, or the network is broken. Guests may wait for their disks so long. */
+/** After this long without progress, the target or the network has failed. The guest's writes may wait so long. */
 const SILENT_MS = 15_000
-/** Rounds through the memory at which the processors of the guest have the least time that QEMU leaves them. */
+/** How many rounds through the memory are tried once QEMU throttles the guest's processors as far as it can. */
 const SLOWED_ROUNDS_MAX = 10
 const SLOWEST_PERCENT = 99
 
