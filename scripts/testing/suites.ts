@@ -25,8 +25,11 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('cli', 'program/completion'),
   ...inPackage('role-dns', `zone/challenges other-servers/dynamic-update other-servers/resolver resolvers
     other-servers/secondary`),
-  ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images hypervisor/qemu/machines hypervisor/qemu/migration
-    hypervisor/containers/journald hypervisor/networks/network-site hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer hypervisor/volumes/volume-copies`),
+  ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding
+    hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images
+    hypervisor/qemu/machines hypervisor/qemu/migration hypervisor/containers/journald hypervisor/networks/network-site
+    hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer
+    hypervisor/volumes/volume-copies`),
   ...inPackage('role-nginx', 'proxying/grpc')
 ]
 
@@ -59,8 +62,11 @@ const WAITING: readonly string[] = [
   ...inPackage('role', 'scaffold runner/lease'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),
-  ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks hypervisor/guests/node-trouble
-    hypervisor/volumes/volume-moves hypervisor/volumes/volumes hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers hypervisor/standbys/forged-streams`),
+  ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images
+    hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks
+    hypervisor/guests/node-trouble hypervisor/volumes/volume-moves hypervisor/volumes/volumes
+    hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers
+    hypervisor/standbys/forged-streams`),
   ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
     replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets`)

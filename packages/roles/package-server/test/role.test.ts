@@ -45,7 +45,7 @@ async function enable (name: string) {
   return { node, load }
 }
 
-t.test('the node where it is added serves a copy', async t => {
+t.test('the node where a package is added serves a copy', async t => {
   writeFileSync(file, BYTES)
   const { node, load } = await enable('a')
   await t.rejects(node.ask('package-add', { file: 'hivemind.deb' }), /"hivemind.deb" is no absolute path; try "\$PWD/)
@@ -63,7 +63,7 @@ t.test('the node where it is added serves a copy', async t => {
   await node.revoke()
 })
 
-t.test('another node fetches it, and serves it too', async t => {
+t.test('another node fetches the package, and serves it too', async t => {
   writeFileSync(file, BYTES)
   const source = new PackageServer({
     file: await readPackage(file), port: 0, address: '127.0.0.1', downloads: 1, bytesPerSecond: Infinity

@@ -12,7 +12,7 @@ const install = (script: string): void =>
 const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hidden-key' }
 const access = { repository: 's3:http://127.0.0.1/bucket', password: 'hidden-password', keys }
 
-t.test('it is not started for S3 without both keys, or for another cloud', async t => {
+t.test('restic is not started for S3 without both keys, or for another cloud', async t => {
   install(`touch ${directory}/started`)
   for (const lacking of [{}, { AWS_ACCESS_KEY_ID: 'id' }, { ...keys, AWS_ACCESS_KEY_ID: ' ' }])
     await t.rejects(restic({ ...access, keys: lacking }, ['init']), /on S3 needs AWS_/)
@@ -20,13 +20,13 @@ t.test('it is not started for S3 without both keys, or for another cloud', async
   t.notOk(existsSync(join(directory, 'started')))
 })
 
-t.test('it gets secrets only as variables, and no variable that would run a program', async t => {
+t.test('restic gets secrets only as variables, and no variable that would run a program', async t => {
   install('echo "$*/$RESTIC_PASSWORD/$AWS_SECRET_ACCESS_KEY/$RESTIC_PASSWORD_COMMAND"')
   const printed = await restic({ ...access, keys: { ...keys, RESTIC_PASSWORD_COMMAND: 'true' } }, ['init'])
   t.equal(printed, '--no-cache init/hidden-password/hidden-key/\n')
 })
 
-t.test('it is killed if it ignores the interrupt', async t => {
+t.test('restic is killed if it ignores the interrupt', async t => {
   install('trap "" INT; echo \'{"ready":true}\'; exec sleep 3600')
   const stop = new AbortController()
   await t.rejects(resticMessages(access, [], () => stop.abort(new Error('called off')), stop), /called off/)

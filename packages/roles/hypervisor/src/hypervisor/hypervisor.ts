@@ -19,7 +19,7 @@ import { Drivers } from './drivers/drivers.ts'
 import { Directories } from './os/directories.ts'
 import { Guests } from './guests/guests.ts'
 import type { NodeServices } from './guests/services.ts'
-import { measureStorages, type Storage, StorageWatch } from './os/storages.ts'
+import { measureStorages, type Storage } from './os/storages.ts'
 import { ImageStore } from './images/image-store.ts'
 import { adoptionFacts, countKept, keptData, keptImages, logAccess } from './guests/kept-guests.ts'
 import { NodeLogs } from './logs/node-logs.ts'
@@ -40,6 +40,7 @@ import { GrowthWatch } from './controllers/volume-growth.ts'
 import { areVolumesPrepared, findVolume, type PauseUsers, pauseUsers, usersOf } from './guests/local-volumes.ts'
 import { Conversions } from './controllers/volume-conversions.ts'
 import { MIB } from './os/files.ts'
+import { StorageWatch } from './os/storage-watch.ts'
 
 export type HypervisorContext = Context<Config, View>
 

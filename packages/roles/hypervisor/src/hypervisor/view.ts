@@ -233,6 +233,7 @@ class NetworkTracker {
   }
 }
 
+/** What kept disks need of the log besides guests: its lineage, and images and networks by name. */
 class TrackedLog {
   lineage = ''
   readonly #byId = new Map<string, ResourceRow>()

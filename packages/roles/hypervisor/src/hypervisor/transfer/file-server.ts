@@ -65,7 +65,9 @@ export function makeFileServer (files: ServedFiles, key: () => Buffer | null): S
  * `?ranges` tells where a file has data, and `?tree` is the archive of a directory or a file system. All else is read
  * in parts.
  */
-async function answer ({ url = '', headers }: IncomingMessage, response: ServerResponse, files: ServedFiles): Promise<void> {
+async function answer (
+  { url = '', headers }: IncomingMessage, response: ServerResponse, files: ServedFiles
+): Promise<void> {
   const { pathname, search } = new URL(url, 'https://node')
   const end = new AbortController()
   // A complete answer is closed too, and that comes before `pipeline` has seen its end.

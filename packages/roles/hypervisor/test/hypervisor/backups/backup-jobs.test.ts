@@ -121,7 +121,7 @@ const snapshotsOf = (id: string): readonly string[] =>
 const order = (id: string, fields: object): void =>
   put(id, { subject: 'app/shop', secret: SECRET, ...fields }, BACKUP_JOB.name)
 
-/** @throws its problem */
+/** @throws the problem that the node reports */
 async function install (id: string, fields: object): Promise<void> {
   put(id, fields)
   const hasFailed = (): boolean => !/^$|^restoring/.test(factOf(id).problem ?? '')
@@ -132,7 +132,7 @@ async function install (id: string, fields: object): Promise<void> {
   throw new Error(problem)
 }
 
-/** @throws its problem */
+/** @throws the problem that the node reports */
 async function backUp (fields: object): Promise<readonly BackupPart[]> {
   order('job', fields)
   await until(() => (jobOf('job')?.state ?? 'running') !== 'running')

@@ -41,7 +41,7 @@ t.test('a system may only shut itself down if it cannot load a kernel with that 
   t.notMatch(JSON.stringify(runtimeConfig({ ...system, seccomp: null })), /SYS_BOOT/)
 })
 
-t.test('what systemd gets in memory does not hide a volume', async t => {
+t.test('the tmpfs mounts for systemd do not hide a volume', async t => {
   const binds = [{ source: '/volume', path: '/run/uploads', readOnly: false }]
   const config = runtimeConfig({ ...input, binds, systemdGroup: '/group' }) as {
     mounts: Array<{ destination: string }>
@@ -61,7 +61,7 @@ t.test('users are found by the files of the image', async t => {
   t.throws(() => ids('4294967295'), { message: /no user/ })
 })
 
-t.test('a name becomes a host name, and nothing else', async t => {
+t.test('any name of a guest becomes a valid host name', async t => {
   t.equal(networkFiles('a\n6.6.6.6 bank', [])['hostname'], 'a-6-6-6-6-bank\n')
   t.equal(networkFiles('***', [])['hostname'], 'container\n')
   const link = { address: '10.0.0.2', gateway: '10.0.0.1', nameServers: ['10.0.0.1'] }

@@ -75,7 +75,7 @@ t.test('lines are not lost when conmon replaces its file', async t => {
   t.ok((await linesOf(guest)).join() === all, 'and for one who comes later')
 })
 
-t.test('a program gets its words and stdin as they are, and has two outputs and an exit code', async t => {
+t.test('a program gets its arguments and stdin as they are, and has two outputs and an exit code', async t => {
   const guest = await started('host', { runAs: 'www', workdir: '/etc', shmMiB: 8 })
   t.same(await shell(guest, 'echo "$GREETING $(id -u):$(id -g) $PWD"; echo no >&2; exit 7'), {
     stdout: 'a $(b) `c`\nEND 33:34 /etc\n', stderr: 'no\n', code: 7

@@ -121,7 +121,7 @@ t.test('a pipe in the place of a file in its system does not stop the node', asy
   await container.define(guest)
 })
 
-t.test('one whose start was interrupted is stopped, and started afresh', async t => {
+t.test('a container whose start was interrupted is stopped, and started afresh', async t => {
   const guest = guestOf('interrupted', system, { run: 1 })
   await container.provision(guest)
   await container.define(guest)
@@ -138,7 +138,7 @@ t.test('one whose start was interrupted is stopped, and started afresh', async t
   t.not(readRun(guest)?.pid, 0)
 })
 
-t.test('it says what is wrong with a command, and when it needs too much memory', async t => {
+t.test('the driver reports a wrong command, and a container that runs out of memory', async t => {
   const missing = guestOf('missing', system, { command: ['/bin/missing'], run: 1 })
   await container.provision(missing)
   await t.rejects(begin(missing), { message: /\/bin\/missing.*no such file/ })
@@ -149,7 +149,7 @@ t.test('it says what is wrong with a command, and when it needs too much memory'
   await t.rejects(container.start(large), { message: /needed more memory than the container may use/ })
 })
 
-t.test('its terminal has a shell; it can be asked to end, and is ended', async t => {
+t.test('a container has a shell on its console, and can be shut down and stopped', async t => {
   const guest = guestOf('shell', system, { run: 4 })
   await container.provision(guest)
   await begin(guest)
@@ -174,7 +174,7 @@ t.test('its terminal has a shell; it can be asked to end, and is ended', async t
   t.match(await container.status(handler), { process: 'none', ended: 0 })
 })
 
-t.test('its changes move to another node, and what it has removed stays away', async t => {
+t.test('the changes of a container move to another node, including its deletions', async t => {
   const change = 'rm -r old; mkdir old; echo new > old/z; chown 5:6 old/z; rm srv/index.html; ln old/z link'
   const guest = guestOf('mover', system, busybox('sh', '-c', `export PATH=/bin; busybox --install /bin; ${change}`))
   await container.provision(guest)

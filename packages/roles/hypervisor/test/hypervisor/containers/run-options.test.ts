@@ -71,7 +71,7 @@ t.test('a start is confirmed after the first second; the list shows health and u
   t.match(await cluster.run('nodes', {}), [{ guests: 0 }, {}, { name: 'c', guests: 1, freeMemoryMiB: 7_680 }])
 })
 
-t.test('signals have the names of images', async t => {
+t.test('signals are understood by the names that images use', async t => {
   t.same(['SIGQUIT', 'term', '9', 'SIGRTMIN+3', 'RTMAX-1', '0', '65', 'SIGRTMAX+1', '', '-9'].map(signalNumber),
     [3, 15, 9, 37, 63, null, null, null, null, null])
 })
@@ -93,7 +93,7 @@ t.test('failed checks count as in Docker, although a container that starts is ch
   t.equal(checkOf({ command: [] }, image), undefined)
 })
 
-t.test('a check waits for an open port or for its interval, and passes in vain during initialization', async t => {
+t.test('a check waits for an open port or for its interval, and does not count during initialization', async t => {
   const check = { command: ['true'], intervalMs: 10_000, timeoutMs: 1_000, retries: 1, startMs: 0 }
   t.equal(postponed(STARTING, check, 0, 'serving'), null)
   t.match(postponed(STARTING, check, 9_900, 'unknown'), { nextMs: 10_000 })
@@ -105,7 +105,7 @@ t.test('a check waits for an open port or for its interval, and passes in vain d
   t.same(servedPorts(['80/tcp', '81', '53/udp', 'x', '0'], { services: [{ name: 'web', port: 82 }] }), [80, 81, 82])
 })
 
-t.test('usage changes seldom, and not at all while it is about the same', async t => {
+t.test('the published usage changes seldom, and not at all while it is about the same', async t => {
   const meter = new UsageMeter()
   let cpuSeconds = 0
   const changes = [0, 50, 52, 48, 51, 49, 200, 200, 200, 200].map((percent, round) => {

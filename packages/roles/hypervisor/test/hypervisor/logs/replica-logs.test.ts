@@ -109,7 +109,7 @@ t.test('a request selects by application, service and release, and gets former r
   t.same(await texts({ ...all, release: { number: 1 } }), ['db', 'job', 'old'])
 })
 
-t.test('a reader follows through a new file, and gets a replica that comes and goes between two looks', async t => {
+t.test('a reader follows through a new file, and gets a replica that comes and goes between two polls', async t => {
   const node = newNode(t)
   const web = node.replica('web').write(record(1, 'first') + record(2, 'second'))
   const rows = node.rows({ follow: true, tail: 1 })

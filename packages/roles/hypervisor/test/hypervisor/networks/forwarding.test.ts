@@ -29,7 +29,7 @@ async function start (t: Test, forwarding: 0 | 1) {
   return { node, isRouted }
 }
 
-t.test('strangers are dropped, also after a restart of the role or the firewall', { skip }, async t => {
+t.test('packets between other hosts are dropped, also after the role or firewall restarts', { skip }, async t => {
   const { node, isRouted } = await start(t, 0)
   t.notOk(await isRouted(false))
   await node.call('restart')
@@ -45,7 +45,7 @@ t.test('strangers are dropped, also after a restart of the role or the firewall'
   t.same([await node.call('shell', `cat ${FORWARDING}`), await node.call('nft')], ['0\n', ''])
 })
 
-t.test('a router stays one, also after a restart of the role and its end', { skip }, async t => {
+t.test('a node that was a router keeps forwarding after the role restarts or ends', { skip }, async t => {
   const { node, isRouted } = await start(t, 1)
   await node.call('restart')
   t.same([await isRouted(true), await node.call('isUnfiltered')], [true, false])

@@ -14,7 +14,7 @@ async function attach (names: readonly string[]) {
   return { runs, results }
 }
 
-t.test('those that arrive during a change share the next one, and each gets its own result', async t => {
+t.test('guests that arrive during a change share the next one, and each gets its own result', async t => {
   t.same(await attach(['a', 'b', 'c']), { runs: ['a', 'b,c'], results: ['A', 'B', 'C'] })
 })
 

@@ -125,11 +125,11 @@ t.test('of the link-local addresses that its node reaches, a guest gets only the
   t.same([await a.call('ask', proxy), await web.host.call('ask', proxy, 15)], [proxy, null])
 })
 
-t.test('what a guest sends from a port of the nodes leaves from another one', async t => {
+t.test('the source port of a guest is remapped if the nodes use that port', async t => {
   t.match(await a.call('nft'), /10\.21\.0\.0\/24 .* udp sport \{ 4789, 7400-7499 \} masquerade to :32768-60999/)
 })
 
-t.test('a node connects no other networks', async t => {
+t.test('a node does not route between networks that must stay apart', async t => {
   t.equal(await web.host.call('ask', '10.21.0.2'), '10.21.0.10', 'a guest reaches its node')
   await lonely.host.call('ip', 'route add default via 10.23.0.2')
   await outside.call('ip', `route add 10.20.0.0/14 via ${A}`)

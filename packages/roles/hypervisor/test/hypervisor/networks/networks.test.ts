@@ -27,7 +27,7 @@ const guest = (id: string, at: number): Vm => readVm({
 const missing =
   spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root and nftables'
 
-t.test('guests of three nodes', { skip: missing }, async t => {
+t.test('guests of three nodes reach each other, the nodes and the outside', { skip: missing }, async t => {
   const all: Host[] = []
   t.teardown(async () => { await Promise.all(all.map(async host => await host.stop())) })
   const start = (): Host => {
@@ -76,7 +76,7 @@ t.test('guests of three nodes', { skip: missing }, async t => {
     const inside = await start().ready()
     await boot(vm, b, inside)
     await b.call('announce', vm)
-    // Each has the former place in its tables.
+    // The bridges still have the former place of the guest in their tables.
     for (const host of [a, b, c, ...guests.slice(1)]) t.type(await host.call('ask', '10.20.1.1', 20), 'string')
     t.equal(await inside.call('ask', hostOf('o')), hostOf('b'), 'it has the gateway of its new node')
     t.notMatch(await a.call('links'), /^hg/m)

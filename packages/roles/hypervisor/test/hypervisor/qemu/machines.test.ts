@@ -115,7 +115,7 @@ t.test('a guest keeps its processor, its other disks and the variables of UEFI w
   t.match(execFileSync('qemu-img', ['info', join(to.disks, 'data.qcow2')]).toString(), /virtual size: 8 MiB/)
 })
 
-t.test('a guest does not start with a part of its processor', {
+t.test('a guest does not start if a feature of its processor is missing', {
   skip: skip || (features.includes('processor icelake') && 'this machine has it')
 }, async t => {
   await t.rejects(startGuest(t, { processor: 'icelake' }), { message: /doesn't support requested features/ })

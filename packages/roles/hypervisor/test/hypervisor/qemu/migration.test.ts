@@ -60,7 +60,7 @@ async function receive (): Promise<Readonly<Record<string, number>>> {
 const send = async (ports: Readonly<Record<string, number>>, withKey = key): Promise<void> =>
   await driver.migration?.send(present, { host: '127.0.0.1', ports, key: withKey })
 
-t.test('a guest goes on where it is when it cannot be sent', { skip }, async t => {
+t.test('a guest keeps running on its node when it cannot be sent', { skip }, async t => {
   await driver.provision(present)
   await driver.define(present)
   await driver.start(present)
@@ -71,7 +71,7 @@ t.test('a guest goes on where it is when it cannot be sent', { skip }, async t =
   await numberAbove(present, await numberAbove(present, 0))
 })
 
-t.test('a guest that was paused when the role ended goes on', { skip }, async t => {
+t.test('a guest that was paused when the role ended is resumed', { skip }, async t => {
   const { memory } = await receive()
   const qmp = (await findProcess(present))?.qmp
   if (qmp === undefined) throw new Error('the guest has ended')
@@ -99,7 +99,7 @@ async function finish (from: Guest, to: Guest): Promise<readonly number[]> {
   return missingNumbers(readFileSync(disk), last)
 }
 
-t.test('a guest goes on when the other node is lost while it pauses for the last part', { skip }, async t => {
+t.test('a guest resumes when the target is lost during the switchover', { skip }, async t => {
   const ports = await receive()
   const pid = processId(next) ?? 0
   const end = (await findProcess(present))?.qmp.listen(({ event, data }) => {
@@ -112,7 +112,7 @@ t.test('a guest goes on when the other node is lost while it pauses for the last
   await numberAbove(present, await numberAbove(present, 0))
 })
 
-t.test('a guest that was sent completely goes on here when the other node is lost', { skip }, async t => {
+t.test('a guest that was sent completely resumes here when the target is lost', { skip }, async t => {
   await send(await receive())
   process.kill(processId(next) ?? 0, 'SIGKILL')
   await driver.resume(present)

@@ -80,7 +80,7 @@ t.test('a guest outlives the role, shuts down by itself, and goes back to a snap
     await done
   }
   await type('echo before > /dev/vdb; sync; echo do""ne', DONE)
-  // What one that was interrupted has left in QEMU.
+  // What an interrupted snapshot has left in QEMU.
   const running = await findProcess(guest)
   await running?.qmp.execute('blockdev-add', { driver: 'null-co', 'node-name': 'snapshot-1' })
   await snapshots.create(guest, 'first')

@@ -102,7 +102,7 @@ t.test('disks arrive complete over broken connections, with their holes and dire
   t.equal(statSync(join(path, 'files', 'a')).mode & 0o777, 0o640)
 })
 
-t.test('a fetch goes on where an interrupted one has ended, and removes what does not belong there', async t => {
+t.test('an interrupted fetch is resumed, and files that do not belong to the disks are removed', async t => {
   const path = target('again')
   rmSync(join(present, 'files'), { recursive: true })
   const end = randomBytes(6 * MIB)
@@ -115,7 +115,7 @@ t.test('a fetch goes on where an interrupted one has ended, and removes what doe
   t.ok(readFileSync(join(path, 'root')).equals(Buffer.concat([Buffer.alloc(64 * MIB, 1), end])))
 })
 
-t.test('of a guest that runs, only what does not change is fetched', async t => {
+t.test('only the directories beside the disks of a running guest are fetched', async t => {
   const snapshot = join(present, 'snapshots', 'one')
   mkdirSync(snapshot, { recursive: true })
   writeFileSync(join(snapshot, 'root'), 'text')

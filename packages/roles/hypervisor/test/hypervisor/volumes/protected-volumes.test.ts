@@ -85,7 +85,7 @@ t.test('the size of a volume follows from the length of its file', async t => {
   t.same([2_048, 8_192, 102_400].map(protectedFileMiB), [4_352, 16_640, 134_400])
 })
 
-t.test('a conversion that is killed leaves all files, and so do the next one and a move', async t => {
+t.test('all files survive a killed conversion, its repetition, and a move', async t => {
   const guest = await withOddFiles()
   const before = await filesOf(guest)
   t.equal(before.match(/SCHILY.xattr/g)?.length, ATTRIBUTES.length)
@@ -178,7 +178,7 @@ t.test('a snapshot is given up before the file is full, and the service gets its
   })
 })
 
-t.test('a snapshot goes when its role is killed, and at the next look if its holder is killed too', async t => {
+t.test('a snapshot is deleted when the role is killed, or by the next check if its shell dies too', async t => {
   const guest = await made(16)
   for (const isHolderKilled of [false, true]) {
     const role = startRole('snapshots', guest, `await (await module.openSnapshot(() => volume, 'backup')).take()

@@ -120,7 +120,7 @@ t.test('a volume thaws when the process that has frozen it is killed', async t =
   await t.resolves(writeFile(join(two, 'after'), ''))
 })
 
-t.test('a volume that nobody is left to thaw thaws at the next look', async t => {
+t.test('the next status check thaws a volume whose freezer was killed', async t => {
   const file = volumeFile(originals.far)
   await whileFrozen([file], 600, async () => { t.ok(existsSync(`${file}.frozen`)) })
   writeFileSync(`${file}.frozen`, '')

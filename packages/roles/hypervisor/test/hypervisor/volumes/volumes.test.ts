@@ -154,7 +154,7 @@ for (const name of ['dev', 'proc', 'sys']) {
   })
 }
 
-t.test('two containers share a volume, which is not given away while one of them runs', async t => {
+t.test('two containers share a volume, which does not move while one of them runs', async t => {
   const shared = await makeVolume('shared')
   const [waiter, writer] = [await makeContainer('waiter', 'shared:/in'), await makeContainer('writer', 'shared:/out')]
   await begin(waiter, 'until test -e /in/done; do sleep 0.02; done')
@@ -216,7 +216,7 @@ t.test('a pause ends after its time, whatever this process does', async t => {
   await t.rejects(whilePaused([guest], work, 0.05), /went on while its files were copied/)
 })
 
-t.test('a container that an export has left paused goes on when it is next looked at', async t => {
+t.test('a container that an export has left paused is resumed by the next status check', async t => {
   const guest = await makeContainer('paused')
   await begin(guest, 'sleep 600')
   await t.rejects(whilePaused([guest], async () => {
@@ -226,7 +226,7 @@ t.test('a container that an export has left paused goes on when it is next looke
   }), /went on while its files were copied/)
 })
 
-t.test('a full volume takes no more of the node, is reported, and grows', async t => {
+t.test('a full volume takes no more of the disk, is reported, and grows', async t => {
   const small = await makeVolume('small')
   const guest = await makeContainer('filler', 'small:/data')
   t.ok(statSync(volumeFile(small)).blocks * 512 > 15 * MIB, 'its space is reserved')
