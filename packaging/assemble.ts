@@ -12,6 +12,8 @@ const MODULES = join(ROOT, 'node_modules')
 const BUNDLED = ['cli', 'agent', 'db', 'ui']
 const BESIDE_BUNDLES = ['classic-level', 'pino-pretty']
 const SCOPE = '@hivemind'
+/** Only the clients of roles import these, and the bundle of the command line contains the clients. */
+const FOR_CLIENTS = ['api', 'catalogue', 'command', 'compose'].map(name => `${SCOPE}/${name}`)
 
 /** Programs and types; no maps, since the sources are not in the package. */
 const isShipped = (path: string): boolean => !/\.map$|\.tsbuildinfo$/.test(path)
@@ -34,7 +36,8 @@ const isOurs = (folder: string): boolean => basename(dirname(folder)) === SCOPE
 
 /** Roles run from files of their own. @returns folders of the shipped ones, and of all packages that they need */
 export const roleFolders = (modules: string): string[] => withDependencies(modules,
-  readdirSync(join(modules, SCOPE)).filter(name => name.startsWith('role-')).map(name => `${SCOPE}/${name}`))
+  readdirSync(join(modules, SCOPE)).filter(name => name.startsWith('role-')).map(name => `${SCOPE}/${name}`),
+  FOR_CLIENTS)
 
 export function assemble (folder: string): void {
   rmSync(folder, { recursive: true, force: true })

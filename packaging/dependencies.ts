@@ -19,15 +19,16 @@ export const readManifest = (folder: string): Manifest =>
 
 /**
  * @param modules - the folder `node_modules` of a checkout
+ * @param except - dependencies that are not followed
  * @returns folders of these packages and of all that they need, except those for other platforms, which are not there
  */
-export function withDependencies (modules: string, names: readonly string[]): string[] {
+export function withDependencies (modules: string, names: readonly string[], except: readonly string[] = []): string[] {
   const folders = new Set(names.map(name => join(modules, name)))
   for (const folder of folders) {
     const { dependencies = {}, optionalDependencies = {} } = readManifest(folder)
     for (const name of [...Object.keys(dependencies), ...Object.keys(optionalDependencies)]) {
       const found = resolve(name, folder, dirname(modules))
-      if (found !== null) folders.add(found)
+      if (found !== null && !except.includes(name)) folders.add(found)
     }
   }
   return [...folders]
