@@ -1,6 +1,6 @@
 /** The problems of applications, guests and volumes, while all nodes run. */
 import { findProgram } from '@hivemind/system'
-import { jobProblems } from '../../packages/roles/deployer/src/jobs/history.ts'
+import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
 import { problemsOf } from '../../packages/roles/deployer/src/rollout/problems.ts'
 import { Model } from '../../packages/roles/deployer/test/rollout/model.ts'
 import { ModelClient } from '../../packages/roles/deployer/test/rollout/model-client.ts'
@@ -162,7 +162,7 @@ const DEPLOYER = casesOf('deployer', [
   },
   {
     raises: ['app-write-refused'],
-    compute: () => problemsOf({ situation: { name: 'shop' }, outcomes: [] } as never, 'the name is taken')
+    compute: () => problemsOf({ rollout: { name: 'shop' }, services: [] } as never, 'the name is taken')
   },
   {
     raises: ['release-stopped'],

@@ -1,7 +1,65 @@
-/** The kinds of the deployer: an application, its releases, the revisions of their services, and runs. Pure. */
-import { type DefinitionOf, defineKind, type Kind, RUN_STATES, serviceSpec, shadowOrder } from '@hivemind/contracts'
+/**
+ * What the deployer keeps in the log. Pure.
+ *
+ * An *application* has numbered *releases*, one for each `apply`, rollback or restart. A release names a *revision* of
+ * each service, and shares it with other releases for as long as that service does not change. A *run* is one
+ * execution of a scheduled job or of `app run`.
+ */
+import { defineKind, type DefinitionOf, type Kind, RUN_STATES, serviceSpec, shadowOrder } from '@hivemind/contracts'
 import * as z from 'zod'
-import { REASON_MAX, rolloutState, shadowResult } from './rollout/state.ts'
+
+const SHADOW_PHASES = ['cloning', 'shadowing', 'clearing'] as const
+
+/**
+ * The phases of a rollout. `rollout/phases.ts` has the transitions.
+ *
+ * - `starting`: the services are updated, in the order of their dependencies.
+ * - `canary`: the release has a share of the requests until somebody promotes it.
+ * - `watching`: the release has all requests, and is compared with the previous release.
+ * - `finishing`: the release has passed, and the old replicas end.
+ * - `returning`: the release has failed, and the previous release takes over again.
+ */
+const PHASES = [...SHADOW_PHASES, 'starting', 'canary', 'watching', 'finishing', 'returning', 'done'] as const
+
+export type Phase = typeof PHASES[number]
+
+export const isShadowPhase = (phase: Phase): boolean => SHADOW_PHASES.some(one => one === phase)
+
+/** `failed` means that there was no release to go back to, and `shadowed` that no rollout followed the shadow. */
+const OUTCOMES = ['succeeded', 'rolled-back', 'failed', 'shadowed'] as const
+
+export const REASON_MAX = 600
+
+export const shortReason = (text: string): string => text.slice(0, REASON_MAX).toWellFormed()
+
+const failure = z.object({
+  service: z.string().max(63).describe('The service that has failed.'),
+  replica: z.string().max(128)
+    .describe('Name of a guest that shows it; empty for none. It is kept, stopped, until the next release.'),
+  reason: z.string().max(REASON_MAX).describe('What has happened.')
+})
+
+export type Failure = z.output<typeof failure>
+
+const shadowResult = z.object({
+  verdict: z.enum(['same', 'different', 'too little traffic', 'failed']).describe('`failed`: the clone did not work.'),
+  reason: z.string().max(REASON_MAX).describe('Why it has that verdict.'),
+  replica: failure.shape.replica
+})
+
+export type ShadowResult = z.output<typeof shadowResult>
+
+/** What the log keeps about the last rollout. All other progress follows from the replicas and the nodes' facts. */
+const rolloutRecord = z.object({
+  release: z.int().min(1).describe('Number of the release that it is about.'),
+  phase: z.enum(PHASES).describe('How far it is.'),
+  since: z.int().min(0).describe('When it entered the phase, in milliseconds since 1970.'),
+  outcome: z.enum(OUTCOMES).optional().describe('Set from the phases finishing and returning on.'),
+  failure: failure.optional().describe('Why the release has failed.'),
+  shadow: shadowResult.optional().describe('How its shadow has ended.')
+})
+
+export type RolloutRecord = z.output<typeof rolloutRecord>
 
 const count = (about: string): z.ZodInt => z.int().min(0).describe(about)
 const app = z.string().describe('Name of its application.')
@@ -13,8 +71,8 @@ const pastRelease = z.object({
 export type PastRelease = z.output<typeof pastRelease>
 
 /**
- * The rollout writes `serving`, `scheduledSince`, `rollout` and, after a shadow, `scale`. Orders of people write the
- * rest, each in one write.
+ * An application. The planner writes `serving`, `scheduledSince`, `rollout` and, after a shadow, `scale`. People's
+ * orders write the other fields, each order in one write.
  */
 export const APP = defineKind('hivemind-app', {
   version: count('Number of the last order. One that was planned before it is refused.'),
@@ -32,11 +90,11 @@ export const APP = defineKind('hivemind-app', {
   scheduledSince: z.record(z.string(), z.int()).optional()
     .describe('By job, since when it has had its schedule, in milliseconds since 1970.'),
   removing: z.boolean().optional().describe('Whether it is being removed.'),
-  rollout: rolloutState.optional().describe('How far the last rollout is.')
+  rollout: rolloutRecord.optional().describe('How far the last rollout is.')
 })
 export type App = DefinitionOf<typeof APP>
 
-/** Never changed. */
+/** A release is never changed after it was written. */
 export const RELEASE = defineKind('hivemind-release', {
   app,
   number: count('Counts the releases of the application.'),
@@ -54,7 +112,7 @@ export const RELEASE = defineKind('hivemind-release', {
 })
 export type Release = DefinitionOf<typeof RELEASE>
 
-/** Never changed. Releases share it for as long as its service stays the same. */
+/** A revision is never changed either. */
 export const REVISION = defineKind('hivemind-revision', {
   app,
   service: z.string().describe('Name of its service.'),
@@ -104,10 +162,13 @@ export const KINDS = [APP, RELEASE, REVISION, RUN] as const
 export const releaseName = ({ app, number }: Pick<Release, 'app' | 'number'>): string => `${app}.${number}`
 export const revisionName = ({ app, service, number }: Pick<Revision, 'app' | 'service' | 'number'>): string =>
   `${app}.${service}.${number}`
-/** Also the name of its guest. */
+/** The name of a run's record, and of its guest. */
 export const runName = ({ app, service, number }: Run): string => `${app}.${service}.run-${number}`
 
-/** The log checks only the types of the fields: it knows no records, and nobody but this role writes them. */
+/**
+ * The schema against which the log checks a kind. It has only the types of the top-level fields, because the log's
+ * validator does not support `z.record`, and nobody but this role writes these kinds.
+ */
 export function logOutline ({ schema }: Kind) {
   const { properties = {}, required = [] } = z.toJSONSchema(schema, { io: 'input' })
   const types = Object.entries(properties).map(([name, field]) => [name, { type: (field as { type: string }).type }])

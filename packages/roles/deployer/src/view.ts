@@ -1,4 +1,6 @@
-/** The view of the deployer: all watched rows. An unchanged one stays the same object, and is read once. Pure. */
+/**
+ * The deployer's view has all watched rows. An unchanged row stays the same object, so it is parsed only once. Pure.
+ */
 import type { FeedRow, MemberRow, ResourceRow, RoleState, StateChanges, StateTracker } from '@hivemind/role'
 
 export type View = RoleState
@@ -9,7 +11,7 @@ class RowTracker implements StateTracker<View> {
   readonly #members = new Map<string, MemberRow>()
   readonly #resources = new Map<string, ResourceRow>()
   readonly #feeds = new Map<string, FeedRow>()
-  /** Facts change every second, and resources rarely: what was made from the same list is still right. */
+  /** Facts change every second, and resources rarely. Keeping the same list lets `Snapshot` reuse its indexes. */
   #rows: readonly ResourceRow[] | null = null
   #capabilities: readonly string[] = []
   #view: View | null = null

@@ -6,7 +6,7 @@ import { type Harness, harness } from '@hivemind/role/harness'
 import { deployerRole } from '../src/index.ts'
 import { APP, type App } from '../src/kinds.ts'
 import { GRACE_MS } from '../src/pruning/pruner.ts'
-import { OrderDesk } from '../src/releases/desk.ts'
+import { OrderQueue } from '../src/orders/queue.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 export type Services = Readonly<Record<string, Fields>>
@@ -30,7 +30,7 @@ export class Deployer {
   readonly role: Harness
 
   constructor (adapt = (role: Role): Role => role) {
-    const role = adapt(deployerRole(new OrderDesk(() => this.nowMs)))
+    const role = adapt(deployerRole(new OrderQueue(() => this.nowMs)))
     this.role = harness({ ...role, reconcile: async () => {} }).grant()
   }
 

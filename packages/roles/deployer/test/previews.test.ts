@@ -1,6 +1,6 @@
 /** Goal: a preview ends at its time, and takes along the volumes that it has created and no others. */
 import t from 'tap'
-import { nextExpiry } from '../src/previews/lifetime.ts'
+import { nextExpiry } from '../src/orders/previews.ts'
 import { ADMIN, Deployer } from './deployer.ts'
 import { Model } from './rollout/model.ts'
 

@@ -2,7 +2,7 @@
 import type { Role } from '@hivemind/role'
 import t from 'tap'
 import { UPLOAD_GRACE_MS } from '../src/pruning/pruner.ts'
-import { HISTORY_BUDGET } from '../src/releases/budget.ts'
+import { HISTORY_BUDGET } from '../src/state/inventory.ts'
 import { Deployer, imageOf, type Services } from './deployer.ts'
 
 const version = (number: number): Services =>

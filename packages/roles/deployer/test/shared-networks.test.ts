@@ -1,7 +1,7 @@
 /** Goal: an application joins only a network that its owner has named, and never one behind a wall. */
 import t from 'tap'
 import { REVISION } from '../src/kinds.ts'
-import { cloneSpec } from '../src/rollout/index.ts'
+import { cloneSpec } from '../src/rollout/shadows/clone.ts'
 import { ADMIN, Deployer, OPERATOR } from './deployer.ts'
 
 const PRIVILEGED = { rights: { privileged: true } }

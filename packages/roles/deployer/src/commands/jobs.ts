@@ -2,13 +2,12 @@
 import { applicationName } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
-import { servicesOf } from '../applications.ts'
-import { cancelRun, orderRun, triggerJob } from '../jobs/orders.ts'
-import { jobStatuses, runStatuses } from '../jobs/status.ts'
-import type { OrderDesk } from '../releases/desk.ts'
-import type { OrderContext } from '../releases/order.ts'
-import { findApplication, findService } from '../releases/orders.ts'
-import { Cluster } from '../rollout/index.ts'
+import type { OrderContext } from '../orders/order.ts'
+import type { OrderQueue } from '../orders/queue.ts'
+import { cancelRun, orderRun, triggerJob } from '../orders/runs.ts'
+import { jobStatuses, runStatuses } from '../rollout/runs/status.ts'
+import { findApplication, findService, servicesOf } from '../state/applications.ts'
+import { Snapshot } from '../state/snapshot.ts'
 import { appInput, scoped } from './queries.ts'
 
 /** The record of a run and the definition of its guest both hold the command. */
@@ -28,23 +27,23 @@ const runRequest = target.extend({
 const runsInput = appInput.extend({ service: service.optional().describe('Only the runs of this service.') })
 
 function listRuns ({ name, service }: z.output<typeof runsInput>, { view }: OrderContext) {
-  const cluster = new Cluster(view)
-  const application = findApplication(name, cluster.applications)
-  const runs = runStatuses(name, cluster, Date.now()).filter(run => run.service === (service ?? run.service))
+  const snapshot = new Snapshot(view)
+  const application = findApplication(name, snapshot.applications)
+  const runs = runStatuses(name, snapshot, Date.now()).filter(run => run.service === (service ?? run.service))
   if (service !== undefined && runs.length === 0)
     findService(service, servicesOf(application, application.app.serving), name)
   return runs.slice(0, RUNS_SHOWN)
 }
 
 function listJobs ({ name }: z.output<typeof appInput>, { view }: OrderContext) {
-  const cluster = new Cluster(view)
-  return jobStatuses(findApplication(name, cluster.applications), cluster, Date.now())
+  const snapshot = new Snapshot(view)
+  return jobStatuses(findApplication(name, snapshot.applications), snapshot, Date.now())
 }
 
-export function jobAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown, RoleState>>> {
-  const inTurn = <Input>(answer: (input: Input, context: OrderContext, at: number) => Promise<object>) =>
+export function jobAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
+  const inTurn = <Input>(answer: (input: Input, context: OrderContext, now: number) => Promise<object>) =>
     async (input: Input, context: OrderContext) =>
-      await desk.take(context, async at => await answer(input, context, at))
+      await queue.run(context, async now => await answer(input, context, now))
   const audit = ({ name, service }: z.output<typeof target>): string => `${name} ${service}`
   return {
     'app-jobs': defineAsk(appInput, listJobs, { fromLog: true, scoped }),

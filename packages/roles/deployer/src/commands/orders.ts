@@ -2,25 +2,25 @@
 import { APPLICATION_LIMITS, applicationName, applyRequest, restoreRequest } from '@hivemind/contracts'
 import { type Ask, defineAsk, type RoleState, type ScopeGrant } from '@hivemind/role'
 import * as z from 'zod'
-import type { OrderDesk } from '../releases/desk.ts'
-import type { OrderContext } from '../releases/order.ts'
-import { apply, promote, remove, restart, rollBack, scale } from '../releases/orders.ts'
-import { restore } from '../restores/order.ts'
+import { apply, promote, removeApplication, restart, rollBack, scale } from '../orders/applications.ts'
+import type { OrderContext } from '../orders/order.ts'
+import type { OrderQueue } from '../orders/queue.ts'
+import { restore } from '../orders/restore.ts'
 
 const { servicesMax, replicasMax } = APPLICATION_LIMITS
 const named = z.strictObject({ name: applicationName })
 const counts = z.record(applicationName, z.int().min(0).max(replicasMax))
   .refine(given => Object.keys(given).length <= servicesMax, `expected at most ${servicesMax} services`)
 
-export function orderAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown, RoleState>>> {
-  // What needs an admin depends on the state, so `releases/rights.ts` decides it.
+export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
+  // Whether an order needs an admin depends on the application, so `state/rights.ts` decides that.
   const order = <Schema extends z.ZodType>(
     schema: Schema, nameIn: (input: z.output<Schema>) => string,
-    answer: (input: z.output<Schema>, context: OrderContext, at: number) => Promise<object>, grant?: ScopeGrant
+    answer: (input: z.output<Schema>, context: OrderContext, now: number) => Promise<object>, grant?: ScopeGrant
   ): Ask<unknown, RoleState> =>
     defineAsk(
       schema,
-      async (input, context: OrderContext) => await desk.take(context, async at => await answer(input, context, at)),
+      async (input, context: OrderContext) => await queue.run(context, async now => await answer(input, context, now)),
       { needs: 'operator', dryRun: true, audit: nameIn, scoped: { app: nameIn, ...grant && { grant } } }
     )
   const name = (input: { readonly name: string }): string => input.name
@@ -35,6 +35,6 @@ export function orderAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown
     'app-scale': order(named.extend({ replicas: counts }), name, scale),
     'app-restore': order(restoreRequest, name, restore, 'restores'),
     'app-promote': order(named, name, promote),
-    'app-remove': order(named, name, remove)
+    'app-remove': order(named, name, removeApplication)
   }
 }

@@ -1,15 +1,25 @@
-/** `hivemind app logs` and `app exec`: this role knows where replicas are, and their hypervisors do the rest. */
-import { applicationName, execOptions, execRequestOf, GUEST_KINDS, type PlacedReplica } from '@hivemind/contracts'
+/**
+ * `hivemind app exec` and `app logs`. The deployer only tells the client where the replicas are. The client then talks
+ * to their hypervisors, so neither output nor input passes through this role.
+ */
+import {
+  applicationName, execOptions, execRequestOf, GUEST_KINDS, GUEST_TOPICS, type LogPlaces, type PlacedReplica
+} from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
-import { readApplications } from '../applications.ts'
-import type { OrderContext } from '../releases/order.ts'
-import { findApplication, findService } from '../releases/orders.ts'
-import { someOf } from '../releases/plan/changes.ts'
-import { progressOf } from '../rollout/index.ts'
+import { supportsRuntimeOptions } from '../compat.ts'
+import { someOf } from '../lists.ts'
+import type { OrderContext } from '../orders/order.ts'
+import { progressOf } from '../rollout/progress.ts'
+import { findApplication, findService, readApplications, servicesOf } from '../state/applications.ts'
+import { TAGS } from '../state/names.ts'
 import { appInput, scoped } from './queries.ts'
 
-/** Those that have a node, by name. @param names - of services; none for all */
+/**
+ * The replicas that have a node, sorted by name.
+ *
+ * @param names - the services to look at; none for all
+ */
 function replicasOf (app: string, names: readonly string[], view: RoleState): PlacedReplica[] {
   findApplication(app, readApplications(view.resources))
   const all = progressOf(view, app).map(({ service: name, replicas }) => ({ name, replicas }))
@@ -26,7 +36,9 @@ const execInput = appInput.extend({
   replica: z.string().max(128).optional().describe('Name of the replica; by default the first one that serves.')
 })
 
-function locate ({ name, service, replica, ...program }: z.output<typeof execInput>, { view }: OrderContext): object {
+function locateReplica (
+  { name, service, replica, ...program }: z.output<typeof execInput>, { view }: OrderContext
+): object {
   const all = replicasOf(name, [service], view)
   const [found] = replica === undefined
     ? ['serving', 'ready', 'starting'].flatMap(state => all.filter(one => one.state === state))
@@ -36,11 +48,42 @@ function locate ({ name, service, replica, ...program }: z.output<typeof execInp
   throw notFound(`${service} has no replica "${replica}"; it has: ${someOf(all.map(one => one.name)) || 'none'}`)
 }
 
+const logsInput = appInput.extend({
+  services: z.array(applicationName).max(256).default([]), release: z.int().min(1).optional()
+})
+
+function locateLogs (
+  { name: app, services, release }: z.output<typeof logsInput>, { view }: OrderContext
+): LogPlaces | null {
+  const application = findApplication(app, readApplications(view.resources))
+  if (!supportsRuntimeOptions(view)) return null
+  const { row, app: { wanted }, releases, revisions } = application
+  const known = [...new Set([...revisions.values()].map(({ service }) => service))].map(name => ({ name }))
+  for (const service of services) findService(service, known, app)
+  if (release !== undefined && release > wanted)
+    throw notFound(`${app} has no release ${release}; its newest is ${wanted}`)
+  const revisionsOf = (number: number): string[] | undefined =>
+    releases.has(number) ? servicesOf(application, number).map(({ revision }) => revision) : undefined
+  const names = services.length === 0 ? known.map(({ name }) => name) : services
+  const homes = new Set(view.resources
+    .filter(({ kind, tags }) => kind === GUEST_KINDS.guest && tags[TAGS.app] === app)
+    .filter(({ tags }) => names.includes(tags[TAGS.service] ?? '')).map(({ parent }) => parent))
+  return {
+    selection: {
+      app, appId: row.id, services, ...release && { release: { number: release, revisions: revisionsOf(release) } }
+    },
+    nodes: view.members.filter(({ id, publishes }) => homes.has(id) || publishes?.includes(GUEST_TOPICS.hypervisors))
+      .map(({ id, name, reachable }) => ({ on: id, name, reachable, hasReplicas: homes.has(id) }))
+  }
+}
+
 export const programAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   'app-replicas': defineAsk(appInput.extend({ services: z.array(applicationName).max(256).default([]) }),
     ({ name, services }, { view }: OrderContext) => replicasOf(name, services, view), { reads: true, scoped }),
-  'app-exec': defineAsk(execInput, locate, { reads: true })
+  'app-exec': defineAsk(execInput, locateReplica, { reads: true })
 }
+
+export const logsAsk: Ask<unknown, RoleState> = defineAsk(logsInput, locateLogs, { fromLog: true, scoped })
 
 export const programCommands: Readonly<Record<string, CommandInput>> = {
   'app exec': {

@@ -1,17 +1,18 @@
-/** `hivemind app list`, `show` and `history`. */
-import { type AppStatus, applicationName } from '@hivemind/contracts'
+/** `hivemind app list`, `show` and `history`: what the log wants, beside what the nodes report. */
+import { applicationName, type AppStatus, exposuresOf } from '@hivemind/contracts'
 import { type Ask, type CommandInput, coversApp, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
-import { type Application, readApplications } from '../applications.ts'
-import { historyOf } from '../releases/history.ts'
-import type { OrderContext } from '../releases/order.ts'
-import { findApplication } from '../releases/orders.ts'
-import { someOf } from '../releases/plan/changes.ts'
-import { statusOf } from '../releases/status.ts'
-import { Cluster, progressOf, restoreOf, shadowStatusOf } from '../rollout/index.ts'
+import type { App } from '../kinds.ts'
+import { someOf } from '../lists.ts'
+import type { OrderContext } from '../orders/order.ts'
+import { progressOf, type ServiceProgress, shadowStatusOf } from '../rollout/progress.ts'
+import { restoreOf } from '../rollout/resources/restores.ts'
+import { type Application, findApplication, readApplications, servicesOf } from '../state/applications.ts'
+import { currentOf, historyOf, stateOf } from '../state/history.ts'
+import { Snapshot } from '../state/snapshot.ts'
 
 export const appInput = z.strictObject({ name: applicationName.describe('Name of the application.') })
-/** Opens an ask with that input to the deployers of the application. */
+/** Lets a deployer token use an ask that has `appInput`, if the token covers that application. */
 export const scoped = { app: ({ name }: z.output<typeof appInput>): string => name }
 
 const status = (application: Application, { view, isHolder }: OrderContext) =>
@@ -19,7 +20,7 @@ const status = (application: Application, { view, isHolder }: OrderContext) =>
 
 function details (application: Application, context: OrderContext): AppStatus {
   const { row: { name }, app: { shadow, wanted } } = application
-  const restore = restoreOf(name, new Cluster(context.view))
+  const restore = restoreOf(name, new Snapshot(context.view))
   return {
     ...status(application, context), ...shadow && { shadow: shadowStatusOf(context.view, name, wanted) },
     ...restore && { restore }
@@ -34,6 +35,41 @@ function summary (application: Application, context: OrderContext) {
     app, state, serving, wanted, services: services.length, expires: expiresAt,
     replicas: context.isHolder ? `${sum('ready')}/${sum('wanted')}` : null, exposed: someOf(exposed.map(({ at }) => at))
   }
+}
+
+/** The answer to an ask has at most 600,000 characters. */
+const NOTE_MAX = 200
+
+/** @param progress - null if no holder answers */
+export function statusOf (application: Application, progress: readonly ServiceProgress[] | null): AppStatus {
+  const { row, app } = application
+  const current = servicesOf(application, currentOf(app))
+  const specs = new Map([...servicesOf(application, app.wanted), ...current].map(({ name, spec }) => [name, spec]))
+  const services = progress ?? current.map(({ name: service, replicas: wanted }) =>
+    ({ service, state: 'unknown', ready: 0, wanted, note: '', replicas: [] }))
+  return {
+    app: row.name, version: app.version, state: overallState(app, progress), wanted: app.wanted, serving: app.serving,
+    services: services.map(({ service, state, ready, wanted, note }) => {
+      const { image = '', imageSource = '' } = specs.get(service) ?? {}
+      return { service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX) }
+    }),
+    replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, id: _id, note, ...replica }) =>
+      ({ name, service, ...replica, note: note.slice(0, NOTE_MAX) }))),
+    exposed: exposuresOf(current), releases: historyOf(application),
+    ...app.preview && { expiresAt: new Date(app.preview.expiresAt).toISOString() }
+  }
+}
+
+function overallState (app: App, progress: readonly ServiceProgress[] | null): AppStatus['state'] {
+  const { removing = false, wanted, rollout } = app
+  if (removing) return 'removing'
+  const state = stateOf(app, wanted)
+  if (state === 'canary' || state === 'shadow') return state
+  if (rollout?.release !== wanted) return 'rolling'
+  if (rollout.phase !== 'done') return rollout.phase === 'returning' ? 'rolling-back' : 'rolling'
+  if (app.serving === 0) return 'failed'
+  if (progress === null) return 'unknown'
+  return progress.some(({ state, ready, wanted }) => state !== 'finished' && ready < wanted) ? 'incomplete' : 'settled'
 }
 
 export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {

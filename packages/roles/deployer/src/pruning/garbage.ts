@@ -6,22 +6,21 @@
  */
 import { appOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { type Application, readRow, servicesOf } from '../applications.ts'
-import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName } from '../kinds.ts'
-import { HISTORY_BUDGET, Usage } from '../releases/budget.ts'
-import type { Inventory } from '../releases/inventory.ts'
+import { KINDS, RELEASE, releaseName, type Revision, REVISION, revisionName } from '../kinds.ts'
+import { type Application, readRow, servicesOf } from '../state/applications.ts'
+import { HISTORY_BUDGET, type Inventory, Usage } from '../state/inventory.ts'
 
 export interface Garbage {
   readonly releases: readonly ResourceRow[]
   readonly revisions: readonly ResourceRow[]
-  /** Those of applications that no guest has, and no revision that stays. */
+  /** Images of applications that are used by no guest, and by no revision that stays. */
   readonly images: readonly ResourceRow[]
 }
 
 export function garbageOf (inventory: Inventory): Garbage {
   const { rows, images, running, guestImages } = inventory
   const kept = keptOf(inventory)
-  // What a later version of hivemind wrote, or an admin has damaged, may need anything of its application.
+  // An unreadable row, of a later version or damaged by hand, may need anything of its application.
   const unreadable = new Set(KINDS.flatMap(kind => rows(kind.name).filter(row => readRow(kind, row) === undefined))
     .map(({ name }) => name.split('.')[0]))
   const isNeeded = ({ name }: ResourceRow): boolean =>
@@ -38,7 +37,7 @@ export function garbageOf (inventory: Inventory): Garbage {
   }
 }
 
-/** Names of releases and revisions. When there is no room for all, each application loses its oldest. */
+/** The names of the releases and revisions that stay. Over the budget, each application loses its oldest first. */
 function keptOf ({ applications }: Inventory): ReadonlySet<string> {
   const [kept, usage] = [new Set<string>(), new Usage()]
   const keep = (application: Application, number: number): void => {

@@ -1,12 +1,13 @@
 /**
- * Removes old releases, and what orders have left that never got as far as their application. It goes the opposite way
- * of an order, so that a revision names each secret for as long as that exists.
+ * Removes old releases, and what interrupted orders have left behind. A role cannot list secrets, so a revision must
+ * name each secret for as long as that exists. The pruner therefore removes in the reverse order of writing: releases,
+ * then secrets, then revisions.
  */
 import type { Context, ResourceRow, RoleState } from '@hivemind/role'
-import { readRow } from '../applications.ts'
-import { REVISION, type Revision } from '../kinds.ts'
-import { inBatches, writeAll } from '../releases/batches.ts'
-import { type Inventory, inventoryOf } from '../releases/inventory.ts'
+import { inBatches, writeAll } from '../batches.ts'
+import { type Revision, REVISION } from '../kinds.ts'
+import { readRow } from '../state/applications.ts'
+import { type Inventory, inventoryOf } from '../state/inventory.ts'
 import { type Garbage, garbageOf } from './garbage.ts'
 
 type PrunerContext = Context<unknown, RoleState>
@@ -29,7 +30,7 @@ export class Pruner {
   /** Whether garbage waits for the end of its grace period. */
   get isWaiting (): boolean { return this.#sinceMs.size > 0 }
 
-  /** It must not run beside an order. */
+  /** This must not run during an order, whose new rows look like garbage until its last write. */
   async run (context: PrunerContext): Promise<void> {
     if (Object.values(this.#due(inventoryOf(context.view))).every(rows => rows.length === 0)) return
     await context.refresh()

@@ -1,23 +1,28 @@
-/** What is wrong with an application, and what to do about it. Pure. */
+/**
+ * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
+ */
 import { GUEST_KINDS, isStranded } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import type { Replica } from './cluster.ts'
-import { volumeName, volumeResource } from './names.ts'
+import type { ServiceVersion } from '../state/applications.ts'
+import { volumeName, volumeResource } from '../state/names.ts'
+import type { Replica } from '../state/snapshot.ts'
+import { LIMITS_MS } from './model/clock.ts'
+import type { RolloutState } from './model/rollout-state.ts'
+import type { ApplicationPlan } from './planner.ts'
 import { noteOf } from './progress.ts'
 import { healingRestartsOf } from './services/healing.ts'
-import { isAtWork } from './services/job.ts'
-import type { Outcome } from './services/order.ts'
-import type { Situation, Version } from './situation.ts'
-import type { Decision } from './step.ts'
-import { LIMITS_MS } from './timers.ts'
+import { mayBeRunning } from './services/job.ts'
+import type { ServicePlan } from './services/service-plan.ts'
 
-/** @param refusal - why the log refuses a write for it */
-export function problemsOf ({ situation: at, outcomes }: Decision, refusal: string | undefined): readonly Problem[] {
-  const object = `app/${at.name}`
-  if (outcomes === null) {
+/** @param refusal - why the log has refused one of the application's operations */
+export function problemsOf (
+  { rollout, services: plans }: ApplicationPlan, refusal: string | undefined
+): readonly Problem[] {
+  const object = `app/${rollout.name}`
+  if (plans === null) {
     return [{
       type: 'app-unreadable', object, severity: 'critical',
-      cause: `a resource of ${at.name} is missing or invalid, so its replicas are left as they are`,
+      cause: `a resource of ${rollout.name} is missing or invalid, so its replicas are left as they are`,
       remedy: 'Apply it again: hivemind apply'
     }]
   }
@@ -27,14 +32,14 @@ export function problemsOf ({ situation: at, outcomes }: Decision, refusal: stri
   }]
   return [
     ...refused,
-    ...failed(at),
-    ...stopped(at),
-    ...stalled(outcomes, at),
-    ...outcomes.flatMap(outcome => [...missing(outcome, at), ...relapsing(outcome, at)])
+    ...releaseFailed(rollout),
+    ...releaseStopped(rollout),
+    ...rolloutStalls(plans, rollout),
+    ...plans.flatMap(plan => [...replicasMissing(plan, rollout), ...replicaRestarts(plan, rollout)])
   ]
 }
 
-function failed ({ name, application, isRemoving }: Situation): readonly Problem[] {
+function releaseFailed ({ name, application, isRemoving }: RolloutState): readonly Problem[] {
   const { rollout, serving = 0 } = application?.app ?? {}
   if (rollout?.failure === undefined || isRemoving) return []
   const { service, reason, replica } = rollout.failure
@@ -47,8 +52,8 @@ function failed ({ name, application, isRemoving }: Situation): readonly Problem
   }]
 }
 
-/** The person who ordered it may believe that it serves. */
-function stopped ({ name, application, isRemoving }: Situation): readonly Problem[] {
+/** A shadow has kept a release from being promoted. The person who ordered it may believe that it serves. */
+function releaseStopped ({ name, application, isRemoving }: RolloutState): readonly Problem[] {
   const { rollout, serving, wanted, shadow } = application?.app ?? {}
   if (rollout?.outcome !== 'shadowed' || rollout.release !== wanted || shadow?.promote !== true || isRemoving) return []
   return [{
@@ -58,16 +63,16 @@ function stopped ({ name, application, isRemoving }: Situation): readonly Proble
   }]
 }
 
-function stalled (outcomes: readonly Outcome[], at: Situation): readonly Problem[] {
-  const { name, phase, release, isRemoving, timers } = at
+function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): readonly Problem[] {
+  const { name, phase, release, isRemoving, clock } = rollout
   const limitMs = isRemoving ? LIMITS_MS.ending : LIMITS_MS.stalled
-  if ((phase !== 'starting' && !isRemoving) || !timers.hasLasted(`stalled ${name} ${release}`, limitMs)) return []
-  const [left] = outcomes.flatMap(({ retiring }) => retiring)
-  const late = outcomes.find(({ isDone }) => !isDone)
+  if ((phase !== 'starting' && !isRemoving) || !clock.hasLasted(`stalled ${name} ${release}`, limitMs)) return []
+  const [left] = plans.flatMap(({ retiring }) => retiring)
+  const late = plans.find(({ isDone }) => !isDone)
   const cause = isRemoving
     ? `it is not removed yet${left === undefined ? '' : `: ${left.row.name} on ${left.node?.name} has not stopped`}`
     : `release ${release} is stuck${late === undefined ? '' : `: ${late.service.name}: ${noteOf(late)}`}`
-  const remedy = isRemoving ? removalRemedy(left, name) : startRemedy(outcomes, at)
+  const remedy = isRemoving ? removalRemedy(left, name) : startRemedy(plans, rollout)
   const waiting = isRemoving ? left : late?.replicas.find(({ node }) => node?.reachable === false)
   const dependsOn = absentNodeOf(waiting)
   return [{ type: 'rollout-stalls', object: `app/${name}`, severity: 'warning', cause, remedy, dependsOn }]
@@ -80,37 +85,39 @@ const removalRemedy = (left: Replica | undefined, app: string): string => left?.
   ? `Bring that node back. If it is lost for good: hivemind node remove ${left.node.name} --force --reason TEXT`
   : `See what is left: hivemind app show ${app}`
 
-/** A first release has nothing to go back to, and a rollback lets a job run to its end. */
-function startRemedy (outcomes: readonly Outcome[], at: Situation): string {
-  const { serving = 0 } = at.application?.app ?? {}
-  const job = outcomes.flatMap(({ replicas }) => replicas).find(one => one.isJob && isAtWork(one, at))
+/** A rollback does not always help: a first release has nothing to go back to, and a hanging job would run on. */
+function startRemedy (plans: readonly ServicePlan[], rollout: RolloutState): string {
+  const { serving = 0 } = rollout.application?.app ?? {}
+  const job = plans.flatMap(({ replicas }) => replicas).find(one => one.isJob && mayBeRunning(one, rollout))
   const next = job !== undefined ? `If its job hangs, end it: hivemind vm stop ${job.row.name}`
-    : serving === 0 ? 'Correct it, and run: hivemind apply' : `To go back: hivemind app rollback ${at.name}`
-  return `See why (hivemind app show ${at.name}). ${next}`
+    : serving === 0 ? 'Correct it, and run: hivemind apply' : `To go back: hivemind app rollback ${rollout.name}`
+  return `See why (hivemind app show ${rollout.name}). ${next}`
 }
 
-/** A revision on trial fails instead. */
-function missing (outcome: Outcome, at: Situation): readonly Problem[] {
-  const { service: { name, target }, next, passed, gates } = outcome
-  if (target === undefined || next === undefined || at.isChanged(target) || passed >= next.wanted) return []
-  // A node reports a replica that crashes, but only this problem tells that the last one hangs.
-  const hangs = passed === 0 && outcome.replicas.some(one => one.health === 'unhealthy' || healingRestartsOf(one) > 0)
-  if (!at.timers.hasLasted(`missing ${at.name} ${name}`, LIMITS_MS.missing) && !hangs) return []
+/** A service has fewer working replicas than it needs. A revision on trial makes its release fail instead. */
+function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Problem[] {
+  const { service: { name, target }, next, passed, gates } = plan
+  if (target === undefined || next === undefined || rollout.isChanged(target) || passed >= next.wanted) return []
+  // A node reports a replica that crashes. Nothing else tells that the last replica hangs, so that has no delay.
+  const hangs = passed === 0 && plan.replicas.some(one => one.health === 'unhealthy' || healingRestartsOf(one) > 0)
+  if (!rollout.clock.hasLasted(`missing ${rollout.name} ${name}`, LIMITS_MS.missing) && !hangs) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
   const isMoving = replica?.phase !== 'unknown' && Boolean(replica?.row.definition['moveTo'])
   const isDown = passed === 0 && !isMoving && next.leaving.every(({ phase }) => phase !== 'running')
-  const remedy = remedyFor(target, replica, at)
+  const remedy = remedyFor(target, replica, rollout)
   const replaced = next.leaving.find(({ health }) => health === 'unhealthy')
   const origin = replaced === undefined ? '' : `${replaced.row.name} fails its health check; `
   return [{
-    type: 'replicas-missing', object: `app/${at.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
-    dependsOn: dependenciesOf(target, replica, at),
-    cause: `${passed} of ${next.wanted} replicas work: ${origin}${replica?.row.name ?? name}: ${noteOf(outcome)}`
+    type: 'replicas-missing', object: `app/${rollout.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
+    dependsOn: dependenciesOf(target, replica, rollout),
+    cause: `${passed} of ${next.wanted} replicas work: ${origin}${replica?.row.name ?? name}: ${noteOf(plan)}`
   }]
 }
 
-/** One restart may be an accident. */
-function relapsing ({ service: { name, replicas } }: Outcome, { name: app }: Situation): readonly Problem[] {
+/** A replica keeps failing its health check. A single restart may be an accident, and is not reported. */
+function replicaRestarts (
+  { service: { name, replicas } }: ServicePlan, { name: app }: RolloutState
+): readonly Problem[] {
   const [worst] = replicas.filter(replica => replica.isLive && healingRestartsOf(replica) > 1)
     .sort((one, other) => healingRestartsOf(other) - healingRestartsOf(one))
   return worst === undefined ? [] : [{
@@ -121,26 +128,31 @@ function relapsing ({ service: { name, replicas } }: Outcome, { name: app }: Sit
 }
 
 /** The objects whose problem would explain why a replica does not work. */
-function dependenciesOf ({ spec }: Version, replica: Replica | undefined, { name }: Situation): readonly string[] {
+function dependenciesOf (
+  { spec }: ServiceVersion, replica: Replica | undefined, { name }: RolloutState
+): readonly string[] {
   const guests = [replica?.row.name ?? [], spec.volumes.map(volume => volumeResource(name, volume))].flat()
   return [...absentNodeOf(replica), ...guests.map(guest => `vm/${guest}`)]
 }
 
-function remedyFor ({ name, spec }: Version, replica: Replica | undefined, { name: app, cluster }: Situation): string {
-  const followed = spec.volumes.find(volume => {
-    const row = cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))
-    return row?.definition['standbySeconds'] !== undefined && isStranded(row, node => cluster.isReachable(node))
+/** The remedy for missing replicas: promote a standby, restore lost volumes, make room, or read the output. */
+function remedyFor (
+  { name, spec }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot }: RolloutState
+): string {
+  const withStandby = spec.volumes.find(volume => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
+    return row?.definition['standbySeconds'] !== undefined && isStranded(row, node => snapshot.isReachable(node))
   })
-  if (followed !== undefined) {
-    const volume = followed.external ? followed.name : volumeName(app, followed.name)
-    const hasLeft = cluster.find(GUEST_KINDS.guest, volumeResource(app, followed))?.parent === ''
+  if (withStandby !== undefined) {
+    const volume = withStandby.external ? withStandby.name : volumeName(app, withStandby.name)
+    const hasLeft = snapshot.find(GUEST_KINDS.guest, volumeResource(app, withStandby))?.parent === ''
     const choice = hasLeft ? 'Use the standby of its volumes, and' : 'Bring the node of its volumes back, or'
     return `${choice} lose their last changes: hivemind volume promote ${volume}`
   }
   const lost = spec.volumes.flatMap(volume => {
-    const row = cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
     const hasNoBackup = row !== undefined && row.definition['backup'] === undefined
-    return row === undefined || isStranded(row, node => cluster.isReachable(node)) ? [{ ...volume, hasNoBackup }] : []
+    return row === undefined || isStranded(row, node => snapshot.isReachable(node)) ? [{ ...volume, hasNoBackup }] : []
   })
   // Without `--volume`, the volumes of other services would go back to the backup too.
   const options = lost.map(({ name, hasNoBackup }) => ` --volume ${name}${hasNoBackup ? ` --empty ${name}` : ''}`)

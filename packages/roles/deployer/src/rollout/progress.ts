@@ -1,78 +1,132 @@
-/** How far each service is, for people. It follows from the same step that drives the rollout. Pure. */
-import type { ReplicaFields } from '@hivemind/contracts'
+/**
+ * The progress of a rollout as `app show` and `apply` print it. It is read from a plan that is never written, so it
+ * gives the same reasons that drive the rollout. Pure.
+ */
+import type { ReplicaFields, ReplicaStatus, ShadowStatus } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { type Replica, Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
-import type { Replica } from './cluster.ts'
+import { Clock, LIMITS_MS } from './model/clock.ts'
+import { RolloutState } from './model/rollout-state.ts'
+import { type ApplicationPlan, planApplication } from './planner.ts'
 import { describeExit } from './services/gates.ts'
-import type { Outcome } from './services/order.ts'
-import { isDown } from './services/replicas.ts'
-import type { Situation } from './situation.ts'
-import type { ReplicaProgress, ServiceProgress } from './state.ts'
-import { step } from './step.ts'
-import { LIMITS_MS, Timers } from './timers.ts'
+import { isDown } from './services/lifecycle.ts'
+import type { ServicePlan } from './services/service-plan.ts'
+import { comparisonsOf, isJudged } from './shadows/comparisons.ts'
 
-/** The services of the release that it is brought to, in their order; then those that go. */
-export function progressOf (view: View, app: string): ServiceProgress[] {
-  return step(view, { timers: new Timers(0), now: 0, refusals: new Map() }, [app])
-    .flatMap(({ outcomes, situation }) => (outcomes ?? []).map(outcome => serviceProgress(outcome, situation)))
+const NOTE_MAX = 600
+
+export interface ReplicaProgress extends Pick<ReplicaStatus, 'restarts' | 'memoryKills' | 'memoryLimit'> {
+  /** The name of the replica's `vm` resource. */
+  readonly name: string
+  readonly id: string
+  readonly revision: string
+  /** Name of its node; empty for none. */
+  readonly node: string
+  /** `ready`: the replica has passed its gates, but gets no traffic. `finished`: a job has succeeded. */
+  readonly state: 'starting' | 'ready' | 'serving' | 'leaving' | 'stopped' | 'finished' | 'failed' | 'lost'
+  /** What it waits for, or what is wrong with it; empty for nothing. */
+  readonly note: string
 }
 
-export function serviceProgress (outcome: Outcome, at: Situation): ServiceProgress {
-  const { service: { name, target }, job, next, passed, replicas } = outcome
-  const ready = job === undefined ? passed : Number(job.isFinished)
-  const wanted = job === undefined ? next?.wanted ?? target?.replicas ?? 0 : 1
-  const isScheduled = at.target.get(name)?.spec.schedule !== undefined
+export interface ServiceProgress {
+  readonly service: string
+  /**
+   * `waiting`: the service waits for its dependencies. `finished`: a job has run, or need not run. `failed`: the
+   * service has made a release fail, and the release that serves does not have it.
+   */
+  readonly state: 'unchanged' | 'waiting' | 'starting' | 'canary' | 'serving' | 'finished' | 'scheduled' | 'failed' |
+    'removing'
+  /** How many replicas of the target have passed their gates, and how many are wanted. */
+  readonly ready: number
+  readonly wanted: number
+  /** What it waits for; empty for nothing. */
+  readonly note: string
+  /** The replicas of all revisions. */
+  readonly replicas: readonly ReplicaProgress[]
+}
+
+/** A plan for which no timer has run yet. */
+const dryRun = (view: View, app: string): ApplicationPlan =>
+  planApplication(new RolloutState(app, new Snapshot(view), new Clock(0)))
+
+/** @returns the services of the target in their start order, and then those that are being removed */
+export function progressOf (view: View, app: string): ServiceProgress[] {
+  const { services, rollout } = dryRun(view, app)
+  return (services ?? []).map(plan => serviceProgress(plan, rollout))
+}
+
+export function shadowStatusOf (view: View, app: string, release: number): ShadowStatus {
+  const { shadow, rollout } = dryRun(view, app)
+  const { clone, note = '' } = shadow ?? {}
+  const services = clone?.services.map(plan => serviceProgress(plan, clone.rollout)) ?? []
+  const late = services.find(({ state }) => state === 'starting')
   return {
-    service: name, state: serviceState(outcome, at), ready, wanted, note: noteOf(outcome) || watchNote(outcome, at),
-    ...isScheduled && { state: 'scheduled', ready: 0, wanted: 0 },
-    replicas: replicas.map(replica => replicaProgress(replica, outcome, at))
+    release,
+    note: (note || (late === undefined ? '' : `${late.service}: ${late.note || 'it starts'}`)).slice(0, NOTE_MAX),
+    services: services.map(({ service, ready, wanted }) => ({ service, ready, wanted })),
+    reports: comparisonsOf(app, release, rollout.snapshot).filter(isJudged)
+      .map(({ row: { name }, shadow: { route }, report }) => ({ name, route, ...report }))
   }
 }
 
-function serviceState (outcome: Outcome, at: Situation): ServiceProgress['state'] {
-  const { service: { name, target, mayBegin, isCanary }, job, isDone } = outcome
-  const hasFailed = !at.isRemoving && at.application?.app.rollout?.failure?.service === name
+function serviceProgress (plan: ServicePlan, rollout: RolloutState): ServiceProgress {
+  const { service: { name, target }, job, next, passed, replicas } = plan
+  const ready = job === undefined ? passed : Number(job.isFinished)
+  const wanted = job === undefined ? next?.wanted ?? target?.replicas ?? 0 : 1
+  const isScheduled = rollout.target.get(name)?.spec.schedule !== undefined
+  return {
+    service: name, state: serviceState(plan, rollout), ready, wanted, note: noteOf(plan) || watchNote(plan, rollout),
+    ...isScheduled && { state: 'scheduled', ready: 0, wanted: 0 },
+    replicas: replicas.map(replica => replicaProgress(replica, plan, rollout))
+  }
+}
+
+function serviceState (plan: ServicePlan, rollout: RolloutState): ServiceProgress['state'] {
+  const { service: { name, target, mayBegin, isCanary }, job, isDone } = plan
+  const hasFailed = !rollout.isRemoving && rollout.record?.failure?.service === name
   if (job === undefined && target === undefined) return hasFailed ? 'failed' : 'removing'
   if (!isDone) return mayBegin ? 'starting' : 'waiting'
   if (target === undefined) return 'finished'
   if (isCanary) return 'canary'
-  return at.isTrial && !at.isChanged(target) ? 'unchanged' : 'serving'
+  return rollout.isTrial && !rollout.isChanged(target) ? 'unchanged' : 'serving'
 }
 
-export function noteOf ({ isDone, isHeld, obstacle, job, next, gates }: Outcome): string {
-  if (!isDone && isHeld) return 'it waits for the promotion of the canary'
-  if (!isDone && obstacle !== undefined && next === undefined && !job?.note) return `it waits for ${obstacle.service}`
-  return job?.note ?? (next?.lack || (next?.members.map(one => gates.get(one)?.note).find(Boolean) ?? ''))
+/** What a service waits for; empty for nothing. */
+export function noteOf ({ isDone, awaitsPromotion, blocker, job, next, gates }: ServicePlan): string {
+  if (!isDone && awaitsPromotion) return 'it waits for the promotion of the canary'
+  if (!isDone && blocker !== undefined && next === undefined && !job?.note) return `it waits for ${blocker.service}`
+  return job?.note ?? (next?.blockedBy || (next?.members.map(one => gates.get(one)?.note).find(Boolean) ?? ''))
 }
 
-function watchNote ({ service: { target } }: Outcome, at: Situation): string {
-  const isWatched = at.phase === 'watching' && target !== undefined && at.isChanged(target)
+function watchNote ({ service: { target } }: ServicePlan, rollout: RolloutState): string {
+  const isWatched = rollout.phase === 'watching' && target !== undefined && rollout.isChanged(target)
   if (!isWatched || target.spec.routes.length === 0) return ''
   return `its errors and times are watched, with few requests for up to ${LIMITS_MS.watchMost / 1_000} s`
 }
 
-function replicaProgress (replica: Replica, outcome: Outcome, at: Situation): ReplicaProgress {
+function replicaProgress (replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress {
   const { row: { id, name }, revision, node, phase, exit, allRestarts: restarts = 0, memoryKills = 0 } = replica
   const end = phase === 'ended' && exit?.outcome !== 'finished' ? describeExit(exit) : ''
-  const note = outcome.gates.get(replica)?.note ?? end
+  const note = plan.gates.get(replica)?.note ?? end
   const { memoryMiB, replica: fields } = replica.row.definition as { memoryMiB: number, replica: ReplicaFields }
   return {
-    name, id, revision, node: node?.name ?? '', state: replicaState(replica, outcome, at), restarts, memoryKills,
+    name, id, revision, node: node?.name ?? '', state: replicaState(replica, plan, rollout), restarts, memoryKills,
     memoryLimit: fields.sharesMemory === true ? '' : formatSize(memoryMiB * 2 ** 20), note
   }
 }
 
-function replicaState (replica: Replica, outcome: Outcome, at: Situation): ReplicaProgress['state'] {
-  const { gates, retiring, service } = outcome
+function replicaState (replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress['state'] {
+  const { gates, retiring, service } = plan
   const { phase, exit, isLive, isJob, row } = replica
   const gate = gates.get(replica)
-  if (row.name === at.application?.app.rollout?.failure?.replica || gate?.hasFailed === true) return 'failed'
+  if (row.name === rollout.record?.failure?.replica || gate?.hasFailed === true) return 'failed'
   if (phase === 'ended') return exit?.outcome === 'finished' ? 'finished' : 'failed'
   if (phase === 'unknown' || phase === 'lost') return 'lost'
   if (isJob) return 'starting'
   if (gate !== undefined && !gate.isPassed) return 'starting'
   if (isLive && replica.health === 'unhealthy') return 'leaving' // It waits for its successor, without requests.
-  if (isLive || (gate !== undefined && service.isCanary && at.phase === 'canary')) return 'serving'
+  if (isLive || (gate !== undefined && service.isCanary && rollout.phase === 'canary')) return 'serving'
   if (gate === undefined && isDown(replica)) return 'stopped'
   return retiring.includes(replica) ? 'leaving' : 'ready'
 }

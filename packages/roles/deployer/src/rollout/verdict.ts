@@ -7,23 +7,23 @@
  */
 import type { GroupFigures } from '@hivemind/contracts'
 
-/** exp(-7) is less than one in a thousand. */
+/** The exponent that counts as proof: exp(-7) is less than one in a thousand. */
 const EVIDENCE = 7
 const ERRORS_MIN = 5
-/** So much more of its requests may fail by chance, such as those of a client that tries something. */
+/** The error rate may rise by this much without blame, for example through one client's bad requests. */
 const NOISE = 0.02
-/** So much more is clearly worse. */
+/** An error rate that has risen by this much is clearly worse. */
 const WORSE = 0.05
-/** A revision passes once it is certain that not so much more fails. */
+/** A revision passes once it is certain that its error rate has risen by less than this. */
 const BAD = 0.2
 /** Fewer answers have no meaningful median. */
 const ANSWERS_MIN = 30
 const SLOWER = { factor: 2, ms: 50 } as const
-/** With fewer, the longest watch would not see enough. */
+/** With so few requests, even the longest watch would not see enough of them. */
 const QUIET_MAX = 4
 
 export interface Verdict {
-  /** `idle`: no request. `quiet`: next to none, and no error. `open`: it needs more requests. */
+  /** `idle`: there was no request. `quiet`: there were very few, without errors. `open`: more are needed. */
   readonly is: 'failing' | 'slow' | 'open' | 'quiet' | 'idle' | 'good'
   readonly reason: string
 }
@@ -38,7 +38,7 @@ const answersOf = ({ requests, errors }: GroupFigures): number => requests - err
 /** @param open - requests of the new revision that have not ended, and so are in no figure yet */
 export function judge (now: GroupFigures, before: GroupFigures, open = 0): Verdict {
   const [share, usual] = [shareOf(now), shareOf(before)]
-  // The share before is itself only a sample.
+  // The old error rate is itself only a sample, so two standard errors are added.
   const allowed = usual + NOISE + 2 * Math.sqrt(usual * (1 - usual) / Math.max(1, before.requests))
   const isWorse = now.errors >= ERRORS_MIN && share >= usual + WORSE && share > allowed
   if (isWorse && now.requests * divergence(share, allowed) >= EVIDENCE) {

@@ -1,6 +1,7 @@
 /** How replicas that fail their health check are healed, and piled ones are spread. Times are those of the model. */
 import t from 'tap'
-import { progressOf, TAGS } from '../../src/rollout/index.ts'
+import { progressOf } from '../../src/rollout/progress.ts'
+import { TAGS } from '../../src/state/names.ts'
 import type { Model } from './model.ts'
 import type { Draft } from './model-client.ts'
 import type { Container } from './model-node.ts'

@@ -1,6 +1,6 @@
 /** How scheduled jobs run, through rollouts and faults. Times are those of the model, whose clock begins in 1970. */
 import t from 'tap'
-import { RUNS_KEPT } from '../../src/jobs/history.ts'
+import { RUNS_KEPT } from '../../src/rollout/runs/history.ts'
 import { RUN, type Run } from '../../src/kinds.ts'
 import { Model } from './model.ts'
 import type { Draft } from './model-client.ts'

@@ -1,7 +1,7 @@
 /** The balancer of the model: it follows the groups of routes, tests instances, and sends requests to them. */
 import { type GroupFigures, groupsFacts, type InstanceReport, type RouteGroup } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { listOf } from '../../src/rollout/cluster.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import type { Container } from './model-node.ts'
 
 const groupsOf = ({ definition }: ResourceRow): readonly RouteGroup[] => listOf(definition['groups'])

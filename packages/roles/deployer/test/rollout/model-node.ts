@@ -1,8 +1,8 @@
 /** A hypervisor of the model. What the program of a container does is in the name of its image. */
 import type { ProgramExit } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
-import { listOf } from '../../src/rollout/cluster.ts'
-import { TAGS } from '../../src/rollout/index.ts'
+import { listOf } from '../../src/state/snapshot.ts'
+import { TAGS } from '../../src/state/names.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import type { ModelLog } from './model-log.ts'
 

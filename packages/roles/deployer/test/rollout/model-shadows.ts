@@ -1,8 +1,8 @@
 /** What the balancer of the model does with shadows: it sends copies to their candidates, and publishes its tallies. */
 import { SHADOW, SHADOW_COUNTS, type ShadowCounts, type ShadowTally, shadowFactName } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { readRow } from '../../src/applications.ts'
-import { listOf } from '../../src/rollout/cluster.ts'
+import { readRow } from '../../src/state/applications.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import type { Container } from './model-node.ts'
 
 const NOTHING = Object.fromEntries(SHADOW_COUNTS.map(name => [name, 0])) as ShadowCounts

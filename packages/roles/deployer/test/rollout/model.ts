@@ -1,11 +1,12 @@
 /**
- * A cluster in memory, around the real `Rollouts`: the log, hypervisors, placement, a balancer, and requests. Each part
- * follows the others with a delay. The holder takes a step only when its view has changed or it has asked for one.
+ * A cluster in memory, around the real `Reconciler`: the log, hypervisors, placement, a balancer, and requests. Each
+ * part follows the others with a delay. The holder reconciles only when its view has changed or a timer is due.
  */
 import { type ReplicaFields, ROUTE_GROUPS, RUNTIME_OPTIONS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
-import { listOf } from '../../src/rollout/cluster.ts'
-import { Rollouts, TAGS } from '../../src/rollout/index.ts'
+import { listOf } from '../../src/state/snapshot.ts'
+import { Reconciler } from '../../src/rollout/reconciler.ts'
+import { TAGS } from '../../src/state/names.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import type { View } from '../../src/view.ts'
 import { ModelBalancer } from './model-balancer.ts'
@@ -65,7 +66,7 @@ export class Model {
   readonly violations: string[] = []
   /** What the holder has written, and why. */
   readonly trace: string[] = []
-  #holder = new Rollouts(() => this.now, () => this.now)
+  #holder = new Reconciler(() => this.now, () => this.now)
   #fence = 1
   #seen = ''
   #stepAt = 0
@@ -138,7 +139,7 @@ export class Model {
 
   /** The next holder has a larger fence, and none of the memory. */
   killHolder (): void {
-    this.#holder = new Rollouts(() => this.now, () => this.now)
+    this.#holder = new Reconciler(() => this.now, () => this.now)
     this.#fence++
     this.#seen = ''
     this.#absentUntil = this.now + 3_000 * this.random()

@@ -1,7 +1,7 @@
 /** Releases that are tried as shadows, in the model. */
 import { SHADOW, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { listOf } from '../../src/rollout/cluster.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import type { Model } from './model.ts'
 import { FIRST, ROUTE, revisionsOf, serving, shop, version } from './shop.ts'

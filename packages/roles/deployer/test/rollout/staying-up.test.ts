@@ -1,6 +1,7 @@
 /** How replicas follow nodes, pools and `app scale`, in the model of a cluster. Times are those of the model. */
 import t from 'tap'
-import { progressOf, TAGS } from '../../src/rollout/index.ts'
+import { progressOf } from '../../src/rollout/progress.ts'
+import { TAGS } from '../../src/state/names.ts'
 import { Model } from './model.ts'
 import type { Draft } from './model-client.ts'
 import { FIRST, ROUTE, rollOut, serving, shop, startsOf, version } from './shop.ts'

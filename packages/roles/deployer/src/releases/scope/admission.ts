@@ -2,27 +2,28 @@
  * What a token with the permission `deployer` may order for one of its applications. The whole release must be within
  * its scope, also the parts that somebody else has applied, because the token chooses the code that uses them. Pure.
  */
-import { appOfImage, ROUTE, RUNTIME_OPTIONS, UNKNOWN_IMAGE } from '@hivemind/contracts'
+import { appOfImage, ROUTE, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import { coversApp, coversHost, isGranted, type ScopeGrant, type TokenScope } from '@hivemind/role'
-import { ownValue, type ReleasedService } from '../../applications.ts'
+import { supportsRuntimeOptions } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
-import { Cluster } from '../../rollout/index.ts'
-import { entrancesOf, TAGS } from '../../rollout/names.ts'
+import { someOf } from '../../lists.ts'
+import { type NamedSpec, ownValue, type ServiceVersion } from '../../state/applications.ts'
+import { runningReleases } from '../../state/history.ts'
+import { ingressesOf, TAGS } from '../../state/names.ts'
+import { Snapshot } from '../../state/snapshot.ts'
 import type { View } from '../../view.ts'
-import { someOf } from '../plan/changes.ts'
-import { APPLICATIONS_MAX } from '../plan/checks.ts'
-import type { Draft } from '../plan/draft.ts'
-import { type Service, unlimitedRefusals } from './limits.ts'
-import { asRun, quotaRefusals, runningReleases } from './quota.ts'
+import { APPLICATIONS_MAX } from '../checks.ts'
+import type { Draft } from '../draft.ts'
+import { asRun, quotaRefusals, unlimitedRefusals } from './quota.ts'
 
-/** Deployers leave the rest to operators. */
+/** Deployer tokens cannot use up all places for applications, so that operators can still add some. */
 const DEPLOYER_APPLICATIONS_MAX = APPLICATIONS_MAX - 32
 
 const unlessGranted = (scope: TokenScope, grant: ScopeGrant, what: string): string[] =>
   isGranted(scope, grant) ? [] : [`${what} needs a token that was created with --grant ${grant}`]
 
 /** An imported image belongs to no application, but it may be the private code of one. */
-const grantRefusals = (scope: TokenScope, { spec: { ports, pool, image, filesImage } }: Service): string[] => [
+const grantRefusals = (scope: TokenScope, { spec: { ports, pool, image, filesImage } }: NamedSpec): string[] => [
   ...ports.length === 0 ? [] : unlessGranted(scope, 'ports', 'a published port'),
   ...pool === undefined ? [] : unlessGranted(scope, 'pools', 'a pool'),
   ...[image, filesImage].filter(name => name !== undefined && name !== UNKNOWN_IMAGE && appOfImage(name) === undefined)
@@ -30,14 +31,14 @@ const grantRefusals = (scope: TokenScope, { spec: { ports, pool, image, filesIma
 ]
 
 /**
- * A longer path takes requests and cookies away from the owner of a host. So does a service under a name to which
- * somebody else's route leads.
+ * A token must not get at the traffic of others. A longer path would take requests and cookies away from the owner of a
+ * host, and so would a service with a name to which somebody else's route leads.
  */
-function routeRefusals (scope: TokenScope, app: string, service: Service, { resources }: View): string[] {
+function routeRefusals (scope: TokenScope, app: string, service: NamedSpec, { resources }: View): string[] {
   const foreign = resources.filter(({ kind, tags }) => kind === ROUTE.name && !coversApp(scope, tags[TAGS.app]))
   const isTaken = (field: string, value: string): boolean =>
     foreign.some(({ definition }) => [definition[field]].flat().includes(value))
-  return entrancesOf(app, service).flatMap(({ isHttp, match: { host }, offer }) => {
+  return ingressesOf(app, service).flatMap(({ isHttp, match: { host }, offer }) => {
     if (isHttp && !coversHost(scope, host))
       return `the host ${host} is not among those of this token (${someOf(scope.hosts) || 'it has none'})`
     if (isHttp && isTaken('host', host)) return `the host ${host} has a route outside the applications of this token`
@@ -51,37 +52,37 @@ export function scopeRefusals (
   { services, scale }: Draft, view: View
 ): string[] {
   if (scope === undefined) return []
-  if (view.capabilities?.includes(RUNTIME_OPTIONS) !== true)
+  if (!supportsRuntimeOptions(view))
     return ['a deployer needs the role hypervisor; after an upgrade, an admin must run: hivemind upgrade finish']
-  const cluster = new Cluster(view)
+  const snapshot = new Snapshot(view)
   // If the release fails, the one that serves stays, but without the numbers of `app scale` that this order ends.
-  const [serving = []] = runningReleases(app, cluster, scale)
+  const [serving = []] = runningReleases(app, snapshot, scale)
   const scaled = services.map(one => ({ ...one, replicas: one.change.replicas }))
-  const isFull = !cluster.applications.has(app) && cluster.applications.size >= DEPLOYER_APPLICATIONS_MAX
+  const isFull = !snapshot.applications.has(app) && snapshot.applications.size >= DEPLOYER_APPLICATIONS_MAX
   return [
-    ...isFull ? [`there are ${cluster.applications.size} applications, and a deployer can add no more`] : [],
+    ...isFull ? [`there are ${snapshot.applications.size} applications, and a deployer can add no more`] : [],
     ...shadow === undefined ? [] : unlessGranted(scope, 'shadows', 'a shadow'),
     ...services.flatMap(one => [...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view)]
       .map(refusal => `service ${one.name}: ${refusal}`)),
-    ...unlimitedRefusals(services), ...quotaRefusals(scope, app, [serving, scaled], cluster)
+    ...unlimitedRefusals(services), ...quotaRefusals(scope, app, [serving, scaled], snapshot)
   ]
 }
 
-/** The same for `app scale`, whose numbers hold for every release that runs. */
+/** Why a token may not order `app scale`, whose numbers hold for every release that runs. */
 export function scopedScaleRefusals (
   scope: TokenScope | undefined, app: string, scale: Draft['scale'], view: View
 ): string[] {
   if (scope === undefined) return []
-  const cluster = new Cluster(view)
-  const growing = runningReleases(app, cluster).flat().filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
-  return [...unlimitedRefusals(growing), ...quotaRefusals(scope, app, runningReleases(app, cluster, scale), cluster)]
+  const snapshot = new Snapshot(view)
+  const growing = runningReleases(app, snapshot).flat().filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
+  return [...unlimitedRefusals(growing), ...quotaRefusals(scope, app, runningReleases(app, snapshot, scale), snapshot)]
 }
 
-/** The same for a run, which needs room for one more container unless its release has counted that. */
+/** Why a token may not order a run, which needs room for one more container unless its release has counted that. */
 export function runRefusals (
-  scope: TokenScope | undefined, { app, oneOff }: Run, service: ReleasedService, cluster: Cluster
+  scope: TokenScope | undefined, { app, oneOff }: Run, service: ServiceVersion, snapshot: Snapshot
 ): string[] {
   if (scope === undefined || (oneOff === undefined && service.replicas > 0)) return []
-  const releases = runningReleases(app, cluster).map(services => [...services, asRun(service)])
-  return [...unlimitedRefusals([service]), ...quotaRefusals(scope, app, releases, cluster)]
+  const releases = runningReleases(app, snapshot).map(services => [...services, asRun(service)])
+  return [...unlimitedRefusals([service]), ...quotaRefusals(scope, app, releases, snapshot)]
 }

@@ -1,19 +1,20 @@
 /**
- * The quota of a deployer. It counts the limits of all applications that the token covers, whoever has applied them,
- * and the volumes that removed ones have left. Pure.
+ * The quota of a deployer token, and default limits, like a ResourceQuota and a LimitRange of Kubernetes. Pure.
+ *
+ * The quota counts the limits of all applications that the token covers, whoever has applied them, and the volumes that
+ * removed applications have left. It can only count what has a limit, so an application that a deployer has changed
+ * gets one wherever its file has none. Everybody's later orders add these limits too. Otherwise the same file would
+ * restart the application each time that somebody else applies it.
  */
-import { GUEST_KINDS, isOpenRun, REPLICA_DEFAULTS, VOLUME_DRIVER } from '@hivemind/contracts'
+import { GUEST_KINDS, isOpenRun, REPLICA_DEFAULTS, type ServiceSpec, VOLUME_DRIVER } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
-import { servicesOf } from '../../applications.ts'
-import type { App } from '../../kinds.ts'
-import { type Cluster, listOf } from '../../rollout/cluster.ts'
-import { volumeResource } from '../../rollout/index.ts'
-import { isUnderway } from '../history.ts'
-import { ownVolumesOf, type Service, sizeText } from './limits.ts'
-
-interface ScaledService extends Service { readonly replicas: number }
-/** The releases of an application of which one will serve in the end. The largest counts. */
-type Releases = ReadonlyArray<readonly ScaledService[]>
+import { formatSize } from '@hivemind/system'
+import { isLegacySpec } from '../../compat.ts'
+import { listed } from '../../lists.ts'
+import type { NamedSpec } from '../../state/applications.ts'
+import { type Releases, runningReleases, type ScaledService } from '../../state/history.ts'
+import { volumeResource } from '../../state/names.ts'
+import { listOf, type Snapshot } from '../../state/snapshot.ts'
 
 const RESOURCES = { memoryMiB: 'memory', diskMiB: 'disk' } as const
 type Resource = keyof typeof RESOURCES
@@ -27,48 +28,39 @@ const sumOfLargest = (amounts: ReadonlyArray<readonly [name: string, amount: num
 const withStandby = (sizeMiB: number, standbySeconds: unknown): number => sizeMiB * (standbySeconds ? 2 : 1)
 
 /** The log has only the first size of a volume that has grown. */
-function volumeMiB (row: ResourceRow, cluster: Cluster): number {
+function volumeMiB (row: ResourceRow, snapshot: Snapshot): number {
   const [disk] = listOf<{ readonly sizeMiB?: number }>(row.definition['disks'])
-  const { sizeMiB: reported } = Object(cluster.factOf(row)) as { readonly sizeMiB?: unknown }
+  const { sizeMiB: reported } = Object(snapshot.factOf(row)) as { readonly sizeMiB?: unknown }
   return withStandby(Math.max(disk?.sizeMiB ?? 0, Number(reported) || 0), row.definition['standbySeconds'])
 }
 
-const countOf = ({ spec, replicas }: ScaledService, cluster: Cluster): number =>
-  spec.runtime?.global && !spec.job ? replicas * Math.max(1, cluster.eligibleNodes(spec).length) : replicas
+const countOf = ({ spec, replicas }: ScaledService, snapshot: Snapshot): number =>
+  spec.runtime?.global && !spec.job ? replicas * Math.max(1, snapshot.eligibleNodes(spec).length) : replicas
 
-export const asRun = ({ name, spec }: Service): ScaledService => ({ name, spec: { ...spec, job: true }, replicas: 1 })
+export const asRun = ({ name, spec }: NamedSpec): ScaledService => ({ name, spec: { ...spec, job: true }, replicas: 1 })
 
 /** The containers of `app run`. A scheduled job counts as the replica that its release has, unless it is paused. */
-function extraRunsOf (app: string, cluster: Cluster): ScaledService[] {
-  const [serving = []] = runningReleases(app, cluster)
-  return cluster.runsOf(app).filter(isOpenRun).flatMap(({ service: name, oneOff }) => {
+function extraRunsOf (app: string, snapshot: Snapshot): ScaledService[] {
+  const [serving = []] = runningReleases(app, snapshot)
+  return snapshot.runsOf(app).filter(isOpenRun).flatMap(({ service: name, oneOff }) => {
     const found = oneOff === undefined
       ? serving.find(one => one.name === name && one.replicas === 0)
-      : cluster.applications.get(app)?.revisions.get(oneOff.revision)
+      : snapshot.applications.get(app)?.revisions.get(oneOff.revision)
     return found === undefined ? [] : asRun({ name, spec: found.spec })
   })
 }
 
-function usageOf (resource: Resource, app: string, releases: Releases, cluster: Cluster): number {
-  const runs = extraRunsOf(app, cluster)
+function usageOf (resource: Resource, app: string, releases: Releases, snapshot: Snapshot): number {
+  const runs = extraRunsOf(app, snapshot)
   const ofReplicas = Math.max(0, ...releases.map(services => [...services, ...runs]).map(services =>
-    sum(services.map(one => countOf(one, cluster) * (one.spec.container[resource] ?? REPLICA_DEFAULTS[resource])))))
+    sum(services.map(one => countOf(one, snapshot) * (one.spec.container[resource] ?? REPLICA_DEFAULTS[resource])))))
   if (resource === 'memoryMiB') return ofReplicas
   return ofReplicas + sumOfLargest([
-    ...cluster.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)
-      .map(row => [row.name, volumeMiB(row, cluster)] as const),
+    ...snapshot.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)
+      .map(row => [row.name, volumeMiB(row, snapshot)] as const),
     ...ownVolumesOf(releases.flat()).map(({ name, sizeMiB = REPLICA_DEFAULTS.volumeMiB, standbySeconds }) =>
       [volumeResource(app, { name }), withStandby(sizeMiB, standbySeconds)] as const)
   ])
-}
-
-/** The release that serves, and then the one on trial. @param scale - instead of the application's own */
-export function runningReleases (app: string, cluster: Cluster, scale?: App['scale']): Releases {
-  const application = cluster.applications.get(app)
-  if (application === undefined) return []
-  const scaled = { ...application, app: { ...application.app, ...scale && { scale } } }
-  const { serving, wanted } = scaled.app
-  return (isUnderway(scaled.app) ? [serving, wanted] : [serving]).map(number => servicesOf(scaled, number))
 }
 
 /**
@@ -76,13 +68,70 @@ export function runningReleases (app: string, cluster: Cluster, scale?: App['sca
  *
  * @param releases - those that the application has after the order
  */
-export function quotaRefusals (scope: TokenScope, app: string, releases: Releases, cluster: Cluster): string[] {
-  const others = cluster.names.filter(name => name !== app && coversApp(scope, name))
+export function quotaRefusals (scope: TokenScope, app: string, releases: Releases, snapshot: Snapshot): string[] {
+  const others = snapshot.names.filter(name => name !== app && coversApp(scope, name))
   return (Object.keys(RESOURCES) as Resource[]).flatMap(resource => {
-    const presentOf = (name: string): number => usageOf(resource, name, runningReleases(name, cluster), cluster)
-    const [needed, used] = [usageOf(resource, app, releases, cluster), sum(others.map(presentOf))]
+    const presentOf = (name: string): number => usageOf(resource, name, runningReleases(name, snapshot), snapshot)
+    const [needed, used] = [usageOf(resource, app, releases, snapshot), sum(others.map(presentOf))]
     if (used + needed <= scope[resource] || needed <= presentOf(app)) return []
     return [`${app} needs ${sizeText(needed)} of ${RESOURCES[resource]}, and this token has a quota of ` +
       `${sizeText(scope[resource])}, of which its other applications use ${sizeText(used)}`]
   })
+}
+
+export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
+
+const ownVolumesOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
+  services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
+
+/** Undefined for no limit. Without runtime options, a service has the fixed sizes of release 0.1.2. */
+const memoryLimitOf = ({ container, runtime }: ServiceSpec): number | undefined =>
+  container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : undefined)
+
+/**
+ * Fill in the limits that a file leaves out: the present ones, or the defaults for what is new. Memory or a volume that
+ * is unlimited at present stays so, because a database may have outgrown the default.
+ *
+ * @param present - the services of the releases that run, the newest first
+ */
+export function withDefaultLimits<Wanted extends NamedSpec> (
+  app: string, wanted: readonly Wanted[], present: readonly NamedSpec[], snapshot: Snapshot
+): Wanted[] {
+  const sized = ownVolumesOf([...wanted, ...present]).filter(({ sizeMiB }) => sizeMiB !== undefined)
+  const withSize = (volume: ServiceSpec['volumes'][number]): typeof volume => {
+    const grows = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))?.definition['grows'] === true
+    const sizeMiB = volume.sizeMiB ?? sized.find(({ name }) => name === volume.name)?.sizeMiB ??
+      (grows ? undefined : REPLICA_DEFAULTS.volumeMiB)
+    return volume.external || sizeMiB === undefined ? volume : { ...volume, sizeMiB }
+  }
+  return wanted.map(one => {
+    const before = present.find(({ name }) => name === one.name)?.spec
+    const {
+      memoryMiB = before === undefined ? REPLICA_DEFAULTS.memoryMiB : memoryLimitOf(before),
+      diskMiB = before?.container.diskMiB ?? REPLICA_DEFAULTS.diskMiB
+    } = one.spec.container
+    const container = { ...one.spec.container, diskMiB, ...memoryMiB !== undefined && { memoryMiB } }
+    return { ...one, spec: { ...one.spec, container, volumes: one.spec.volumes.map(withSize) } }
+  })
+}
+
+/** The limits in MiB, by a description such as `memory of web`; undefined where there is none. */
+const limitsOf = (services: readonly NamedSpec[]): ReadonlyMap<string, number | undefined> => new Map([
+  ...services.map(({ name, spec }) => [`memory of ${name}`, spec.container.memoryMiB] as const),
+  ...ownVolumesOf(services).map(({ name, sizeMiB }) => [`volume ${name}`, sizeMiB] as const),
+  ...services.map(({ name, spec }) => [`disk of ${name}`, spec.container.diskMiB] as const)
+])
+
+export function limitNotes (filed: readonly NamedSpec[], limited: readonly NamedSpec[]): string[] {
+  const before = limitsOf(filed)
+  const added = [...limitsOf(limited)]
+    .flatMap(([what, mib]) => mib === undefined || before.get(what) !== undefined ? [] : [`${what} ${sizeText(mib)}`])
+  return listed('it counts against a quota, so it has limits that its file does not name', added)
+}
+
+export function unlimitedRefusals (services: readonly NamedSpec[]): string[] {
+  const limits = limitsOf(services.filter(({ spec }) => !isLegacySpec(spec)))
+  return listed(
+    'a quota needs limits, so apply the file with "mem_limit" for services and "x-hivemind.size" for volumes. ' +
+    'These have none today', [...limits].flatMap(([what, mib]) => mib === undefined ? [what] : []))
 }

@@ -1,116 +1,125 @@
-/**
- * The networks, volumes and pools of an application. No volume is ever removed or made smaller here. Pure.
- *
- * A pool that no service names any more loses its `--sizes`, and shrinks to its minimum.
- */
+/** Plans the networks, volumes and pools that the services of an application need. Pure. */
 import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { type Protection, protectionOf } from '../../applications.ts'
-import { previewTags } from '../../previews/volumes.ts'
-import { adminReasons } from '../../releases/rights.ts'
-import { listOf } from '../cluster.ts'
-import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
-import type { Outcome } from '../services/order.ts'
-import type { Situation, Surroundings } from '../situation.ts'
+import { isLegacySpec } from '../../compat.ts'
+import { type Protection, protectionOf } from '../../state/applications.ts'
+import { ingressesOf, networkName, originalOf, TAGS, volumeResource } from '../../state/names.ts'
+import { previewTags } from '../../state/preview-volumes.ts'
+import { adminReasons } from '../../state/rights.ts'
+import { listOf } from '../../state/snapshot.ts'
+import { change, create, type Operation, type Planned, remove } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+import type { ServicePlan } from '../services/service-plan.ts'
 import { hadData } from './restores.ts'
 
-/** Balancers and ssh proxies keep operators and users out of its networks then. A clone has the same data. */
-function isAdminOnly ({ cluster, name }: Situation): boolean {
-  const app = originalOf(name)
-  const running = new Set([app, ...cluster.clonesOf(app)].flatMap(one => cluster.ownedBy(one, GUEST_KINDS.guest))
-    .flatMap(({ tags }) => tags[TAGS.revision] ?? []))
-  return adminReasons(cluster.applications.get(app), running).length > 0
-}
+export type NetworkDefinition = ResourceRow['definition']
 
-export function stepNetworks (at: Situation, { newNetworks }: Surroundings): void {
-  const { cluster, name: app } = at
-  const wanted = new Map([...at.target.values(), ...at.fallback.values()]
+export const networksCreatedBy = (operations: readonly Operation[]): readonly NetworkDefinition[] => operations
+  .flatMap(one => one.type === 'create' && one.kind === GUEST_KINDS.network ? [one.fields.definition ?? {}] : [])
+
+/** @param reserved - networks that are planned but not in the snapshot yet, whose subnets are taken too */
+export function planNetworks (rollout: RolloutState, reserved: readonly NetworkDefinition[]): Planned {
+  const { snapshot, name: app, target, fallback, isClone } = rollout
+  const wanted = new Map([...target.values(), ...fallback.values()]
     .flatMap(({ spec }) => spec.networks.filter(({ external }) => !external).map(network =>
-      [networkName(app, network, spec), { ...network, isSealed: at.isClone || spec.copy !== undefined }] as const)))
-  const isClosed = isAdminOnly(at)
-  const closing = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}
-  for (const row of cluster.ownedBy(app, GUEST_KINDS.network)) {
+      [networkName(app, network, spec), { ...network, isSealed: isClone || spec.copy !== undefined }] as const)))
+  const isClosed = isAdminOnly(rollout)
+  const accessTags = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}
+  const updates = snapshot.ownedBy(app, GUEST_KINDS.network).flatMap(row => {
     const { [ADMIN_ONLY_TAG]: closed, ...tags } = row.tags
-    if (!wanted.has(row.name) && !cluster.isNetworkUsed(row.name)) at.write({ type: 'remove', row }, 'nothing uses it')
-    else if (isClosed !== (closed !== undefined)) {
-      at.write({ type: 'change', row, fields: { tags: { ...tags, ...closing } } },
-        `its application is ${isClosed ? 'admin-only' : 'open to operators'}`)
-    }
-  }
+    if (!wanted.has(row.name) && !snapshot.isNetworkUsed(row.name)) return remove(row, 'nothing uses it')
+    if (isClosed === (closed !== undefined)) return []
+    const reason = `its application is ${isClosed ? 'admin-only' : 'open to operators'}`
+    return change(row, { tags: { ...tags, ...accessTags } }, reason)
+  })
+  const creations: Operation[] = []
   for (const [name, { internal, isSealed }] of wanted) {
-    if (cluster.find(GUEST_KINDS.network, name) !== undefined) continue
-    const networks = [...cluster.networks.map(({ definition }) => definition), ...newNetworks]
-    const definition = networkDefinition({ ...cluster.view, networks }, internal)
+    if (snapshot.find(GUEST_KINDS.network, name) !== undefined) continue
+    const networks = [...snapshot.networks.map(row => row.definition), ...reserved, ...networksCreatedBy(creations)]
+    const definition = networkDefinition({ ...snapshot.view, networks }, internal)
     if (definition === null) continue
-    newNetworks.push(definition)
-    const tags = { [TAGS.app]: app, ...closing }
+    const tags = { [TAGS.app]: app, ...accessTags }
     const fields = { definition: { ...definition, ...isSealed && { sealed: true } }, tags }
-    at.write({ type: 'create', kind: GUEST_KINDS.network, name, fields }, 'its services need it')
+    creations.push(create(GUEST_KINDS.network, name, fields, 'its services need it'))
   }
+  return { operations: [...updates, ...creations] }
 }
 
-/** A volume without a size grows by itself, once a revision with runtime options uses it. */
-export function stepVolumes (at: Situation): void {
-  const mounts = [...at.target.values()].flatMap(({ spec: { volumes, runtime } }) =>
-    volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: runtime !== undefined })))
-  const release = at.application?.releases.get(at.release)
-  for (const [volume, uses] of Map.groupBy(mounts, ({ name }) => name)) {
-    const name = volumeResource(at.name, { name: volume })
-    const row = at.cluster.find(GUEST_KINDS.guest, name)
+/**
+ * Whether balancers and ssh proxies must keep everybody but admins out of the application's networks. A clone has the
+ * data of its original, so both get the same answer.
+ */
+function isAdminOnly ({ snapshot, name }: RolloutState): boolean {
+  const app = originalOf(name)
+  const running = new Set([app, ...snapshot.clonesOf(app)].flatMap(one => snapshot.ownedBy(one, GUEST_KINDS.guest))
+    .flatMap(({ tags }) => tags[TAGS.revision] ?? []))
+  return adminReasons(snapshot.applications.get(app), running).length > 0
+}
+
+/** Create and update the volumes of the target. No volume is ever removed or made smaller here. */
+export function planVolumes ({ name: app, application, snapshot, target, release }: RolloutState): Planned {
+  const mounts = [...target.values()].flatMap(({ spec }) =>
+    spec.volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: !isLegacySpec(spec) })))
+  const operations = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([volume, uses]) => {
+    const name = volumeResource(app, { name: volume })
+    const row = snapshot.find(GUEST_KINDS.guest, name)
     const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
+    // A volume for which the file names no size grows by itself.
     const grows = sizeMiB === 0 && (row?.definition['grows'] === true || uses.some(({ mayGrow }) => mayGrow))
-    const settings = { ...grows && { grows }, ...protectionOf(volume, release) }
-    if (row === undefined) {
-      if (at.cluster.isRestoring(name) || hadData(volume, at.name, at.cluster)) continue
-      const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
-      const fields = { definition, tags: { [TAGS.app]: at.name, ...previewTags(at.application) } }
-      at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'its services need it')
-    } else if (row.tags[TAGS.app] === at.name) updateVolume(row, sizeMiB, settings, at)
-  }
+    const settings = { ...grows && { grows }, ...protectionOf(volume, application?.releases.get(release)) }
+    if (row !== undefined) return row.tags[TAGS.app] === app ? updateVolume(row, sizeMiB, settings) : []
+    if (snapshot.isRestoring(name) || hadData(volume, app, snapshot)) return []
+    const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
+    const tags = { [TAGS.app]: app, ...previewTags(application) }
+    return create(GUEST_KINDS.guest, name, { definition, tags }, 'its services need it')
+  })
+  return { operations }
 }
 
 interface VolumeSettings extends Protection { readonly grows?: true }
 
-function updateVolume (row: ResourceRow, sizeMiB: number, settings: VolumeSettings, at: Situation): void {
+function updateVolume (row: ResourceRow, sizeMiB: number, settings: VolumeSettings): readonly Operation[] {
   const { grows, backup, standbySeconds, ...present } = row.definition
   const [disk] = listOf<{ readonly sizeMiB: number }>(present['disks'])
-  if (disk === undefined) return
-  const why = [
+  if (disk === undefined) return []
+  const reason = [
     disk.sizeMiB < sizeMiB && 'it grows',
     Boolean(grows) !== Boolean(settings.grows) && (settings.grows ? 'it may grow' : 'it has a size now'),
     backup !== settings.backup && 'its backup schedule has changed',
     standbySeconds !== settings.standbySeconds && 'its standby has changed'
   ].find(reason => reason !== false)
   const definition = { ...present, disks: [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }], ...settings }
-  if (why !== undefined) at.write({ type: 'change', row, fields: { definition } }, why)
+  return reason === undefined ? [] : [change(row, { definition }, reason)]
 }
 
-/**
- * A pool follows the response times of the service that names it. Afterwards it keeps its minimum. The fleet ignores a
- * pool that has both a service and a `scaleBy`, or `sizes` without a service.
- */
-export function stepPools (outcomes: readonly Outcome[], at: Situation): void {
+/** Make each pool scale by the response times of the service that names it, and let go of the other pools. */
+export function planPools (plans: readonly ServicePlan[], { name: app, snapshot, isTrial }: RolloutState): Planned {
   const wanted = new Map<string, string>()
-  for (const { current, service: { target, fallback } } of outcomes) {
+  for (const { current, service: { target, fallback } } of plans) {
     const version = current ?? fallback ?? target
-    const [entrance] = version?.spec.pool === undefined ? [] : entrancesOf(at.name, version)
-    if (entrance !== undefined) wanted.set(version?.spec.pool ?? '', entrance.offer)
+    const [ingress] = version?.spec.pool === undefined ? [] : ingressesOf(app, version)
+    if (ingress !== undefined) wanted.set(version?.spec.pool ?? '', ingress.offer)
   }
-  for (const row of at.cluster.ownedBy(at.name, POOL.name)) {
-    const { [TAGS.app]: _app, ...tags } = row.tags
-    const { sizes: _sizes, ...definition } = row.definition
-    const fields = { tags, definition: { ...definition, service: '', scaleBy: 'none' } }
-    if (!wanted.has(row.name) && !at.isTrial) at.write({ type: 'change', row, fields }, 'no service names it')
-  }
-  for (const [pool, service] of wanted) {
-    const row = at.cluster.find(POOL.name, pool)
-    const [owner, followed = ''] = [row?.tags[TAGS.app], row?.definition['service']]
-    const isOpen = owner === undefined
-      ? followed === '' || followed === service
-      : owner === at.name && followed !== service
-    if (row === undefined || !isOpen) continue
-    const { scaleBy: _scaleBy, ...definition } = row.definition
-    const fields = { definition: { ...definition, service }, tags: { ...row.tags, [TAGS.app]: at.name } }
-    at.write({ type: 'change', row, fields }, `it follows ${service}`)
-  }
+  const unused = isTrial ? [] : snapshot.ownedBy(app, POOL.name).filter(({ name }) => !wanted.has(name))
+  const claims = [...wanted].flatMap(([pool, service]) => claimPool(snapshot.find(POOL.name, pool), app, service))
+  return { operations: [...unused.map(releasePool), ...claims] }
+}
+
+/** The pool shrinks to its minimum. It loses its `sizes`, since the fleet ignores a pool with them and no service. */
+function releasePool (row: ResourceRow): Operation {
+  const { [TAGS.app]: _app, ...tags } = row.tags
+  const { sizes: _sizes, ...definition } = row.definition
+  return change(row, { tags, definition: { ...definition, service: '', scaleBy: 'none' } }, 'no service names it')
+}
+
+/** The pool loses its `scaleBy`, since the fleet ignores a pool that has both that and a service. */
+function claimPool (row: ResourceRow | undefined, app: string, service: string): readonly Operation[] {
+  if (row === undefined) return []
+  const [owner, followed = ''] = [row.tags[TAGS.app], row.definition['service']]
+  const isFree = owner === undefined && (followed === '' || followed === service)
+  const isOutdated = owner === app && followed !== service
+  if (!isFree && !isOutdated) return []
+  const { scaleBy: _scaleBy, ...definition } = row.definition
+  const fields = { definition: { ...definition, service }, tags: { ...row.tags, [TAGS.app]: app } }
+  return [change(row, fields, `it follows ${service}`)]
 }

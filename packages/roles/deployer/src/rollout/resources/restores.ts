@@ -1,120 +1,98 @@
 /**
- * What rollouts do for restores. `placement` fills and switches the volumes (`contracts/src/replacement.ts`). Here
- * their replicas make way for that, and no empty volume takes the place of one that had data. Pure.
+ * What a restore means for a rollout. The role `placement` fills the new volumes and switches to them (see
+ * `replacement.ts` in `@hivemind/contracts`). The deployer waits for that, never puts an empty volume in the place of
+ * one that had data, and deletes the temporary copies that `app restore --as` makes. Pure.
  */
 import {
-  cancelledReplacement, GUEST_KINDS, PROTECTED_VOLUMES, type RestoreStatus, replacedIn, restoreStatus,
-  type ServiceSpec, volumeResourceName
+  cancelledReplacement, GUEST_KINDS, replacedIn, restoreStatus, type RestoreStatus, type ServiceSpec
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { type Application, servicesOf } from '../../applications.ts'
-import { type Cluster, listOf, type Replica } from '../cluster.ts'
-import { volumeResource } from '../names.ts'
-import { isSilent, retire } from '../services/replicas.ts'
-import type { Situation } from '../situation.ts'
-import type { Failure } from '../state.ts'
-import { LIMITS_MS } from '../timers.ts'
+import { supportsProtectedVolumes } from '../../compat.ts'
+import type { Failure } from '../../kinds.ts'
+import { type Application, servicesOf } from '../../state/applications.ts'
+import { volumeResource } from '../../state/names.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
+import { LIMITS_MS } from '../model/clock.ts'
+import { change, type Operation, patch, type Planned, remove } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
 
 const diskFact = z.object({ state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional() })
 
-export const disksOf = (
-  row: Pick<ResourceRow, 'id' | 'parent'>,
-  cluster: Cluster
-): z.output<typeof diskFact> | undefined =>
-  cluster.isReachable(row.parent) ? diskFact.safeParse(cluster.factOf(row)).data : undefined
+/** What the node of a volume reports about its disk; undefined while that node is unreachable. */
+export const disksOf = (row: Pick<ResourceRow, 'id' | 'parent'>, snapshot: Snapshot) =>
+  snapshot.isReachable(row.parent) ? diskFact.safeParse(snapshot.factOf(row)).data : undefined
 
-export const restoreOf = (app: string, cluster: Cluster): RestoreStatus | undefined =>
-  restoreStatus(cluster.ownedBy(app, GUEST_KINDS.guest), row => disksOf(row, cluster)?.problem ?? '')
+export const restoreOf = (app: string, snapshot: Snapshot): RestoreStatus | undefined =>
+  restoreStatus(snapshot.ownedBy(app, GUEST_KINDS.guest), row => disksOf(row, snapshot)?.problem ?? '')
 
-/** Set from `app restore --as` until somebody applies a file. */
+/** An application counts as a copy from `app restore --as` until somebody applies a file to it. */
 const copyOf = (application: Application | undefined): ServiceSpec['copy'] =>
   application && servicesOf(application, application.app.wanted)[0]?.spec.copy
 
 /**
- * Whether only a restore may make a volume that is missing: the release that serves has it, or a copy waits for it.
- * Until an upgrade is finished, no restore could.
+ * Whether a missing volume must be restored instead of being created empty: the release that serves mounts it, or a
+ * copy waits for its data. Before an upgrade is finished no restore is possible, so the answer is no.
  */
-export function hadData (volume: string, app: string, cluster: Cluster): boolean {
-  const application = cluster.applications.get(app)
-  if (application === undefined || cluster.view.capabilities?.includes(PROTECTED_VOLUMES) !== true) return false
+export function hadData (volume: string, app: string, snapshot: Snapshot): boolean {
+  const application = snapshot.applications.get(app)
+  if (application === undefined || !supportsProtectedVolumes(snapshot.view)) return false
   const { serving, wanted } = application.app
   return servicesOf(application, copyOf(application) === undefined ? serving : wanted)
     .some(({ spec }) => spec.volumes.some(({ name, external }) => name === volume && !external))
 }
 
 /** Whether a new copy still lacks its volumes. Its rollout, which has time limits, begins only when they are there. */
-export function awaitsData ({ application, cluster, name, timers, isRemoving }: Situation): boolean {
+export function awaitsData ({ application, snapshot, name, clock, isRemoving }: RolloutState): boolean {
   if (application === undefined || application.app.rollout !== undefined || isRemoving) return false
   if (copyOf(application) === undefined) return false
-  if (cluster.restoresOf(name).length > 0) return true
+  if (snapshot.restoresOf(name).length > 0) return true
   const isLacking = servicesOf(application, application.app.wanted).flatMap(({ spec }) => spec.volumes)
-    .some(volume => cluster.find(GUEST_KINDS.guest, volumeResource(name, volume)) === undefined)
-  // Its order writes the application first, and may have been interrupted.
-  return isLacking && !timers.hasLasted(`data ${name}`, LIMITS_MS.placing)
+    .some(volume => snapshot.find(GUEST_KINDS.guest, volumeResource(name, volume)) === undefined)
+  // A restore writes the application before its volumes, and may have been interrupted between the two.
+  return isLacking && !clock.hasLasted(`data ${name}`, LIMITS_MS.placing)
 }
 
-/** The jobs of a release on trial have worked on the data that a switch takes away. */
-export function failureBySwitch (at: Situation): Failure | undefined {
-  const version = [...at.target.values()].find(one => at.awaitsSwitch(one))
+/** A release on trial fails when its volumes are exchanged, because its migrations have run on the old data. */
+export function failureBySwitch (rollout: RolloutState): Failure | undefined {
+  const version = [...rollout.target.values()].find(one => rollout.awaitsSwitch(one))
   return version && { service: version.name, replica: '', reason: 'a restore or promotion has replaced its volume' }
 }
 
-const mountedBy = ({ row }: Replica): readonly string[] =>
-  listOf<{ name: string }>(row.definition['volumes']).map(({ name }) => volumeResourceName(name))
-
-/** End and remove the replicas whose volumes are being switched. `placement` waits for that. @returns the others */
-export function makeWay (replicas: readonly Replica[], at: Situation): readonly Replica[] {
-  const { users = [], partners = [], others = [] } = Object.groupBy(replicas, replica => {
-    if (mountedBy(replica).some(name => at.cluster.isRestoring(name, 'switching'))) return 'users'
-    const version = replica.isPinned ? at.versionOf(replica.revision, 0) : undefined
-    return version !== undefined && at.awaitsSwitch(version) ? 'partners' : 'others'
-  })
-  // Those that only share a network namespace go first, because `placement` does not wait for them.
-  for (const replica of partners.length > 0 ? partners : users) {
-    // It may still run there. Its node lets no successor mount a volume that it has, but a switchover would lose
-    // what it writes after the last transfer.
-    const isAway = replica.node?.reachable === false || isSilent(replica, at)
-    if (isAway && !mountedBy(replica).some(name => at.cluster.awaitsLastTransfer(name)))
-      at.write({ type: 'remove', row: replica.row }, 'its node is away, and its volumes are replaced')
-    else retire(replica, 'nothing', at)
-  }
-  return others
+export interface RestoresPlan extends Planned {
+  /** Whether no restore and no volume of a temporary copy holds up the removal of the application. */
+  readonly isDone: boolean
 }
 
-/**
- * Give up the restores of an application that is being removed, and delete a temporary copy with its volumes.
- *
- * @returns whether nothing of that is left to do
- */
-export function endRestores (at: Situation): boolean {
-  const { application, cluster, name, timers } = at
-  if (application === undefined) return true
-  const { row, app, releases } = application
-  // After any other release it may have data of its own, also if somebody has rolled that back.
-  const isTemporary = releases.get(app.wanted)?.origin === 'restore' && copyOf(application)?.isTemporary === true
-  if (!at.isRemoving) {
-    if (isTemporary && app.rollout?.phase === 'done' && timers.hasLasted(`temporary ${name}`, LIMITS_MS.temporary))
-      at.write(
-        { type: 'change', row, fields: { definition: { ...row.definition, removing: true } } },
-        'it was temporary'
-      )
-    return true
+/** Cancel the restores of an application that is being removed, and delete a temporary copy with its volumes. */
+export function planRestores ({ application, snapshot, name, clock, record, isRemoving }: RolloutState): RestoresPlan {
+  if (application === undefined) return { isDone: true, operations: [] }
+  if (!isRemoving) {
+    const hasExpired = isTemporaryCopy(application) && record?.phase === 'done' &&
+      clock.hasLasted(`temporary ${name}`, LIMITS_MS.temporary)
+    const operations = hasExpired ? [patch(application.row, { removing: true }, 'it was temporary')] : []
+    return { isDone: true, operations }
   }
-  const restores = cluster.restoresOf(name)
-  for (const row of restores.flatMap(({ phase, head }) => phase === 'filling' ? head?.row ?? [] : []))
-    at.write({ type: 'change', row, fields: { definition: cancelledReplacement(row) } }, 'its application is removed')
-  if (restores.length > 0 || !isTemporary) return restores.length === 0
-  const volumes = cluster.ownedBy(name, GUEST_KINDS.guest)
+  const restores = snapshot.restoresOf(name)
+  if (restores.length > 0 || !isTemporaryCopy(application)) {
+    const operations = restores.flatMap(({ phase, head }) => phase === 'filling' ? head?.row ?? [] : [])
+      .map(row => change(row, { definition: cancelledReplacement(row) }, 'its application is removed'))
+    return { isDone: restores.length === 0, operations }
+  }
+  const volumes = snapshot.ownedBy(name, GUEST_KINDS.guest)
     .filter(row => replacedIn(row) !== undefined && row.name.startsWith(volumeResource(name, { name: '' })))
-  if (cluster.replicasOf(name).length === 0) for (const row of volumes) wipe(row, 'it was a temporary copy', at)
-  return volumes.length === 0
+  const unused = snapshot.replicasOf(name).length === 0 ? volumes : []
+  const operations = unused.flatMap(row => deleteVolume(row, 'it was a temporary copy', snapshot))
+  return { isDone: volumes.length === 0, operations }
 }
 
-/** Delete the data of a volume, and then its resource. */
-export function wipe (row: ResourceRow, why: string, at: Situation): void {
-  const { install = 0, state = 'stopped' } = disksOf(row, at.cluster) ?? {}
-  if (row.definition['installed'] === true)
-    at.write({ type: 'change', row, fields: { definition: { ...row.definition, installed: false } } }, why)
-  else if (install === 0 && state !== 'wiping') at.write({ type: 'remove', row }, why)
+/** After any later release, a copy may have data of its own, even if somebody has rolled that release back. */
+const isTemporaryCopy = (application: Application): boolean =>
+  application.releases.get(application.app.wanted)?.origin === 'restore' && copyOf(application)?.isTemporary === true
+
+/** The next step in deleting a volume: its node wipes the data first, and then the resource is removed. */
+export function deleteVolume (row: ResourceRow, reason: string, snapshot: Snapshot): readonly Operation[] {
+  if (row.definition['installed'] === true) return [patch(row, { installed: false }, reason)]
+  const { install = 0, state = 'stopped' } = disksOf(row, snapshot) ?? {}
+  return install === 0 && state !== 'wiping' ? [remove(row, reason)] : []
 }

@@ -1,67 +1,137 @@
 /**
- * The routes of an application, which list the replicas that get requests. Pure.
+ * Plans the routes of an application. A route has a group for each revision, with a weight and a list of replicas, so
+ * one write switches the traffic from the old revision to the new one. Pure.
  *
- * During a rollout, a route has the test of the new revision, which an old replica that restarts must also pass. A
- * service that takes over only some routes of another answers them with 503 until it has passed.
+ * Two limits follow from a route having one test and one target. During a rollout the route has the test of the new
+ * revision, which an old replica that restarts must also pass. And a service that takes over only some routes of
+ * another service answers them with 503 until it has passed.
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type ApplicationSettings, isUdp, PRIVATE_NETWORKS, ROUTE, type RouteGroup, TCP_IDLE_SECONDS
+  type ApplicationSettings, isUdp, PRIVATE_NETWORKS, type Purge, ROUTE, type RouteGroup, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { listOf, type Replica } from '../cluster.ts'
-import { entrancesOf, groupName, TAGS } from '../names.ts'
-import { instanceName, isFollowed, routeOf } from '../services/gates.ts'
+import { supportsHolds } from '../../compat.ts'
+import type { ServiceVersion } from '../../state/applications.ts'
+import { groupName, ingressesOf, TAGS } from '../../state/names.ts'
+import { listOf, type Replica } from '../../state/snapshot.ts'
+import { LIMITS_MS } from '../model/clock.ts'
+import { change, create, type Operation, type Planned, remove } from '../model/operations.ts'
+import type { RolloutState, RouteOwner } from '../model/rollout-state.ts'
+import { areLoaded, instanceName, routeOf } from '../services/gates.ts'
 import { leadsTo } from '../services/offers.ts'
-import type { Outcome } from '../services/order.ts'
-import type { RouteOwner, Situation, Version } from '../situation.ts'
-import { isHeld, type RouteUsers } from './holds.ts'
-import { withPurge } from './purges.ts'
+import type { ServicePlan } from '../services/service-plan.ts'
 import { withoutSettings, withSettings } from './route-settings.ts'
 
-/** A revision that has a route. Of several, the one with the highest rank says where it leads. */
+type Definition = ResourceRow['definition']
+
+/** A revision that wants a route. Of several claims, the one with the highest rank decides where the route leads. */
 interface Claim extends RouteOwner {
-  readonly outcome: Outcome
+  readonly plan: ServicePlan
   readonly rank: number
-  /** Of all services, since one that was renamed makes way for another. */
+  /** The yielding replicas of all services, because a renamed service takes its volumes from another one. */
   readonly yielding: ReadonlySet<Replica>
 }
 
+/** All claims to one route, the highest rank first. */
 type Claims = [Claim, ...Claim[]]
 
+/** `coming` is a target that has not taken over its service yet, and `target` is one that has. */
 const RANK = { coming: 0, fallback: 1, current: 2, target: 3 } as const
 
-/** Each once: the current one, that to go back to, and the target if it has begun. */
-function versionsOf ({ current, service: { fallback }, next }: Outcome): readonly Version[] {
-  const versions = [current, fallback, next?.version].flatMap(one => one ?? [])
-  return versions.filter((one, at) => versions.findIndex(({ revision }) => revision === one.revision) === at)
+export interface RoutesPlan extends Planned {
+  /** Whether all routes are as they should be, and the balancers have loaded them. */
+  readonly isSettled: boolean
 }
 
-function rankOf (version: Version, { current, service: { target, fallback } }: Outcome): number {
+export function planRoutes (plans: readonly ServicePlan[], rollout: RolloutState): RoutesPlan {
+  const claims = claimsOf(plans, rollout)
+  const present = rollout.snapshot.ownedBy(rollout.name, ROUTE.name)
+  const operations = [
+    ...present.filter(({ keys }) => !keys.some(key => claims.has(key))).map(row => remove(row, 'no service has it')),
+    ...[...claims.values()].flatMap(forRoute => planRoute(forRoute, rollout))
+  ]
+  return { operations, isSettled: areLoaded(present, rollout) && operations.length === 0 }
+}
+
+function planRoute (claims: Claims, rollout: RolloutState): readonly Operation[] {
+  const [{ ingress, rank, plan }] = claims
+  const row = routeOf(ingress, rollout)
+  const definition = withPurge(definitionOf(claims, row, rollout), row?.definition)
+  if (row === undefined) {
+    // Until a replica runs, a new route would only take requests away from a less specific route.
+    if (rank === RANK.coming && !plan.next?.members.some(isUp)) return []
+    const fields = { definition, keys: [ingress.key], tags: { [TAGS.app]: rollout.name } }
+    return [create(ROUTE.name, ingress.route, fields, `${plan.service.name} has it`)]
+  }
+  if (isDeepStrictEqual(definition, row.definition)) return []
+  const reason = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
+  return [change(row, { definition }, reason, rollout.lastChangeOf(plan.replicas.map(replica => replica.row)))]
+}
+
+const isUp = ({ phase, health = 'healthy' }: Replica): boolean => phase === 'running' && health === 'healthy'
+
+const describe = ({ groups }: Definition): string => listOf<RouteGroup>(groups)
+  .map(({ name, weight, instances = [] }) => `${name} has ${weight} % with ${instances.length} replicas`).join(', ') ||
+  'no replica gets connections'
+
+/** @returns the claims by the key of their route */
+function claimsOf (plans: readonly ServicePlan[], { name: app }: RolloutState): ReadonlyMap<string, Claims> {
+  const yielding = new Set(plans.flatMap(plan => [...plan.yielding]))
+  const claims = plans.flatMap(plan => versionsOf(plan).flatMap(version => ingressesOf(app, version)
+    .map((ingress): Claim => ({ version, ingress, plan, yielding, rank: rankOf(version, plan) }))))
+  const sorted = claims.sort((one, other) => other.rank - one.rank)
+  return Map.groupBy(sorted, ({ ingress }) => ingress.key) as Map<string, Claims>
+}
+
+/** The distinct revisions of a service: the current one, the fallback, and the target if it has begun. */
+function versionsOf ({ current, service: { fallback }, next }: ServicePlan): readonly ServiceVersion[] {
+  const versions = [current, fallback, next?.version].flatMap(one => one ?? [])
+  return versions.filter((one, index) => versions.findIndex(({ revision }) => revision === one.revision) === index)
+}
+
+function rankOf (version: ServiceVersion, { current, service: { target, fallback } }: ServicePlan): number {
   if (version === current) return version === target ? RANK.target : RANK.current
   return version === fallback ? RANK.fallback : RANK.coming
 }
 
-/** By the key of the route, the highest rank first. */
-function claimsOf (outcomes: readonly Outcome[], { name: app }: Situation): ReadonlyMap<string, Claims> {
-  const yielding = new Set(outcomes.flatMap(outcome => [...outcome.yielding]))
-  const claims = outcomes.flatMap(outcome => versionsOf(outcome).flatMap(version => entrancesOf(app, version)
-    .map((entrance): Claim => ({ version, entrance, outcome, yielding, rank: rankOf(version, outcome) }))))
-  const sorted = claims.sort((one, other) => other.rank - one.rank)
-  return Map.groupBy(sorted, ({ entrance }) => entrance.key) as Map<string, Claims>
+/**
+ * The definition that a route should have. It keeps what people have set with `route change` and the file does not
+ * name, including their own list of allowed networks.
+ */
+function definitionOf (claims: Claims, present: ResourceRow | undefined, rollout: RolloutState): Definition {
+  const { match, isHttp, isPublic } = claims[0].ingress
+  const { allow, hold: _hold, ...others } =
+    withoutSettings(present?.definition ?? (isHttp || isUdp(match) ? {} : { timeoutSeconds: TCP_IDLE_SECONDS }))
+  const isOwnList = listOf(allow).length === 0 || isDeepStrictEqual(allow, PRIVATE_NETWORKS)
+  // A TCP route gets no empty groups: each change reloads nginx, and there are no figures to keep.
+  const groups = allGroupsOf(claims, rollout).filter(({ weight }) => isHttp || weight > 0)
+  const hold = isHttp && present !== undefined && holdsRequests(present, claims, rollout)
+  return withSettings({
+    ...others, ...match, to: targetOf(claims[0], present, rollout), test: testOf(claims, present), groups,
+    ...isOwnList ? !isPublic && { allow: PRIVATE_NETWORKS } : { allow }, ...hold && { hold }
+  }, settingsOf(claims, rollout))
 }
 
-/** Those of the service that has the route. */
-function groupsOf ({ entrance, outcome, yielding }: Claim, at: Situation): readonly RouteGroup[] {
-  const { current, next, replicas, service: { fallback, isCanary } } = outcome
-  const versions = versionsOf(outcome)
-    .filter(one => entrancesOf(at.name, one).some(({ offer }) => offer === entrance.offer))
+/** A group without requests stays in the route during a trial, so that the balancers keep its figures. */
+function allGroupsOf (claims: Claims, rollout: RolloutState): readonly RouteGroup[] {
+  const own = groupsOf(claims[0], rollout)
+  const others = new Set(claims.map(({ version }) => groupName(version)))
+  for (const { name } of own) others.delete(name)
+  return [...own, ...[...others].sort().map(name => ({ name, weight: 0, instances: [] }))]
+}
+
+/** The groups for the revisions of the service that owns the route. */
+function groupsOf ({ ingress, plan, yielding }: Claim, rollout: RolloutState): readonly RouteGroup[] {
+  const { current, next, replicas, service: { fallback, isCanary } } = plan
+  const versions = versionsOf(plan)
+    .filter(one => ingressesOf(rollout.name, one).some(({ offer }) => offer === ingress.offer))
   // If the new revision does not have the route, the old one serves it until the release has passed.
   const main = versions.find(one => one === current || (one === fallback && current !== undefined))
-  const isShared = isCanary && at.phase === 'canary' && main !== next?.version
+  const isShared = isCanary && rollout.phase === 'canary' && main !== next?.version
   const canary = isShared ? versions.find(one => one === next?.version) : undefined
-  const share = canary === undefined ? 0 : at.canaryPercent
-  const group = (version: Version, weight: number, listed: readonly Replica[]): RouteGroup =>
+  const share = canary === undefined ? 0 : rollout.canaryPercent
+  const group = (version: ServiceVersion, weight: number, listed: readonly Replica[]): RouteGroup =>
     ({ name: groupName(version), weight, instances: listed.map(instanceName).sort() })
   return versions.toSorted((one, other) => one.number - other.number).map(version => {
     if (version === canary) return group(version, share, next?.members ?? [])
@@ -71,83 +141,66 @@ function groupsOf ({ entrance, outcome, yielding }: Claim, at: Situation): reado
   })
 }
 
-/** A group without requests stays during a trial, since the balancers keep its figures. */
-function allGroupsOf (claims: Claims, at: Situation): readonly RouteGroup[] {
-  const own = groupsOf(claims[0], at)
-  const others = new Set(claims.map(({ version }) => groupName(version)))
-  for (const { name } of own) others.delete(name)
-  return [...own, ...[...others].sort().map(name => ({ name, weight: 0, instances: [] }))]
-}
-
-/** A route keeps the former name of a renamed service until the replicas that have only that one have ended. */
-function targetOf ({ entrance, version, outcome }: Claim, present: ResourceRow | undefined, at: Situation): unknown {
-  const own = outcome.replicas.filter(({ revision }) => revision === version.revision)
-  const isKept = present !== undefined && at.phase !== 'done' && own.length > 0 &&
-    own.every(replica => leadsTo(present, replica, entrance))
-  return isKept ? present.definition['to'] : [`service:${entrance.offer}`]
+/** A route keeps leading to the former name of a renamed service until the old replicas have ended. */
+function targetOf (
+  { ingress, version, plan }: Claim, present: ResourceRow | undefined, rollout: RolloutState
+): unknown {
+  const own = plan.replicas.filter(({ revision }) => revision === version.revision)
+  const isKept = present !== undefined && rollout.phase !== 'done' && own.length > 0 &&
+    own.every(replica => leadsTo(present, replica, ingress))
+  return isKept ? present.definition['to'] : [`service:${ingress.offer}`]
 }
 
 /** New replicas have to pass the test of their own revision. */
 function testOf (claims: Claims, present: ResourceRow | undefined): string {
-  const coming = claims.find(({ version, entrance, outcome: { next } }) =>
-    version.revision === next?.version.revision && (entrance.offer === claims[0].entrance.offer ||
-      (present !== undefined && next.members.some(replica => leadsTo(present, replica, entrance)))))
-  return (coming ?? claims[0]).entrance.test
+  const coming = claims.find(({ version, ingress, plan: { next } }) =>
+    version.revision === next?.version.revision && (ingress.offer === claims[0].ingress.offer ||
+      (present !== undefined && next.members.some(replica => leadsTo(present, replica, ingress)))))
+  return (coming ?? claims[0]).ingress.test
 }
 
-const isOfTarget = ({ version, outcome }: Claim): boolean => version.revision === outcome.service.target?.revision
+const isOfTarget = ({ version, plan }: Claim): boolean => version.revision === plan.service.target?.revision
 
-/** Those of a failed release go at once: if the balancers refuse them, no other replica can pass its gates. */
-const settingsOf = (claims: Claims, at: Situation): ApplicationSettings | undefined =>
-  (at.isTrial ? claims[0] : claims.find(isOfTarget) ?? claims[0]).entrance.settings
+/**
+ * The settings of a failed release are taken back at once. If the balancers refuse them, the replicas of the previous
+ * release could not pass their gates either.
+ */
+const settingsOf = (claims: Claims, rollout: RolloutState): ApplicationSettings | undefined =>
+  (rollout.isTrial ? claims[0] : claims.find(isOfTarget) ?? claims[0]).ingress.settings
 
-/** During a trial, the old revision may come back while the new one still waits for its dependencies. */
-const usersOf = (claims: Claims, at: Situation): RouteUsers => ({
-  target: claims.find(isOfTarget)?.version ?? (at.isTrial ? claims[0].version : undefined),
-  live: claims.flatMap(({ outcome }) => outcome.replicas.filter(({ isLive }) => isLive)),
-  yielding: claims[0].yielding
-})
-
-/** People may change what the file does not name with `route change`, and limit the networks further. */
-function definitionOf (claims: Claims, present: ResourceRow | undefined, at: Situation): ResourceRow['definition'] {
-  const { match, isHttp, isPublic } = claims[0].entrance
-  const { allow, hold: _hold, ...others } =
-    withoutSettings(present?.definition ?? (isHttp || isUdp(match) ? {} : { timeoutSeconds: TCP_IDLE_SECONDS }))
-  const isOwnList = listOf(allow).length === 0 || isDeepStrictEqual(allow, PRIVATE_NETWORKS)
-  // Each change of a TCP route reloads nginx, and it has no figures to keep.
-  const groups = allGroupsOf(claims, at).filter(({ weight }) => isHttp || weight > 0)
-  const hold = isHttp && present !== undefined && isHeld(present, usersOf(claims, at), at)
-  return withSettings({
-    ...others, ...match, to: targetOf(claims[0], present, at), test: testOf(claims, present), groups,
-    ...isOwnList ? !isPublic && { allow: PRIVATE_NETWORKS } : { allow }, ...hold && { hold }
-  }, settingsOf(claims, at))
+/**
+ * Whether the balancers should let requests wait, because the replicas stop on purpose and others follow. A hold
+ * begins before the last replica stops, and lasts until all balancers have another one. A crash begins no hold.
+ */
+function holdsRequests (route: ResourceRow, claims: Claims, rollout: RolloutState): boolean {
+  const [{ version, yielding }] = claims
+  // During a trial, the old revision may come back while the new one still waits for its dependencies.
+  const target = claims.find(isOfTarget)?.version ?? (rollout.isTrial ? version : undefined)
+  if (!supportsHolds(rollout.snapshot.view) || target === undefined || target.replicas === 0) return false
+  const live = claims.flatMap(({ plan }) => plan.replicas.filter(({ isLive }) => isLive))
+  if (rollout.awaitsSwitch(target) || live.some(one => yielding.has(one) || isMoving(one))) return true
+  return route.definition['hold'] === true && !isServed(route, rollout) &&
+    !rollout.clock.hasLasted(`hold ${route.id}`, LIMITS_MS.gate)
 }
 
-/** @returns whether they are as they should be, and the balancers follow them */
-export function stepRoutes (outcomes: readonly Outcome[], at: Situation): boolean {
-  const claims = claimsOf(outcomes, at)
-  const before = at.writes.length
-  const present = at.cluster.ownedBy(at.name, ROUTE.name)
-  for (const row of present)
-    if (!row.keys.some(key => claims.has(key))) at.write({ type: 'remove', row }, 'no service has it')
-  for (const forRoute of claims.values()) {
-    const [{ entrance, rank, outcome }] = forRoute
-    const row = routeOf(entrance, at)
-    const definition = withPurge(definitionOf(forRoute, row, at), row?.definition)
-    const cause = at.latestOf(outcome.replicas.map(replica => replica.row))
-    const why = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
-    if (row !== undefined && !isDeepStrictEqual(definition, row.definition))
-      at.write({ type: 'change', row, fields: { definition } }, why, cause)
-    // Until a replica runs, a new route would only take requests from a less specific one.
-    if (row !== undefined || (rank === RANK.coming && !outcome.next?.members.some(isUp))) continue
-    const fields = { definition, keys: [entrance.key], tags: { [TAGS.app]: at.name } }
-    at.write({ type: 'create', kind: ROUTE.name, name: entrance.route, fields }, `${outcome.service.name} has it`)
-  }
-  return present.map(row => isFollowed(row, at)).every(Boolean) && at.writes.length === before
+const isMoving = ({ row }: Replica): boolean => Boolean(row.definition['moveTo'])
+
+function isServed (route: ResourceRow, { snapshot }: RolloutState): boolean {
+  const { instance } = snapshot.routeStatus(route)
+  return listOf<RouteGroup>(route.definition['groups'])
+    .some(({ instances = [] }) => instances.some(name => instance(name).state === 'serving'))
 }
 
-const isUp = ({ phase, health = 'healthy' }: Replica): boolean => phase === 'running' && health === 'healthy'
+const servingIn = ({ groups }: Definition): readonly string[] =>
+  listOf<RouteGroup>(groups).filter(({ weight }) => weight > 0).map(({ name }) => name)
 
-const describe = ({ groups }: ResourceRow['definition']): string => listOf<RouteGroup>(groups)
-  .map(({ name, weight, instances = [] }) => `${name} has ${weight} % with ${instances.length} replicas`).join(', ') ||
-  'no replica gets connections'
+/**
+ * Purge the cache of a route when a revision loses its requests, since the cache has that revision's answers. The purge
+ * is a part of the write that changes the groups, so no balancer has one without the other.
+ */
+export function withPurge (next: Definition, present: Definition = {}): Definition {
+  const serving = servingIn(next)
+  if (!present['cache'] || servingIn(present).every(name => serving.includes(name))) return next
+  const number = Math.max(0, ...listOf<Purge>(present['purges']).map(purge => purge.number)) + 1
+  return { ...next, purges: [{ path: '/', number }] }
+}

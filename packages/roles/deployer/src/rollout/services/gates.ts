@@ -1,28 +1,173 @@
-/** Whether a replica may get requests, and when it has failed. Pure. */
+/**
+ * The readiness gates that a replica passes before it gets requests, in this order: a node has prepared it, its program
+ * runs and is healthy, and the balancers have tested it. A gate also says when waiting has become a failure. Pure.
+ */
 import { type InstanceReport, isUdp, type ProgramExit } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import type { Replica } from '../cluster.ts'
-import { type Entrance, entrancesOf, TAGS } from '../names.ts'
-import type { Situation, Version } from '../situation.ts'
-import { LIMITS_MS } from '../timers.ts'
+import type { Failure } from '../../kinds.ts'
+import type { ServiceVersion } from '../../state/applications.ts'
+import { type Ingress, ingressesOf, TAGS } from '../../state/names.ts'
+import type { Replica } from '../../state/snapshot.ts'
+import { LIMITS_MS } from '../model/clock.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
 import { leadsTo } from './offers.ts'
 
-/** A service that is new may crash until its database is up. With the pauses between them, these take half a minute. */
+/** A new service may crash until its database is up. With their backoff, this many restarts take half a minute. */
 const FIRST_RESTARTS_MAX = 5
 
 export interface Gate {
   readonly isPassed: boolean
-  /** What it waits for, or what is wrong. */
+  /** What the replica waits for, or what is wrong. */
   readonly note: string
-  /** Whether a release on trial has failed by it. */
+  /** Whether waiting is pointless, so that a release on trial fails. */
   readonly hasFailed: boolean
 }
 
 const PASSED: Gate = { isPassed: true, note: '', hasFailed: false }
+
 const waiting = (note: string, hasFailed = false): Gate => ({ isPassed: false, note, hasFailed })
+
 const withProblem = (note: string, { problem }: Replica): string => problem === '' ? note : `${note}: ${problem}`
 
+/** The name by which routes and balancers know a replica. */
 export const instanceName = ({ row }: Replica): string => row.id.toLowerCase()
+
+/** The replicas of one revision. */
+interface Siblings { readonly version: ServiceVersion, readonly members: readonly Replica[] }
+
+/** The first gate that a replica has not passed, or a passed gate if there is none. */
+export function gateOf (replica: Replica, siblings: Siblings, rollout: RolloutState): Gate {
+  const { phase, row } = replica
+  const gate = preparationGate(replica, rollout) ?? programGate(replica, siblings.version, rollout) ??
+    (replica.isLive && !takesRoute(siblings.version, rollout) ? PASSED : routesGate(replica, siblings, rollout))
+  // The time limit does not cover preparation and a starting health check, which have their own.
+  const isTimed = phase === 'unknown' ||
+    (replica.isStarted && phase !== 'placing' && phase !== 'preparing' && replica.health !== 'starting')
+  const isLate = !gate.isPassed && isTimed && rollout.clock.hasLasted(`gate ${row.id}`, LIMITS_MS.gate)
+  return isLate ? waiting(gate.note, true) : gate
+}
+
+/**
+ * Whether a new revision takes a route over from another service. The balancers may be able to test its replicas only
+ * once they are live, so being live does not prove that they have passed.
+ */
+const takesRoute = (version: ServiceVersion, rollout: RolloutState): boolean => rollout.isChanged(version) &&
+  ingressesOf(rollout.name, version)
+    .some(({ key, offer }) => (rollout.formerOwnerOf(key)?.ingress.offer ?? offer) !== offer)
+
+/** @returns null once the replica or job has a node, and that node has prepared it */
+export function preparationGate (replica: Replica, rollout: RolloutState): Gate | null {
+  const { phase, row } = replica
+  if (phase !== 'placing' && phase !== 'preparing') return null
+  const note = phase === 'placing' ? 'it has no node' : `${replica.node?.name ?? 'its node'} prepares it`
+  const isLate = rollout.clock.hasLasted(`${phase} ${row.id}`, LIMITS_MS[phase])
+  return waiting(withProblem(note, replica), isStuck(replica, rollout) || isLate)
+}
+
+/** A node that makes progress changes its message, so a message that stays the same for long is an error. */
+export const isStuck = ({ phase, problem, row }: Replica, { clock }: RolloutState): boolean =>
+  (phase === 'preparing' || phase === 'starting') && problem !== '' &&
+  clock.hasLasted(`stuck ${row.id} ${phase} ${problem}`, LIMITS_MS.stuck[phase])
+
+/** @returns null if the program of the replica works */
+function programGate (replica: Replica, version: ServiceVersion, rollout: RolloutState): Gate | null {
+  const { phase, exit, health, restarts, row, node } = replica
+  if (phase === 'ended') {
+    // Compose files often have services without routes that set something up and then exit.
+    const isOneOff = exit?.outcome === 'finished' && ingressesOf(rollout.name, version).length === 0
+    return isOneOff ? PASSED : waiting(describeExit(exit), true)
+  }
+  const hasCrashed = exit !== undefined && exit.outcome !== 'asked'
+  const isUpdate = rollout.isChanged(version) && rollout.fallback.has(version.name)
+  if (hasCrashed && isUpdate) return waiting(describeExit(exit), true)
+  if (phase === 'unknown') return waiting(`${node?.name ?? 'its node'} does not report`)
+  if (phase === 'lost') return waiting('its node has left the cluster')
+  const isSteady = phase === 'running' &&
+    (!hasCrashed || replica.isLive || rollout.clock.hasLasted(`steady ${row.id} ${restarts}`, LIMITS_MS.steady))
+  if (hasCrashed && !isSteady) return waiting(describeExit(exit), restarts >= FIRST_RESTARTS_MAX)
+  if (!replica.isStarted) return waiting('it is not started yet')
+  if (!isSteady) return waiting(withProblem('it has not started', replica), isStuck(replica, rollout))
+  if (health === 'unhealthy') return waiting(replica.problem || 'it fails its health check', true)
+  return health === 'starting' ? waiting('its health check has not passed yet') : null
+}
+
+/** The resource of a route, if the application has it. */
+export function routeOf ({ key }: Ingress, { snapshot, name }: RolloutState): ResourceRow | undefined {
+  const row = snapshot.routeWith(key)
+  return row?.tags[TAGS.app] === name ? row : undefined
+}
+
+/**
+ * Whether the balancers have loaded these routes as the log has them. A balancer that stays behind is ignored after a
+ * while. The clock is asked about every one of them, so that their timers run at the same time.
+ */
+export const areLoaded = (routes: readonly ResourceRow[], { snapshot, clock }: RolloutState): boolean => routes
+  .flatMap(route => snapshot.routeStatus(route).behind.map(node => `behind ${route.id} ${node}`))
+  .map(condition => clock.hasLasted(condition, LIMITS_MS.balancer)).every(Boolean)
+
+/**
+ * A replica must pass the tests of all its HTTP routes. If it has none, one open port is enough, because files often
+ * publish another port for a debugger. Nothing tests a UDP port, so that counts only if there is no other.
+ */
+function routesGate (replica: Replica, siblings: Siblings, rollout: RolloutState): Gate {
+  if (rollout.isClone) return PASSED // The balancers test a clone before they copy requests to it.
+  const ingresses = ingressesOf(rollout.name, siblings.version)
+  const http = ingresses.filter(({ isHttp }) => isHttp)
+  const tested = http.length > 0 ? http : ingresses.filter(({ match }) => !isUdp(match))
+  const gates = (tested.length > 0 ? tested : ingresses).map(one => routeGate(replica, siblings, one, rollout))
+  if (http.length === 0 && gates.some(({ isPassed }) => isPassed)) return PASSED
+  return gates.find(({ hasFailed }) => hasFailed) ?? gates.find(({ isPassed }) => !isPassed) ?? PASSED
+}
+
+function routeGate (replica: Replica, { version, members }: Siblings, ingress: Ingress, rollout: RolloutState): Gate {
+  const route = routeOf(ingress, rollout)
+  if (route === undefined) return waiting(`the route ${ingress.route} is not there yet`)
+  // The route still leads to another service of the application, so the balancers cannot test this replica yet.
+  if (!leadsTo(route, replica, ingress)) return PASSED
+  const status = rollout.snapshot.routeStatus(route)
+  if (status.refusal !== '') return waiting(`the route ${route.name} is refused by ${status.refusal}`, true)
+  // During a trial, the route has the test of the new revision.
+  const isNew = rollout.isChanged(version)
+  const hasTest = !isNew || ingress.test === '' || route.definition['test'] === ingress.test
+  if (!hasTest || !areLoaded([route], rollout)) return waiting(`the balancers load the route ${route.name}`)
+  const { state, problem }: InstanceReport = status.instance(instanceName(replica))
+  if (state === 'waiting') return waiting(problem || `it takes no connections at port ${ingress.port} yet`)
+  // The balancers test no replica on a spare or leaving machine, so another must show that the revision works.
+  const isTested = (one: Replica): boolean => ['ready', 'serving'].includes(status.instance(instanceName(one)).state)
+  if (state === 'draining' && isNew && !members.some(isTested))
+    return waiting('its machine is a spare or leaves, and no other replica has passed the test')
+  if (state !== 'failed') return PASSED
+  const key = `answer ${replica.row.id} ${route.id}`
+  return waiting(`it fails the test of its route: ${problem}`, rollout.clock.hasLasted(key, LIMITS_MS.wrongAnswer))
+}
+
+/**
+ * A release fails if a balancer refuses its route settings. That needs a check of its own: settings take effect after
+ * the gates, and only a balancer knows whether they go with the route's directives.
+ */
+export function settingsFailure (target: ServiceVersion | undefined, rollout: RolloutState): Failure | undefined {
+  if (target === undefined || !rollout.isChanged(target)) return undefined
+  const [reason] = ingressesOf(rollout.name, target).flatMap(ingress => {
+    const settings = ingress.settings ?? rollout.formerOwnerOf(ingress.key)?.ingress.settings
+    const route = settings && routeOf(ingress, rollout)
+    const refusal = route && rollout.snapshot.routeStatus(route).refusal
+    return refusal ? `the route ${route.name} is refused by ${refusal}` : []
+  })
+  return reason === undefined ? undefined : { service: target.name, replica: '', reason }
+}
+
+/** The failure of a release through one replica. The replica is kept for its output only if it has run. */
+export function failureBy (replica: Replica, note: string): Failure {
+  const { service, row, hasRun, phase } = replica
+  return {
+    service, reason: `${row.name}: ${note}${killNote(replica)}`,
+    replica: hasRun && phase !== 'placing' && phase !== 'preparing' ? row.name : ''
+  }
+}
+
+/** The kernel may kill only a child, whose parent then fails in some other way. */
+const killNote = ({ memoryKills = 0, exit }: Replica): string =>
+  memoryKills > 0 && exit?.outcome !== 'out-of-memory' ? '; one of its processes was killed for lack of memory' : ''
 
 export function describeExit (exit: ProgramExit | undefined): string {
   if (exit?.outcome === 'out-of-memory')
@@ -30,105 +175,4 @@ export function describeExit (exit: ProgramExit | undefined): string {
   if (exit === undefined || exit.outcome === 'interrupted')
     return 'it was interrupted, and may have done a part of its work'
   return `it has ended with exit code ${exit.code}`
-}
-
-/** A replica or job that does not run yet. @returns null for one that is further */
-export function preparationGate (replica: Replica, situation: Situation): Gate | null {
-  const { phase, row } = replica
-  if (phase !== 'placing' && phase !== 'preparing') return null
-  const note = phase === 'placing' ? 'it has no node' : `${replica.node?.name ?? 'its node'} prepares it`
-  const isLate = situation.timers.hasLasted(`${phase} ${row.id}`, LIMITS_MS[phase])
-  return waiting(withProblem(note, replica), isStuck(replica, situation) || isLate)
-}
-
-/** A node that gets on says how far it is, so the same words for long are an error. */
-export const isStuck = ({ phase, problem, row }: Replica, { timers }: Situation): boolean =>
-  (phase === 'preparing' || phase === 'starting') && problem !== '' &&
-  timers.hasLasted(`stuck ${row.id} ${phase} ${problem}`, LIMITS_MS.stuck[phase])
-
-/** The replicas of one revision. */
-interface Siblings { readonly version: Version, readonly members: readonly Replica[] }
-
-export function gateOf (replica: Replica, siblings: Siblings, situation: Situation): Gate {
-  const { phase, row } = replica
-  const gate = preparationGate(replica, situation) ?? programGate(replica, siblings.version, situation) ??
-    (replica.isLive && !takesRoute(siblings.version, situation) ? PASSED : routesGate(replica, siblings, situation))
-  // A health check has limits of its own.
-  const isTimed = phase === 'unknown' ||
-    (replica.isStarted && phase !== 'placing' && phase !== 'preparing' && replica.health !== 'starting')
-  const isLate = !gate.isPassed && isTimed && situation.timers.hasLasted(`gate ${row.id}`, LIMITS_MS.gate)
-  return isLate ? waiting(gate.note, true) : gate
-}
-
-/** Balancers may be able to test the replicas of such a revision only once they are live. */
-const takesRoute = (version: Version, at: Situation): boolean => at.isChanged(version) &&
-  entrancesOf(at.name, version).some(({ key, offer }) => (at.formerOf(key)?.entrance.offer ?? offer) !== offer)
-
-/** @returns null if its program works */
-function programGate (replica: Replica, version: Version, situation: Situation): Gate | null {
-  const { phase, exit, health, restarts, row, node } = replica
-  if (phase === 'ended') {
-    // Compose files have such services to set something up.
-    const isOneOff = exit?.outcome === 'finished' && entrancesOf(situation.name, version).length === 0
-    return isOneOff ? PASSED : waiting(describeExit(exit), true)
-  }
-  const hasCrashed = exit !== undefined && exit.outcome !== 'asked'
-  const isUpdate = situation.isChanged(version) && situation.fallback.has(version.name)
-  if (hasCrashed && isUpdate) return waiting(describeExit(exit), true)
-  if (phase === 'unknown') return waiting(`${node?.name ?? 'its node'} does not report`)
-  if (phase === 'lost') return waiting('its node has left the cluster')
-  const isSteady = phase === 'running' &&
-    (!hasCrashed || replica.isLive || situation.timers.hasLasted(`steady ${row.id} ${restarts}`, LIMITS_MS.steady))
-  if (hasCrashed && !isSteady) return waiting(describeExit(exit), restarts >= FIRST_RESTARTS_MAX)
-  if (!replica.isStarted) return waiting('it is not started yet')
-  if (!isSteady) return waiting(withProblem('it has not started', replica), isStuck(replica, situation))
-  if (health === 'unhealthy') return waiting(replica.problem || 'it fails its health check', true)
-  return health === 'starting' ? waiting('its health check has not passed yet') : null
-}
-
-/** The resource of a route, if the application has it. */
-export function routeOf ({ key }: Entrance, { cluster, name }: Situation): ResourceRow | undefined {
-  const row = cluster.routeWith(key)
-  return row?.tags[TAGS.app] === name ? row : undefined
-}
-
-/** Whether the balancers follow the route as the log has it. One that is stuck is passed over, but only that. */
-export const isFollowed = (route: ResourceRow, { cluster, timers }: Situation): boolean =>
-  cluster.standingOf(route).behind.map(node => timers.hasLasted(`behind ${route.id} ${node}`, LIMITS_MS.balancer))
-    .every(Boolean)
-
-/**
- * All routes for HTTP must admit it. Without one, any port will do: files often publish one for a debugger. A port of
- * UDP counts only if there is no other, since nothing tests it.
- */
-function routesGate (replica: Replica, siblings: Siblings, situation: Situation): Gate {
-  if (situation.isClone) return PASSED // Balancers test it before they send the first copy.
-  const entrances = entrancesOf(situation.name, siblings.version)
-  const http = entrances.filter(({ isHttp }) => isHttp)
-  const tested = http.length > 0 ? http : entrances.filter(({ match }) => !isUdp(match))
-  const gates = (tested.length > 0 ? tested : entrances).map(one => routeGate(replica, siblings, one, situation))
-  if (http.length === 0 && gates.some(({ isPassed }) => isPassed)) return PASSED
-  return gates.find(({ hasFailed }) => hasFailed) ?? gates.find(({ isPassed }) => !isPassed) ?? PASSED
-}
-
-function routeGate (replica: Replica, { version, members }: Siblings, entrance: Entrance, situation: Situation): Gate {
-  const route = routeOf(entrance, situation)
-  if (route === undefined) return waiting(`the route ${entrance.route} is not there yet`)
-  // It still leads to another service of the application, which has it until this one takes over.
-  if (!leadsTo(route, replica, entrance)) return PASSED
-  const standing = situation.cluster.standingOf(route)
-  if (standing.refusal !== '') return waiting(`the route ${route.name} is refused by ${standing.refusal}`, true)
-  // During a trial, the route has the test of the new revision.
-  const isNew = situation.isChanged(version)
-  const hasTest = !isNew || entrance.test === '' || route.definition['test'] === entrance.test
-  if (!hasTest || !isFollowed(route, situation)) return waiting(`the balancers load the route ${route.name}`)
-  const { state, problem }: InstanceReport = standing.instance(instanceName(replica))
-  if (state === 'waiting') return waiting(problem || `it takes no connections at port ${entrance.port} yet`)
-  // Balancers test none on a spare or leaving machine, so another one must have shown that the revision works.
-  const isTested = (one: Replica): boolean => ['ready', 'serving'].includes(standing.instance(instanceName(one)).state)
-  if (state === 'draining' && isNew && !members.some(isTested))
-    return waiting('its machine is a spare or leaves, and no other replica has passed the test')
-  if (state !== 'failed') return PASSED
-  const key = `answer ${replica.row.id} ${route.id}`
-  return waiting(`it fails the test of its route: ${problem}`, situation.timers.hasLasted(key, LIMITS_MS.wrongAnswer))
 }

@@ -1,84 +1,95 @@
 /**
- * One step for a job, such as a migration. Pure.
+ * Plans a job that is a part of a rollout, such as a migration. Scheduled jobs are in `../runs/`. Pure.
  *
- * It runs at most once for a release. Its guest has the number of the release in its name, and stays at least until the
- * release has passed or failed. It is made stopped, and started by a change of that version, which can succeed only
- * once. A job whose end nobody has seen is never repeated: its release fails.
+ * A job runs at most once for a release. Its guest has the number of the release in its name, and stays at least until
+ * the release has passed or failed. The guest is created stopped, and started by a change of that version of its row,
+ * which can succeed only once. A job whose end nobody has seen is never repeated: its release fails.
  */
-import type { Replica } from '../cluster.ts'
-import type { Situation, Version } from '../situation.ts'
-import type { Failure } from '../state.ts'
-import { LIMITS_MS } from '../timers.ts'
-import { describeExit, isStuck, preparationGate } from './gates.ts'
-import { create, departureOf, isDown, isSilent, lackOf, retire, start } from './replicas.ts'
-import { failureBy, remainsOf } from './service.ts'
+import type { Failure } from '../../kinds.ts'
+import type { ServiceVersion } from '../../state/applications.ts'
+import type { Replica } from '../../state/snapshot.ts'
+import { LIMITS_MS } from '../model/clock.ts'
+import { type Planned, remove } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+import { describeExit, failureBy, isStuck, preparationGate } from './gates.ts'
+import { departureOf, endStateOf, isDown, isSilent, retire, type Retirement, start } from './lifecycle.ts'
+import { createReplica, missingPrerequisite } from './new-replica.ts'
 
-export interface JobResult {
+export interface JobPlan extends Planned {
   readonly isFinished: boolean
+  /** What the job waits for, or what is wrong with it. */
   readonly note: string
   readonly failure?: Failure | undefined
 }
 
-/** Whether it may be at work. A migration is never cut short for another release. */
-export const isAtWork = (job: Replica, at: Situation): boolean =>
-  job.isStarted && !['ended', 'lost', 'placing'].includes(job.phase) && !isSilent(job, at, LIMITS_MS.silentJob)
+export const FINISHED_JOB: JobPlan = { isFinished: true, note: '', operations: [] }
+
+export const unfinishedJob = (note: string, failure?: Failure): JobPlan =>
+  ({ isFinished: false, note, failure, operations: [] })
+
+/**
+ * @param guest - the job's guest for this release, if it has one yet
+ * @param earlier - a job of another release that may still be running
+ */
+export function planJob (
+  version: ServiceVersion, guest: Replica | undefined, earlier: Replica | undefined, rollout: RolloutState
+): JobPlan {
+  if (guest?.hasRun === true) return observeJob(guest, rollout)
+  if (earlier !== undefined) return unfinishedJob(`the job ${earlier.row.name} has not ended`)
+  if (guest === undefined) return createJob(version, rollout)
+  const gate = preparationGate(guest, rollout)
+  if (gate !== null) return unfinishedJob(gate.note, gate.hasFailed ? failureBy(guest, gate.note) : undefined)
+  const starting = unfinishedJob('it starts')
+  if (guest.phase === 'prepared') return { ...starting, operations: [start(guest, rollout)] }
+  if (guest.phase !== 'lost' && !isSilent(guest, rollout)) return starting
+  // The job was never started, so it can safely get a new guest on another node.
+  return { ...starting, operations: [remove(guest.row, 'its node is gone', departureOf(guest, rollout))] }
+}
+
+function createJob (version: ServiceVersion, rollout: RolloutState): JobPlan {
+  const { release, clock } = rollout
+  const blockedBy = missingPrerequisite(version, rollout)
+  const guest = { name: `${version.revision}.for-${release}`, isStarted: false, reason: `release ${release} needs it` }
+  const isLate = clock.hasLasted(`lacking ${guest.name}`, LIMITS_MS.placing)
+  const failure = { service: version.name, replica: '', reason: blockedBy || 'its guest could not be made' }
+  const operations = blockedBy === '' ? [createReplica(version, guest, rollout)] : []
+  return { ...unfinishedJob(blockedBy, isLate ? failure : undefined), operations }
+}
+
+/** Tell whether a job that was started has succeeded, still runs, or has failed. */
+function observeJob (guest: Replica, rollout: RolloutState): JobPlan {
+  const { phase, exit, problem } = guest
+  if (phase === 'ended' && exit?.outcome === 'finished') return FINISHED_JOB
+  const timeout = exceededTimeout(guest, rollout)
+  if (mayBeRunning(guest, rollout) && timeout === undefined) {
+    const failure = isStuck(guest, rollout) ? failureBy(guest, `it has not started: ${problem}`) : undefined
+    return unfinishedJob(problem || 'it runs', failure)
+  }
+  const note = timeout === undefined ? describeExit(phase === 'ended' ? exit : undefined) : describeTimeout(timeout)
+  return unfinishedJob(note, failureBy(guest, note))
+}
+
+/** Retire the guests of jobs that no trial needs. A running migration is never cut short for another release. */
+export function retireJobs (jobs: readonly Replica[], rollout: RolloutState): Retirement {
+  const unneeded = jobs.filter(job => {
+    const goesOn = !rollout.isRemoving && mayBeRunning(job, rollout) && exceededTimeout(job, rollout) === undefined
+    return !goesOn && !(rollout.isTrial && job.release === rollout.release)
+  })
+  return {
+    operations: unneeded.flatMap(job => retire(job, endStateOf(job, undefined, rollout), rollout)),
+    retiring: unneeded.filter(job => endStateOf(job, undefined, rollout) === 'removed' || !isDown(job))
+  }
+}
+
+/** Whether a job was started and is not known to have ended. A job on a silent node counts for a while. */
+export const mayBeRunning = (job: Replica, rollout: RolloutState): boolean =>
+  job.isStarted && !['ended', 'lost', 'placing'].includes(job.phase) && !isSilent(job, rollout, LIMITS_MS.silentJob)
 
 export const describeTimeout = (seconds: number): string => `it took longer than its timeout of ${seconds} s`
 
-/** @returns its timeout, if it has been at work for longer */
-function exceededTimeout (job: Replica, at: Situation): number | undefined {
-  const seconds = isAtWork(job, at) ? at.versionOf(job.revision, 0)?.spec.timeoutSeconds : undefined
-  return seconds !== undefined && at.timers.hasLasted(`timeout ${job.row.id}`, 1_000 * seconds) ? seconds : undefined
-}
-
-/** End the jobs that no trial needs. @returns those that take more steps, except those at work */
-export function retireJobs (jobs: readonly Replica[], at: Situation): readonly Replica[] {
-  return jobs.filter(job => {
-    const goesOn = !at.isRemoving && isAtWork(job, at) && exceededTimeout(job, at) === undefined
-    if ((at.isTrial && job.release === at.release) || goesOn) return false
-    const remains = remainsOf(job, undefined, at)
-    retire(job, remains, at)
-    return remains === 'nothing' || !isDown(job)
-  })
-}
-
-/**
- * @param run - its guest for this release
- * @param earlier - a job of another release that is still at work
- */
-export function stepJob (
-  version: Version, run: Replica | undefined, earlier: Replica | undefined, at: Situation
-): JobResult {
-  if (run?.hasRun === true) return resultOf(run, at)
-  if (earlier !== undefined) return { isFinished: false, note: `the job ${earlier.row.name} has not ended` }
-  if (run === undefined) return begin(version, at)
-  const { phase, row } = run
-  const gate = preparationGate(run, at)
-  if (gate !== null)
-    return { isFinished: false, note: gate.note, failure: gate.hasFailed ? failureBy(run, gate.note) : undefined }
-  if (phase === 'prepared') start(run, at)
-  else if (phase === 'lost' || isSilent(run, at))
-    at.write({ type: 'remove', row }, 'its node is gone', departureOf(run, at))
-  return { isFinished: false, note: 'it starts' }
-}
-
-function begin (version: Version, at: Situation): JobResult {
-  const lack = lackOf(version, at)
-  const name = `${version.revision}.for-${at.release}`
-  if (lack === '') create(version, { name, isStarted: false, why: `release ${at.release} needs it` }, at)
-  const isLate = at.timers.hasLasted(`lacking ${name}`, LIMITS_MS.placing)
-  const failure = { service: version.name, replica: '', reason: lack || 'its guest could not be made' }
-  return { isFinished: false, note: lack, failure: isLate ? failure : undefined }
-}
-
-function resultOf (run: Replica, at: Situation): JobResult {
-  const { phase, exit, problem } = run
-  if (phase === 'ended' && exit?.outcome === 'finished') return { isFinished: true, note: '' }
-  const timeout = exceededTimeout(run, at)
-  if (isAtWork(run, at) && timeout === undefined) {
-    const failure = isStuck(run, at) ? failureBy(run, `it has not started: ${problem}`) : undefined
-    return { isFinished: false, note: problem || 'it runs', failure }
-  }
-  const note = timeout === undefined ? describeExit(phase === 'ended' ? exit : undefined) : describeTimeout(timeout)
-  return { isFinished: false, note, failure: failureBy(run, note) }
+/** @returns the job's timeout in seconds, if it has been running for longer than that */
+function exceededTimeout (job: Replica, rollout: RolloutState): number | undefined {
+  const seconds = mayBeRunning(job, rollout) ? rollout.versionOf(job.revision)?.spec.timeoutSeconds : undefined
+  if (seconds === undefined) return undefined
+  return rollout.clock.hasLasted(`timeout ${job.row.id}`, 1_000 * seconds) ? seconds : undefined
 }

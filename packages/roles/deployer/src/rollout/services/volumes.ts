@@ -1,110 +1,157 @@
 /**
- * Who may write to a volume. Pure.
+ * Decides which replicas may write to a volume, and hands a volume over from one revision to the next. Pure.
  *
- * Two revisions of a service never do at the same time. Two services do only if a release has both on that volume: a
- * database whose service is renamed is another service, and would destroy its files if it ran beside the old one.
- * The exception is a volume that both revisions call `concurrent`.
+ * Two revisions of a service never write to a volume at the same time, unless both call it `concurrent`. Two services
+ * do so only if one release has both on that volume. A database whose service is renamed counts as another service,
+ * and would destroy its files if it ran beside the old one.
  */
-import type { RouteGroup, ServiceSpec } from '@hivemind/contracts'
-import { sharesNetwork } from '../../applications.ts'
-import { needsConversion } from '../../releases/plan/changes.ts'
-import { listOf, type Replica } from '../cluster.ts'
-import { entrancesOf, volumeResource } from '../names.ts'
-import type { Situation, Version } from '../situation.ts'
-import { LIMITS_MS } from '../timers.ts'
-import { instanceName, isFollowed, routeOf } from './gates.ts'
+import { type RouteGroup, type ServiceSpec, stoppedReplica, volumeResourceName } from '@hivemind/contracts'
+import { needsConversion, type ServiceVersion, sharesNetwork } from '../../state/applications.ts'
+import { ingressesOf, TAGS, volumeResource } from '../../state/names.ts'
+import { listOf, type Replica } from '../../state/snapshot.ts'
+import { LIMITS_MS } from '../model/clock.ts'
+import { change, type Operation, type Planned, remove } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+import { areLoaded, instanceName, routeOf } from './gates.ts'
+import { isDown, isSilent, needsStart, retire, start } from './lifecycle.ts'
 import type { ReplicaSet } from './replica-set.ts'
-import { isDown, isSilent, isYielding, needsStart, reclaimVolumes, start, yieldVolumes } from './replicas.ts'
 
 /** By the resource of a volume, the replicas of an application that write to it, without jobs. */
 export type Writers = ReadonlyMap<string, readonly Replica[]>
 
-const writtenBy = (version: Version | undefined, at: Situation): readonly string[] =>
-  version?.spec.volumes.filter(({ readOnly }) => !readOnly).map(volume => volumeResource(at.name, volume)) ?? []
+const writtenBy = (version: ServiceVersion | undefined, rollout: RolloutState): readonly string[] =>
+  version?.spec.volumes.filter(({ readOnly }) => !readOnly).map(volume => volumeResource(rollout.name, volume)) ?? []
 
 const writesAlone = ({ volumes }: ServiceSpec): boolean =>
   volumes.some(({ readOnly, concurrent }) => !readOnly && !concurrent)
 
-/** Whether its replicas cannot run beside those of another revision. */
-const stopsFirst = (version: Version | undefined): boolean =>
+/** Whether the replicas of a revision cannot run beside those of another revision. */
+const stopsFirst = (version: ServiceVersion | undefined): boolean =>
   version !== undefined && (writesAlone(version.spec) || sharesNetwork(version.spec))
 
 /** Whether its volumes make a service stop before it starts again. */
 export const stopsForVolumes = (before: ServiceSpec, after: ServiceSpec): boolean =>
   writesAlone(before) || writesAlone(after) || needsConversion(before, after)
 
-export function writersOf (replicas: readonly Replica[], at: Situation): Writers {
+export function writersOf (replicas: readonly Replica[], rollout: RolloutState): Writers {
   const uses = replicas.filter(({ isPinned, isJob }) => isPinned && !isJob)
-    .flatMap(replica => writtenBy(at.versionOf(replica.revision, 0), at).map(volume => ({ volume, replica })))
+    .flatMap(replica => writtenBy(rollout.versionOf(replica.revision), rollout).map(volume => ({ volume, replica })))
   return new Map([...Map.groupBy(uses, ({ volume }) => volume)]
     .map(([volume, users]) => [volume, users.map(({ replica }) => replica)]))
 }
 
 /** The replicas of other services that must not run beside a revision. */
-function rivalsOf (version: Version, writers: Writers, at: Situation): readonly Replica[] {
-  const isShared = (volume: string, other: string): boolean => [at.target, at.fallback]
-    .some(release => [version.name, other].every(name => writtenBy(release.get(name), at).includes(volume)))
-  return [...new Set(writtenBy(version, at).flatMap(volume =>
+function rivalsOf (version: ServiceVersion, writers: Writers, rollout: RolloutState): readonly Replica[] {
+  const isShared = (volume: string, other: string): boolean => [rollout.target, rollout.fallback]
+    .some(release => [version.name, other].every(name => writtenBy(release.get(name), rollout).includes(volume)))
+  return [...new Set(writtenBy(version, rollout).flatMap(volume =>
     writers.get(volume)?.filter(({ service }) => service !== version.name && !isShared(volume, service)) ?? []))]
 }
 
-/** Whether only one revision of a service may run for now. @param replicas - all of the service */
-export function isExclusive (name: string, replicas: readonly Replica[], writers: Writers, at: Situation): boolean {
-  const [target, fallback] = [at.target.get(name), at.fallback.get(name)].map(one => one?.spec.job ? undefined : one)
+/** Whether only one revision of a service may run for now, so that an update stops the old replicas first. */
+export function isExclusive (
+  name: string, replicas: readonly Replica[], writers: Writers, rollout: RolloutState
+): boolean {
+  const [target, fallback] = [rollout.target.get(name), rollout.fallback.get(name)]
+    .map(one => one?.spec.job ? undefined : one)
   const own = replicas.filter(({ isJob }) => !isJob)
-  const needsSolitude = ({ revision }: Replica): boolean => stopsFirst(at.versionOf(revision, 0))
-  if ([target, fallback].some(stopsFirst) || own.some(one => one.isLive && needsSolitude(one))) return true
+  const runsAlone = ({ revision }: Replica): boolean => stopsFirst(rollout.versionOf(revision))
+  if ([target, fallback].some(stopsFirst) || own.some(one => one.isLive && runsAlone(one))) return true
   if (target !== undefined && fallback !== undefined && stopsForVolumes(fallback.spec, target.spec)) return true
   // A release that has failed or was replaced may have left a sole writer, or have taken the volumes away.
-  const mayWrite = (one: Replica): boolean => !isDown(one) || !isYielding(one)
-  return [target, fallback].some(version => version !== undefined && writtenBy(version, at).length > 0 && (
-    own.some(one => one.revision === version.revision && isYielding(one)) ||
-    [...own, ...rivalsOf(version, writers, at)].some(one => needsSolitude(one) && mayWrite(one))))
+  const mayWrite = (one: Replica): boolean => !isDown(one) || !hasYielded(one)
+  return [target, fallback].some(version => version !== undefined && writtenBy(version, rollout).length > 0 && (
+    own.some(one => one.revision === version.revision && hasYielded(one)) ||
+    [...own, ...rivalsOf(version, writers, rollout)].some(one => runsAlone(one) && mayWrite(one))))
 }
 
-/** Whether the balancers send it no more HTTP requests, and it has had time for those that it has. */
-function hasFinishedRequests (replica: Replica, at: Situation): boolean {
-  const [version, instance] = [at.versionOf(replica.revision, 0), instanceName(replica)]
-  if (version === undefined || replica.phase !== 'running') return true
-  const routes = entrancesOf(at.name, version).flatMap(one => one.isHttp ? routeOf(one, at) ?? [] : [])
-  const isListed = routes.flatMap(({ definition }) => listOf<RouteGroup>(definition['groups']))
-    .some(({ instances }) => instances?.includes(instance))
-  if (isListed || !routes.map(route => isFollowed(route, at)).every(Boolean)) return false
-  return routes.every(route => at.cluster.standingOf(route).instance(instance).open === 0) ||
-    at.timers.hasLasted(`last requests ${replica.row.id}`, LIMITS_MS.lastRequests)
+export interface Handover extends Planned {
+  /** The replicas that have yet to give up the volumes. Their routes let go of them first. */
+  readonly yielding: ReadonlySet<Replica>
 }
 
-/** Whether all can start without delay. */
+/**
+ * Stop all other writers, and start the replicas of the owner once those are down.
+ *
+ * @param all - the replicas of all revisions of the owner's service
+ */
+export function planHandover (
+  owner: ReplicaSet, all: readonly Replica[], writers: Writers, rollout: RolloutState
+): Handover {
+  const { members, version } = owner
+  const stopped = members.filter(needsStart)
+  const rivals = stopped.length === 0 ? [] : rivalsOf(version, writers, rollout)
+  // Only the target takes a volume from another service, or the two would stop each other for ever.
+  const isTarget = rollout.target.get(version.name)?.revision === version.revision
+  if (rivals.length > 0 && !(isTarget && isPrepared(owner))) return { yielding: new Set(), operations: [] }
+
+  // A replica that has never run can wait for its turn as it is, unless the owner has to start.
+  const others = [...all, ...rivals]
+    .filter(({ revision, hasRun }) => revision !== version.revision && (hasRun || stopped.length > 0))
+  const yielding = new Set(others.filter(one => !hasYielded(one) || one.isStarted))
+  const stops = [...yielding].filter(one => hasFinishedRequests(one, rollout)).map(yieldVolumes)
+
+  const staying = new Set([...members, ...owner.leaving])
+  const isGone = (one: Replica): boolean => isDown(one) || (!one.isPinned && isSilent(one, rollout))
+  const isFree = yielding.size === 0 && others.every(isGone) &&
+    all.every(one => staying.has(one) || one.isLive || isGone(one))
+  const starts = stopped.flatMap(replica => {
+    if (hasYielded(replica)) return reclaimVolumes(replica)
+    return isFree ? start(replica, rollout) : []
+  })
+  return { yielding, operations: [...stops, ...starts] }
+}
+
+/** Whether all replicas of a set can start without delay. */
 export const isPrepared = ({ members, wanted }: ReplicaSet): boolean =>
   members.length === wanted && members.every(({ phase, hasRun }) => hasRun || phase === 'prepared')
 
-/**
- * Let the replicas of one revision run, once all others have yielded and are down.
- *
- * @param all - of its service
- * @returns the others that have yet to yield; their routes let go of them first
- */
-export function passVolumes (
-  owner: ReplicaSet, all: readonly Replica[], writers: Writers, at: Situation
-): ReadonlySet<Replica> {
-  const { members, version } = owner
-  const stopped = members.filter(needsStart)
-  const rivals = stopped.length === 0 ? [] : rivalsOf(version, writers, at)
-  // Only the target takes a volume from another service, or the two would stop each other for ever.
-  const isTarget = at.target.get(version.name)?.revision === version.revision
-  if (rivals.length > 0 && !(isTarget && isPrepared(owner))) return new Set()
-  // One that has never run waits for its turn as it is, unless the owner has to start.
-  const others = [...all, ...rivals]
-    .filter(({ revision, hasRun }) => revision !== version.revision && (hasRun || stopped.length > 0))
-  const yielding = new Set(others.filter(one => !isYielding(one) || one.isStarted))
-  for (const replica of yielding) if (hasFinishedRequests(replica, at)) yieldVolumes(replica, at)
-  const staying = new Set([...members, ...owner.leaving])
-  const isGone = (one: Replica): boolean => isDown(one) || (!one.isPinned && isSilent(one, at))
-  const isFree = yielding.size === 0 && others.every(isGone) &&
-    all.every(one => staying.has(one) || one.isLive || isGone(one))
-  for (const replica of stopped) {
-    if (isYielding(replica)) reclaimVolumes(replica, at)
-    else if (isFree) start(replica, at)
-  }
-  return yielding
+/** Whether the balancers send a replica no more HTTP requests, and it has had time to answer the open ones. */
+function hasFinishedRequests (replica: Replica, rollout: RolloutState): boolean {
+  const [version, instance] = [rollout.versionOf(replica.revision), instanceName(replica)]
+  if (version === undefined || replica.phase !== 'running') return true
+  const routes = ingressesOf(rollout.name, version).flatMap(one => one.isHttp ? routeOf(one, rollout) ?? [] : [])
+  const isListed = routes.flatMap(({ definition }) => listOf<RouteGroup>(definition['groups']))
+    .some(({ instances }) => instances?.includes(instance))
+  if (isListed || !areLoaded(routes, rollout)) return false
+  return routes.every(route => rollout.snapshot.routeStatus(route).instance(instance).open === 0) ||
+    rollout.clock.hasLasted(`last requests ${replica.row.id}`, LIMITS_MS.lastRequests)
 }
+
+const hasYielded = ({ row }: Replica): boolean => row.tags[TAGS.yields] !== undefined
+
+/** A stopped replica gets the tag too. That changes its version, so the log refuses a start that is still in flight. */
+function yieldVolumes ({ row }: Replica): Operation {
+  const fields = { definition: stoppedReplica(row.definition), tags: { ...row.tags, [TAGS.yields]: 'true' } }
+  return change(row, fields, 'it leaves its volumes to another revision')
+}
+
+function reclaimVolumes ({ row }: Replica): Operation {
+  const { [TAGS.yields]: _yields, ...tags } = row.tags
+  return change(row, { tags }, 'it takes its volumes back')
+}
+
+export interface Evictions extends Planned { readonly unaffected: readonly Replica[] }
+
+/** Remove the replicas whose volumes a restore or a promotion is about to exchange. `placement` waits for that. */
+export function evictForRestores (replicas: readonly Replica[], rollout: RolloutState): Evictions {
+  const { snapshot } = rollout
+  const { users = [], partners = [], unaffected = [] } = Object.groupBy(replicas, replica => {
+    if (mountedBy(replica).some(name => snapshot.isRestoring(name, 'switching'))) return 'users'
+    const version = replica.isPinned ? rollout.versionOf(replica.revision) : undefined
+    return version !== undefined && rollout.awaitsSwitch(version) ? 'partners' : 'unaffected'
+  })
+  // Partners only share a network namespace with a user. They go first, because `placement` does not wait for them.
+  const operations = (partners.length > 0 ? partners : users).flatMap(replica => {
+    // A replica on an absent node may still run. Removing it is safe, because that node lets no successor mount a
+    // volume in use. A planned switchover must wait, though: it would lose what is written after the last transfer.
+    const isAway = replica.node?.reachable === false || isSilent(replica, rollout)
+    return isAway && !mountedBy(replica).some(name => snapshot.awaitsLastTransfer(name))
+      ? remove(replica.row, 'its node is away, and its volumes are replaced')
+      : retire(replica, 'removed', rollout)
+  })
+  return { unaffected, operations }
+}
+
+const mountedBy = ({ row }: Replica): readonly string[] =>
+  listOf<{ name: string }>(row.definition['volumes']).map(({ name }) => volumeResourceName(name))

@@ -1,18 +1,20 @@
 /**
- * The clone of an application: its wanted release as an application of its own, which the usual steps bring up. Its
- * name is in all that it has, so it shares no network, volume, name or service with the real one. Pure.
+ * Builds the clone that a shadow tests: the wanted release as an application of its own, which exists only in memory
+ * and is planned like any other. All its resources carry the clone's name, so it shares no network, volume or service
+ * name with the real application. Pure.
  */
-import { type ServiceSpec, startOrder } from '@hivemind/contracts'
-import { type Application, ownValue, type ReleasedService, servicesOf } from '../../applications.ts'
+import type { ServiceSpec } from '@hivemind/contracts'
 import { type App, revisionName } from '../../kinds.ts'
-import { cloneName, copyName, volumeResource } from '../names.ts'
-import { withDependencies } from '../services/order.ts'
+import {
+  type Application, inStartOrder, ownValue, servicesOf, type ServiceVersion, withDependencies
+} from '../../state/applications.ts'
+import { cloneName, copyName, volumeResource } from '../../state/names.ts'
 
 type Volume = ServiceSpec['volumes'][number]
 
 export interface Clone {
   readonly application: Application
-  /** By the resource of a copy, how the services of the release mount its original. */
+  /** For the resource name of each copy, the mounts of its original volume in the release. */
   readonly originals: ReadonlyMap<string, readonly [Volume, ...Volume[]]>
 }
 
@@ -20,7 +22,10 @@ export interface Clone {
 export const promotedScale = ({ scale, shadow }: App): App['scale'] =>
   Object.fromEntries(Object.entries(scale).filter(([name]) => shadow?.unscaled.includes(name) !== true))
 
-/** It keeps its routes, at which its replicas offer their services, but none is written for it. */
+/**
+ * Isolate a service: it gets internal networks, copies of its volumes, and no ports. It keeps its routes so that its
+ * replicas offer their services, but no route is written for a clone.
+ */
 export function cloneSpec ({ pool: _pool, ...spec }: ServiceSpec): ServiceSpec {
   const { hostNetwork: _host, unconfined: _unconfined, networkNames: _names, global: _global, ...runtime } =
     spec.runtime ?? {}
@@ -31,12 +36,10 @@ export function cloneSpec ({ pool: _pool, ...spec }: ServiceSpec): ServiceSpec {
   }
 }
 
-/** Its copies have been through the other jobs, and a rollout would not run them either. */
-function neededJobs (services: readonly ReleasedService[], { app, releases }: Application): ReadonlySet<string> {
+/** The jobs that a real rollout of the release would run. The copied data has been through the others already. */
+function neededJobs (services: readonly ServiceVersion[], { app, releases }: Application): ReadonlySet<string> {
   const serving = releases.get(app.serving)?.services ?? {}
-  const byName = new Map(services.map(one => [one.name, one]))
-  const order = startOrder(services).flatMap(name => byName.get(name) ?? [])
-  return withDependencies(order, ({ name, number }) => number !== ownValue(serving, name)?.revision)
+  return withDependencies(inStartOrder(services), ({ name, number }) => number !== ownValue(serving, name)?.revision)
 }
 
 /** @returns undefined if a part of the release cannot be read */

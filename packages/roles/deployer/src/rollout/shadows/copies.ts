@@ -1,59 +1,56 @@
-/** Orders the copies of volumes for a clone, each on the node of its original, and waits for them. Pure. */
+/** Orders the copies of the volumes for a clone, each on the node of its original, and waits for them. Pure. */
 import { copyStatus, GUEST_KINDS, type VolumeCopy, volumeDefinition, volumeResourceName } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { listOf } from '../cluster.ts'
-import { TAGS, volumeResource } from '../names.ts'
-import type { Situation } from '../situation.ts'
-import { LIMITS_MS } from '../timers.ts'
+import { TAGS, volumeResource } from '../../state/names.ts'
+import { listOf } from '../../state/snapshot.ts'
+import { LIMITS_MS } from '../model/clock.ts'
+import { create, type Planned } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
 import type { Clone } from './clone.ts'
 
-export interface Copying {
-  /** Whether all are there. */
+export interface CopiesPlan extends Planned {
+  /** Whether all copies are complete. */
   readonly isDone: boolean
-  /** When the last original was frozen, which is when all were; undefined if none had a disk. */
+  /** The instant at which all originals were frozen; undefined if none of them had a disk. */
   readonly copiedAt?: number | undefined
-  /** What it waits for, or why it has failed. */
+  /** What the copying waits for, or why it has failed. */
   readonly note: string
   readonly hasFailed: boolean
 }
 
-const waiting = (note: string, hasFailed = false): Copying => ({ isDone: false, note, hasFailed })
+const waiting = (note: string, hasFailed = false): CopiesPlan => ({ isDone: false, note, hasFailed, operations: [] })
+
 const nameOf = ({ name }: ResourceRow): string => name.slice(volumeResourceName('').length)
 
 export const copyIn = ({ definition }: ResourceRow): VolumeCopy | undefined =>
   definition['copy'] as VolumeCopy | undefined
 
-export function stepCopies (clone: Clone, freezeSeconds: number, at: Situation): Copying {
-  const { name: set } = clone.application.row
-  const copies = at.cluster.ownedBy(set, GUEST_KINDS.guest).filter(row => copyIn(row) !== undefined)
-  const state = copies.length < clone.originals.size ? order(clone, freezeSeconds, at) : stateOf(copies, at)
-  const isLate = !state.isDone && at.timers.hasLasted(`copying ${set}`, LIMITS_MS.copying + freezeSeconds * 1_000)
-  return isLate ? waiting(state.note, true) : state
+export function planCopies (clone: Clone, freezeSeconds: number, rollout: RolloutState): CopiesPlan {
+  const { snapshot, clock } = rollout
+  const { name } = clone.application.row
+  const copies = snapshot.ownedBy(name, GUEST_KINDS.guest).filter(row => copyIn(row) !== undefined)
+  const areOrdered = copies.length >= clone.originals.size
+  const plan = areOrdered ? observeCopies(copies, rollout) : createCopies(clone, freezeSeconds, rollout)
+  const isLate = !plan.isDone && clock.hasLasted(`copying ${name}`, LIMITS_MS.copying + freezeSeconds * 1_000)
+  return isLate ? { ...plan, hasFailed: true } : plan
 }
 
-function order (
-  {
-    application: {
-      row: { name: set }
-    },
-    originals
-  }: Clone,
-  freezeSeconds: number,
-  at: Situation
-): Copying {
-  const lacking = [...originals]
-    .filter(([name]) => at.cluster.find(GUEST_KINDS.guest, name) === undefined)
+function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: app }: RolloutState): CopiesPlan {
+  const { originals, application: { row: { name: set } } } = clone
+  const missing = [...originals]
+    .filter(([name]) => snapshot.find(GUEST_KINDS.guest, name) === undefined)
     .map(([name, mounts]) => {
-      const row = at.cluster.find(GUEST_KINDS.guest, volumeResource(at.name, mounts[0]))
-      const isOwn = mounts[0].external === true || row?.tags[TAGS.app] === at.name
-      return { name, mounts, original: isOwn ? row : undefined }
+      const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, mounts[0]))
+      const mayCopy = mounts[0].external === true || row?.tags[TAGS.app] === app
+      return { name, mounts, original: mayCopy ? row : undefined }
     })
-  const unsettled = lacking.find(({ original }) => original?.definition['installed'] === true &&
+  const unsettled = missing.find(({ original }) => original?.definition['installed'] === true &&
     (original.parent === '' || Boolean(original.definition['moveTo'])))?.original
   if (unsettled !== undefined) return waiting(`the volume ${nameOf(unsettled)} moves, or has lost its node`)
-  for (const { name, mounts, original } of lacking) {
+  const operations = missing.map(({ name, mounts, original }) => {
     const { disks, storage = 'local', installed, grows } = original?.definition ?? {}
     const sizeMiB = Math.max(...[...mounts, ...listOf<{ sizeMiB?: number }>(disks)].map(one => one.sizeMiB ?? 0))
+    // If the original has no disk yet, the clone gets an empty volume on any node.
     const from = installed === true ? original : undefined
     const definition = {
       ...volumeDefinition(sizeMiB || undefined, String(storage)), ...from && { installed: true, install: 1, placed: 1 },
@@ -61,20 +58,20 @@ function order (
       copy: { set, count: originals.size, freezeSeconds, ...from && { of: nameOf(from) } } satisfies VolumeCopy
     }
     const fields = { definition, tags: { [TAGS.app]: set }, parent: from?.parent ?? '' }
-    at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'the clone needs it')
-  }
-  return waiting('the copies of its volumes are ordered')
+    return create(GUEST_KINDS.guest, name, fields, 'the clone needs it')
+  })
+  return { ...waiting('the copies of its volumes are ordered'), operations }
 }
 
-function stateOf (copies: readonly ResourceRow[], { cluster, timers }: Situation): Copying {
+function observeCopies (copies: readonly ResourceRow[], { snapshot, clock }: RolloutState): CopiesPlan {
   const states = copies.filter(row => copyIn(row)?.of !== undefined)
-    .map(row => ({ row, of: copyIn(row)?.of, ...copyStatus(cluster.factOf(row)) }))
-  // The node that has failed first says why, and the others only that one has.
-  const failed = states.filter(({ row, problem }) => problem !== '' && timers.hasLasted(row.id, LIMITS_MS.copyProblem))
+    .map(row => ({ row, of: copyIn(row)?.of, ...copyStatus(snapshot.factOf(row)) }))
+  // Only the node that has failed first knows why, so the problems of all nodes are listed.
+  const failed = states.filter(({ row, problem }) => problem !== '' && clock.hasLasted(row.id, LIMITS_MS.copyProblem))
   if (failed.length > 0)
     return waiting(failed.map(({ of, problem }) => `the volume ${of} cannot be copied: ${problem}`).join('; '), true)
   const late = states.find(({ copiedAt }) => copiedAt === undefined)
   if (late !== undefined) return waiting(`the volume ${late.of} is not copied yet`)
   const copiedAt = states.length === 0 ? undefined : Math.max(...states.map(one => one.copiedAt ?? 0))
-  return { isDone: true, copiedAt, note: '', hasFailed: false }
+  return { isDone: true, copiedAt, note: '', hasFailed: false, operations: [] }
 }

@@ -1,42 +1,52 @@
-/** Deletes the clones that no shadow needs, whatever has become of their release. Pure. */
+/**
+ * Deletes a clone whose shadow has ended: first its replicas, and then its volumes and networks. Pure.
+ *
+ * If a replica has made the clone fail, its stopped guest is kept so that people can read its output. That guest is
+ * detached from the volumes and networks, which can then be deleted.
+ */
 import { GUEST_KINDS, stoppedReplica } from '@hivemind/contracts'
-import { listOf, type Replica } from '../cluster.ts'
-import { isDown, isSilent } from '../services/replicas.ts'
-import type { Situation } from '../situation.ts'
+import { listOf, type Replica } from '../../state/snapshot.ts'
+import { change, type Operation, type Planned, remove } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+import { isDown, isSilent } from '../services/lifecycle.ts'
 import { copyIn } from './copies.ts'
 
-const WHY = 'the shadow has ended'
+const REASON = 'the shadow has ended'
 
-/** @returns whether nothing is left of it but the output of a replica that has failed */
-export function removeClone (clone: string, at: Situation): boolean {
-  const { cluster } = at
-  const left = cluster.replicasOf(clone).filter(replica => !endReplica(replica, at))
-  if (left.length > 0) return false
-  const rows = [
-    ...cluster.ownedBy(clone, GUEST_KINDS.guest).filter(row => copyIn(row) !== undefined),
-    ...cluster.ownedBy(clone, GUEST_KINDS.network).filter(({ name }) => !cluster.isNetworkUsed(name))
-  ]
-  for (const row of rows) at.write({ type: 'remove', row }, WHY)
-  return rows.length === 0
+export interface RemovalPlan extends Planned {
+  /** Whether nothing is left of the clone, except for a guest that is kept for its output. */
+  readonly isDone: boolean
 }
 
-/**
- * Nothing of it is worth a grace period. A node that is away deletes it when it returns. @returns whether that is done
- */
-function endReplica (replica: Replica, at: Situation): boolean {
-  const { row, isStarted, node } = replica
-  const { definition } = row
-  const isKept = !at.isRemoving && row.name === at.application?.app.rollout?.shadow?.replica &&
-    node !== undefined && !at.cluster.isLeaving(node)
-  if (isKept && !isStarted && listOf(definition['networks']).length + listOf(definition['volumes']).length === 0)
-    return true
-  if (isStarted)
-    at.write({ type: 'change', row, fields: { definition: { ...stoppedReplica(definition), force: true } } }, WHY)
-  else if (!isDown(replica) && !isSilent(replica, at)) return false
-  else if (!isKept) at.write({ type: 'remove', row }, WHY)
-  else {
-    const fields = { definition: { ...definition, networks: [], volumes: [], services: [] }, keys: [] }
-    at.write({ type: 'change', row, fields }, 'only its output stays')
-  }
-  return false
+export function planCloneRemoval (clone: string, rollout: RolloutState): RemovalPlan {
+  const { snapshot } = rollout
+  const replicas = snapshot.replicasOf(clone).filter(one => !(isKeptForOutput(one, rollout) && isDetached(one)))
+  if (replicas.length > 0) return { isDone: false, operations: replicas.flatMap(one => tearDown(one, rollout)) }
+  const rows = [
+    ...snapshot.ownedBy(clone, GUEST_KINDS.guest).filter(row => copyIn(row) !== undefined),
+    ...snapshot.ownedBy(clone, GUEST_KINDS.network).filter(({ name }) => !snapshot.isNetworkUsed(name))
+  ]
+  return { isDone: rows.length === 0, operations: rows.map(row => remove(row, REASON)) }
+}
+
+/** The next step for one replica: kill it, wait until it is down, and then remove or detach it. */
+function tearDown (replica: Replica, rollout: RolloutState): readonly Operation[] {
+  const { row, isStarted } = replica
+  // A clone answers no real client and its data is thrown away, so it is killed without a grace period.
+  if (isStarted) return [change(row, { definition: { ...stoppedReplica(row.definition), force: true } }, REASON)]
+  // There is no need to wait for a silent node, which deletes the guest when it returns.
+  if (!isDown(replica) && !isSilent(replica, rollout)) return []
+  return [isKeptForOutput(replica, rollout) ? detach(replica) : remove(row, REASON)]
+}
+
+/** The output is given up if the guest would hold up the removal of the application, or the drain of its node. */
+const isKeptForOutput = ({ row, node }: Replica, { record, isRemoving, snapshot }: RolloutState): boolean =>
+  row.name === record?.shadow?.replica && !isRemoving && node !== undefined && !snapshot.isLeaving(node)
+
+const isDetached = ({ isStarted, row: { definition } }: Replica): boolean =>
+  !isStarted && listOf(definition['networks']).length === 0 && listOf(definition['volumes']).length === 0
+
+function detach ({ row }: Replica): Operation {
+  const definition = { ...row.definition, networks: [], volumes: [], services: [] }
+  return change(row, { definition, keys: [] }, 'only its output stays')
 }

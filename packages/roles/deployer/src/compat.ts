@@ -1,0 +1,55 @@
+/**
+ * What the deployer does only for older releases of hivemind. Pure.
+ *
+ * A capability appears in the view once a role that performs it is enabled and `hivemind upgrade finish` has run. Until
+ * then, nodes of release 0.1.2 may read the log, so nothing is written that they would misread.
+ */
+import {
+  formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, readFacts, REPLICAS_FEATURE,
+  RUNTIME_OPTIONS, type ServiceSpec
+} from '@hivemind/contracts'
+import type { View } from './view.ts'
+
+const capability = (name: string) => ({ capabilities }: Pick<View, 'capabilities'>): boolean =>
+  capabilities?.includes(name) === true
+
+/** Release 0.1.2 knows neither `spec.runtime`, nor previews, deployer tokens and the logs of applications. */
+export const supportsRuntimeOptions = capability(RUNTIME_OPTIONS)
+
+/** A balancer of release 0.1.2 would leave out a route that has the field `hold`. */
+export const supportsHolds = capability(RUNTIME_OPTIONS)
+
+/** Release 0.1.2 knows no backups, standbys and restores of volumes. */
+export const supportsProtectedVolumes = capability(PROTECTED_VOLUMES)
+
+/** Release 0.1.2 knows no schedules, timeouts and runs. */
+export const supportsJobs = capability(JOBS)
+
+/**
+ * Whether a spec has the form of release 0.1.2. Its replicas keep the behaviour of that release: they have fixed
+ * limits, their volumes do not grow, and they are neither healed nor spread.
+ */
+export const isLegacySpec = ({ runtime }: ServiceSpec): boolean => runtime === undefined
+
+/**
+ * The runtime options in which two specs can be compared. A spec of release 0.1.2 does not tell whether its file had
+ * the keys that this release ignored, so only the keys that it refused count as a change.
+ */
+export const comparableRuntimes = ({ runtime: before }: ServiceSpec, { runtime: after }: ServiceSpec) =>
+  before === undefined || after === undefined
+    ? [formerlyRefused(before), formerlyRefused(after)] as const
+    : [before, after] as const
+
+/** Hypervisors of release 0.1.1 run no replicas. Networks created for them would be unencrypted, and stay so. */
+export function upgradeProblems ({ feeds }: View): readonly string[] {
+  const offers = [...readFacts(HYPERVISOR_OFFERS, feeds).values()]
+  return offers.length === 0 || offers.some(({ facts }) => facts.node.features.includes(REPLICAS_FEATURE))
+    ? []
+    : ['no hypervisor can run replicas yet; after an upgrade, run: hivemind upgrade finish']
+}
+
+/** Hypervisors of release 0.1.2 would ignore the newer options of a service. */
+export const runtimeProblem = (spec: ServiceSpec, view: View): string | null =>
+  (isLegacySpec(spec) && newResourceOptions(spec).length === 0) || supportsRuntimeOptions(view)
+    ? null
+    : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'

@@ -1,0 +1,185 @@
+/** The orders `apply`, `rollback`, `restart`, `scale`, `promote` and `remove`. Each runs alone, on a fresh view. */
+import type { applyRequest, Plan, ServiceChange } from '@hivemind/contracts'
+import { notFound } from '@hivemind/role'
+import type * as z from 'zod'
+import type { App, Release } from '../kinds.ts'
+import { listed, someOf } from '../lists.ts'
+import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
+import { clashesOf } from '../releases/clashes.ts'
+import type { WantedService } from '../releases/draft.ts'
+import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
+import { scopedScaleRefusals } from '../releases/scope/admission.ts'
+import { SharedNetworks } from '../releases/shared-networks.ts'
+import {
+  type Application, findApplication, findService, scaleMaxOf, servicesOf, type ServiceVersion
+} from '../state/applications.ts'
+import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from '../state/history.ts'
+import { inventoryOf } from '../state/inventory.ts'
+import { volumesAtRemoval } from '../state/preview-volumes.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import { orderRelease, type ReleaseRequest, withReplicas } from './new-release.ts'
+import { carryOut, changeApp, type OrderContext, planOf } from './order.ts'
+import { previewAfter } from './previews.ts'
+import { readPrivateParts } from './private-parts.ts'
+
+export async function apply (request: z.output<typeof applyRequest>, context: OrderContext, at: number): Promise<Plan> {
+  const { application: { name: app, services }, hashes = {}, expiresSeconds, ...terms } = request
+  if (terms.version === undefined && !context.dryRun)
+    throw new Error('version: expected that of the plan, which a dry run of this request gives')
+  const inventory = inventoryOf(context.view)
+  const wanted = services
+    .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
+  const application = inventory.applications.get(app)
+  const preview = previewAfter(application, expiresSeconds, at, context.view)
+  const schedules = schedulesIn(preview === undefined ? services : [])
+  const plan =
+    await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, schedules, preview }, inventory, context)
+  if (plan.changed || preview === undefined || application === undefined) return plan
+  // An unchanged file extends a preview too. That needs the rights of an order, but leaves the version as it is.
+  const { refusals } = await carryOut({ ...plan, changed: true }, context, async () =>
+    await changeApp(application, app => ({ ...app, preview }), context, { reason: 'the preview is extended' }))
+  return { ...plan, refusals }
+}
+
+export async function rollBack (
+  { name: app, release: number }: { readonly name: string, readonly release?: number | undefined },
+  context: OrderContext, at: number
+): Promise<Plan> {
+  const inventory = inventoryOf(context.view)
+  const application = findApplication(app, inventory.applications)
+  const { wanted, serving } = application.app
+  const advice = `hivemind app history ${app} shows those that are kept`
+  if (number === undefined && hasFailed(application.app) && serving > 0)
+    throw new Error(`release ${wanted} has failed, and ${serving} serves again. To go further back, name a release: ${advice}`)
+  if (number === undefined && stateOf(application.app, wanted) === 'shadowed')
+    throw new Error(`release ${wanted} was only a shadow, and ${serving} serves. To go further back, name a release: ${advice}`)
+  const release = number === undefined ? previousOf(application) : application.releases.get(number)
+  const sought = number === undefined ? 'earlier release that has served other content' : `release ${number}`
+  if (release === undefined) throw notFound(`${app} has no ${sought}; ${advice}`)
+  const services = await contentOf(application, release, context)
+  const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
+  if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
+    throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
+  return await orderRelease(
+    { ...repeating(release, services, application), origin: 'rollback', at },
+    inventory,
+    context
+  )
+}
+
+export async function restart (
+  { name: app, services: names }: { readonly name: string, readonly services: readonly string[] },
+  context: OrderContext, at: number
+): Promise<Plan> {
+  const inventory = inventoryOf(context.view)
+  const application = findApplication(app, inventory.applications)
+  const release = application.releases.get(application.app.serving)
+  if (release === undefined || isUnderway(application.app))
+    throw new Error(`${app} has ${release === undefined ? 'no release that serves' : 'a rollout underway'}: hivemind app show ${app}`)
+  const all = await contentOf(application, release, context)
+  for (const name of names) refuseJob(findService(name, all, app))
+  const chosen = new Set(names)
+  const services = all.map(one => ({ ...one, restarts: !one.spec.job && (names.length === 0 || chosen.has(one.name)) }))
+  return await orderRelease({ ...repeating(release, services, application), origin: 'restart', at }, inventory, context)
+}
+
+/** The request for a release that repeats an earlier one. */
+function repeating (
+  release: Release, services: readonly WantedService[], application: Application
+): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules'> {
+  const present = servicesOf(application, currentOf(application.app))
+  const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
+  return { app: release.app, restores: sourceOf(release), services, schedules }
+}
+
+function refuseJob ({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>): void {
+  if (spec.schedule) throw new Error(`${name} is a scheduled job: hivemind app trigger starts it, "scale: 0" pauses it`)
+  if (spec.job) throw new Error(`${name} is a job: it runs once, when apply changes it or what waits for it`)
+}
+
+/** Read the services of a release back from the log, together with their secrets. */
+export async function contentOf (
+  application: Application, release: Release, context: OrderContext
+): Promise<WantedService[]> {
+  const services = servicesOf(application, release.number)
+  const parts = await readPrivateParts(context, services)
+  return Object.entries(release.services).map(([name, { replicas }], at) => {
+    const service = services[at]
+    const part = service?.name === name ? parts.get(service.secret) : undefined
+    if (service !== undefined && part !== undefined)
+      return { name, replicas, spec: service.spec, images: service.images, private: part }
+    throw new Error(`service ${name} of release ${release.number} cannot be read, or its secret: apply the file again`)
+  })
+}
+
+const ordered = (app: App): App => ({ ...app, version: app.version + 1 })
+
+export async function scale (
+  { name, replicas: counts }: { readonly name: string, readonly replicas: Readonly<Record<string, number>> },
+  context: OrderContext
+): Promise<Plan> {
+  const inventory = inventoryOf(context.view)
+  const application = findApplication(name, inventory.applications)
+  const present = servicesOf(application, currentOf(application.app))
+  const wanted = new Map(Object.entries(counts))
+  const scaled = [...wanted.keys()].map(service => findService(service, present, name))
+  for (const service of scaled) refuseJob(service)
+  const services = present.map(({ name: service, replicas: before }): ServiceChange => {
+    const replicas = wanted.get(service) ?? before
+    return replicas === before
+      ? { service, action: 'keep', replicas, changes: [] }
+      : { service, action: 'scale', replicas, changes: [`replicas (${before} before)`] }
+  })
+  const plan = planOf(application, inventory, services.some(({ action }) => action === 'scale'))
+  const scale = { ...application.app.scale, ...counts }
+  const growing = scaled.filter(one => (wanted.get(one.name) ?? 0) > one.replicas)
+  const refusals = [
+    ...plan.refusals, ...scaleRefusals(services, scale), ...imageRefusals(name, growing, inventory, false),
+    ...scopedScaleRefusals(context.caller.scope, name, scale, context.view),
+    ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
+    ...clashesOf(context.view, name, growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0)))
+  ]
+  return await carryOut({ ...plan, services, refusals }, context, async () =>
+    await changeApp(application, app => ({ ...ordered(app), scale }), context))
+}
+
+function sharingRefusal ({ name, spec }: ServiceVersion, replicas: number, { app, releases }: Application): string[] {
+  if (replicas > 1 && spec.runtime?.global)
+    return [`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`]
+  if (replicas > 1 && spec.runtime?.networkOf !== undefined)
+    return [`${name} shares a network namespace with another service, so it has one replica`]
+  return replicas > scaleMaxOf({ spec, replicas: releases.get(currentOf(app))?.services[name]?.replicas ?? 0 })
+    ? [`the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`]
+    : []
+}
+
+export async function promote ({ name }: { readonly name: string }, context: OrderContext): Promise<Plan> {
+  const inventory = inventoryOf(context.view)
+  const application = findApplication(name, inventory.applications)
+  const { app } = application
+  if (hasFailed(app)) throw new Error(`release ${app.wanted} has failed: hivemind app history ${name}`)
+  if (currentOf(app) !== app.wanted)
+    throw new Error(`release ${app.wanted} is a shadow, and no canary; to roll it out, run hivemind apply without --shadow`)
+  return await carryOut(planOf(application, inventory, isUnderway(app) && app.canaryPercent !== undefined), context,
+    async () => await changeApp(application, ({ canaryPercent: _ended, ...app }) => ordered(app), context, {
+      reason: 'its canary is promoted'
+    }))
+}
+
+export async function removeApplication ({ name }: { readonly name: string }, context: OrderContext): Promise<Plan> {
+  const inventory = inventoryOf(context.view)
+  const application = findApplication(name, inventory.applications)
+  const plan = planOf(application, inventory, application.app.removing !== true)
+  const snapshot = new Snapshot(context.view)
+  const { deleted, kept: volumes } = volumesAtRemoval(name, snapshot)
+  const refusals = new SharedNetworks(name, snapshot, context.caller.scope).refusals([], inventory.running)
+  const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
+  return await carryOut({
+    ...plan, exposed: [], refusals,
+    services: plan.services.map(({ service }) => ({ service, action: 'remove', replicas: 0, changes: [] })),
+    notes: [
+      ...listed('it is a preview, so these volumes are deleted with it', deleted),
+      ...volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME']
+    ]
+  }, context, async () => await changeApp(application, app => ({ ...ordered(app), removing: true }), context))
+}

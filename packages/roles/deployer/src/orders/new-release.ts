@@ -1,0 +1,206 @@
+/**
+ * The one way to a new release, for `apply`, `rollback`, `restart` and `restore --as`: complete the services, draft the
+ * release, collect the refusals and notes for its plan, and write it.
+ */
+import { randomBytes } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { exposuresOf, type Plan, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
+import type { RoleFact } from '@hivemind/role'
+import { inBatches, writeAll } from '../batches.ts'
+import { type App, APP, type Release, RELEASE, releaseName, type Revision, REVISION, revisionName } from '../kinds.ts'
+import {
+  exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
+} from '../releases/checks.ts'
+import { clashesOf } from '../releases/clashes.ts'
+import { type Draft, draftOf, type PrivateParts, type WantedService } from '../releases/draft.ts'
+import { imageVolumeRefusals, lossesOf, withImageVolumes } from '../releases/image-volumes.ts'
+import { imageVolumeNotes, notesOf, shadowNotes } from '../releases/notes.ts'
+import {
+  backupNotes, presentSchedules, scheduleRefusals, type Schedules, spreadStandbys, standbyNotes, withSchedules
+} from '../releases/protection.ts'
+import { scopeRefusals } from '../releases/scope/admission.ts'
+import { limitNotes, withDefaultLimits } from '../releases/scope/quota.ts'
+import { SharedNetworks } from '../releases/shared-networks.ts'
+import { jobRefusals } from '../rollout/runs/schedules.ts'
+import { type Application, inStartOrder, ownValue, servicesOf, withDependencies } from '../state/applications.ts'
+import { currentOf, isUnderway, pastAfter, stateOf } from '../state/history.ts'
+import type { Inventory } from '../state/inventory.ts'
+import { adminReasons } from '../state/rights.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import { carryOut, changeApp, type OrderContext, overtaken, REFUSALS_MAX, stateRefusals } from './order.ts'
+import { type Preview, previewNotes } from './previews.ts'
+import { readPrivateParts, SecretNames } from './private-parts.ts'
+
+/** How a release is tried. */
+export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
+
+export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at'>, Terms {
+  /** The new lifetime of a preview. */
+  readonly preview?: Preview | undefined
+  readonly services: readonly WantedService[]
+  readonly schedules: Schedules
+  /** The version of the application against which the caller has planned. */
+  readonly version?: number | undefined
+}
+
+/** Repeating the order of a running shadow changes nothing. Any other order replaces that shadow. */
+function draftFor (request: ReleaseRequest, application: Application | undefined, parts: PrivateParts): Draft {
+  const { app } = application ?? {}
+  const { unscaled: _unscaled, ...terms } = app?.shadow ?? {}
+  const isRepeated = app !== undefined && stateOf(app, app.wanted) === 'shadow' &&
+    isDeepStrictEqual(terms, request.shadow) && app.canaryPercent === request.canaryPercent
+  const repeated = isRepeated ? draftOf(application, request, parts, app.wanted) : undefined
+  return repeated?.changed === false ? repeated : draftOf(application, request, parts)
+}
+
+const servicesIn = (application: Application | undefined, releasesOf: (app: App) => readonly number[]) =>
+  application === undefined ? [] : releasesOf(application.app).flatMap(number => servicesOf(application, number))
+
+export async function orderRelease (
+  request: ReleaseRequest, inventory: Inventory, context: OrderContext
+): Promise<Plan> {
+  const { services: filed, version, canaryPercent, shadow, preview, schedules: asked, ...head } = request
+  const { view, caller: { scope } } = context
+  const application = inventory.applications.get(head.app)
+  const { app } = application ?? {}
+
+  // Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks.
+  const present = servicesIn(application, app => [currentOf(app), app.serving])
+  const mounted = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
+  const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
+  const isLimited = scope !== undefined || app?.limited === true
+  const limited = isLimited ? withDefaultLimits(head.app, mounted, present, new Snapshot(view)) : mounted
+  const marks = { ...preview && { preview }, ...isLimited && { limited: true } }
+  const networks = new SharedNetworks(head.app, new Snapshot(view), scope)
+  const services = limited.map(one => networks.resolve({ ...one, spec: withSchedules(one.spec, schedules) }))
+
+  // Compare them with the present release. The same services with another canary percentage need no new release.
+  const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
+  const draft = draftFor({ ...request, services, schedules }, application, parts)
+  const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
+  const writes = writesFor({ ...head, number, author: context.caller.author }, draft, parts, request, marks)
+  const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
+    (app.canaryPercent ?? canaryPercent) !== canaryPercent
+  const changed = draft.changed || movesCanary
+
+  const refusals = [
+    ...stateRefusals(head.app, inventory),
+    ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
+    ...draft.changed ? networks.refusals(services, inventory.running) : [],
+    ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
+    // An order that is repeated because its answer was lost changes nothing, and succeeds.
+    ...changed && version !== undefined && version !== (app?.version ?? 0) ? [overtaken(head.app)] : [],
+    ...draft.changed ? draftRefusals(head.app, draft, inventory, context) : [],
+    ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory) : [],
+    ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context.view) : []
+  ]
+  const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
+  return await carryOut({
+    app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
+    services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
+    exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),
+    notes: [
+      ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
+      ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),
+      ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
+      ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
+      ...networks.notes(services),
+      ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
+    ]
+  }, context, async () => {
+    if (draft.changed || application === undefined) return await writeRelease(writes, application, context)
+    await changeApp(application, app => ({ ...app, ...marks, version: app.version + 1, canaryPercent }), context)
+  })
+}
+
+const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
+  ...imageRefusals(app, draft.services, inventory, dryRun),
+  ...new Snapshot(view).restoresOf(app)
+    .map(({ promotion }) => promotion !== undefined
+      ? `a standby of ${app} is being promoted: wait for that`
+      : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
+  ...imageVolumeRefusals(draft),
+  ...scheduleRefusals(draft.schedules, view),
+  ...jobRefusals(draft.services, view),
+  ...exposureRefusals(exposuresOf(draft.services)),
+  ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
+  ...clashesOf(view, app, draft.services.map(one => withReplicas(one, one.change.replicas)))
+]
+
+export const withReplicas = ({ name, spec }: Pick<WantedService, 'name' | 'spec'>, replicas: number) =>
+  ({ name, spec: { ...spec, replicas } })
+
+/** The jobs that a draft would run: those that differ from the serving release, or that a changed service needs. */
+function jobsOf ({ services, changed }: Draft, application: Application | undefined): ReadonlySet<string> {
+  const serving = application?.releases.get(application.app.serving)?.services ?? {}
+  const order = changed ? inStartOrder(services) : []
+  const affected = withDependencies(order, ({ name, keeps = 0 }) => keeps !== ownValue(serving, name)?.revision)
+  const jobs = order.filter(({ spec, replicas }) => spec.job && !spec.schedule && replicas > 0)
+  return new Set(jobs.map(({ name }) => name).filter(name => affected.has(name)))
+}
+
+const changesIn = ({ services, removed }: Draft, jobs: ReadonlySet<string>): ServiceChange[] => [
+  ...services.map(({ name, change }): ServiceChange =>
+    change.action === 'keep' && jobs.has(name) ? { ...change, action: 'run' } : change),
+  ...removed.map(({ name }): ServiceChange => ({ service: name, action: 'remove', replicas: 0, changes: [] }))
+]
+
+/** What an order writes for a new release. */
+export interface ReleaseWrites {
+  readonly release: Release
+  /** Only the new revisions. */
+  readonly revisions: readonly Revision[]
+  /** The texts of the new secrets, by name. */
+  readonly secrets: ReadonlyMap<string, string>
+  /** The application after the order; `app` is undefined before its first. */
+  readonly revise: (app: App | undefined) => App
+}
+
+function writesFor (
+  head: Omit<Release, 'services'>, { services, scale, schedules: { backups, standbys } }: Draft, parts: PrivateParts,
+  { canaryPercent, shadow }: Terms, marks: Pick<App, 'preview' | 'limited'>
+): ReleaseWrites {
+  const { app, number } = head
+  const names = new SecretNames(parts)
+  const revisions = services.filter(({ keeps }) => keeps === undefined)
+    .map(one => ({ app, service: one.name, number, spec: one.spec, images: one.images, ...names.of(one.private) }))
+  const entries = services.map(({ name, keeps = number, replicas }) => [name, { revision: keeps, replicas }] as const)
+  return {
+    release: {
+      ...head, services: Object.fromEntries(entries), ...Object.keys(backups).length > 0 && { backups },
+      ...Object.keys(standbys).length > 0 && { standbys }
+    },
+    revisions, secrets: names.added,
+    revise (before) {
+      if (before === undefined) return { version: 1, wanted: number, serving: 0, scale, past: [], ...marks }
+      const { canaryPercent: _ended, shadow: _over, ...kept } = { ...before, ...marks }
+      const canary = canaryPercent === undefined || before.serving === 0 ? {} : { canaryPercent }
+      // The release that serves keeps its replicas during a shadow.
+      const unscaled = Object.keys(before.scale).filter(name => !Object.hasOwn(scale, name))
+      const trial = shadow === undefined ? { scale } : { shadow: { ...shadow, unscaled } }
+      return { ...kept, version: before.version + 1, wanted: number, past: pastAfter(before), ...canary, ...trial }
+    }
+  }
+}
+
+const created = (kind: string, name: string, definition: Revision | Release): RoleFact => ({
+  type: 'resource-created',
+  body: { id: `R${randomBytes(8).toString('hex')}`, kind, name, definition, tags: {}, parent: '', keys: [] }
+})
+
+/**
+ * Only the last write, that of the application, has an effect. If it never comes, the pruner removes the others. A
+ * revision is written before its secret, because a role cannot list secrets and would not find an orphan. The release
+ * comes after both, so that it is always complete.
+ */
+async function writeRelease (
+  { release, revisions, secrets, revise }: ReleaseWrites, application: Application | undefined, context: OrderContext
+): Promise<void> {
+  await writeAll(context, revisions.map(revision => created(REVISION.name, revisionName(revision), revision)))
+  await inBatches([...secrets], async ([name, text]) => await context.writeSecret(name, text))
+  const cause = await context.propose(created(RELEASE.name, releaseName(release), release))
+  const grounds = { cause, reason: `release ${release.number} (${release.origin})` }
+  if (application === undefined)
+    await context.resources.create(APP.name, release.app, { definition: revise(undefined) }, grounds)
+  else await changeApp(application, revise, context, grounds)
+}

@@ -1,0 +1,115 @@
+/**
+ * The orders `run`, `trigger` and `cancel`. Each only writes the record of a run, which `../rollout/runs/` executes.
+ */
+import { randomBytes } from 'node:crypto'
+import { isOpenRun, type OrderedRun, type RunStatus } from '@hivemind/contracts'
+import { notFound } from '@hivemind/role'
+import { supportsJobs, supportsRuntimeOptions } from '../compat.ts'
+import { type OneOff, type Run, RUN, runName } from '../kinds.ts'
+import { runRefusals } from '../releases/scope/admission.ts'
+import { isOfJob, nextRunNumber } from '../rollout/runs/history.ts'
+import { runStatus } from '../rollout/runs/status.ts'
+import { findApplication, findService, servicesOf, type ServiceVersion } from '../state/applications.ts'
+import { inventoryOf } from '../state/inventory.ts'
+import { sha256 } from '../state/names.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import { carryOut, type OrderContext, planOf } from './order.ts'
+
+/** The most commands of `app run` that one application runs at a time. */
+const ONE_OFFS_MAX = 16
+
+interface Target { readonly name: string, readonly service: string }
+
+export interface RunRequest extends Target {
+  readonly command: readonly string[]
+  readonly entrypoint?: string | undefined
+  readonly detach: boolean
+  readonly writeVolumes: boolean
+}
+
+function findServing ({ name, service }: Target, snapshot: Snapshot) {
+  const application = findApplication(name, snapshot.applications)
+  const { serving: release } = application.app
+  if (!supportsJobs(snapshot.view) || !supportsRuntimeOptions(snapshot.view))
+    throw new Error('release 0.1.2 knows no runs; upgrade all nodes, and run: hivemind upgrade finish')
+  if (release === 0) throw new Error(`no release of ${name} serves yet: hivemind app show ${name}`)
+  const services = servicesOf(application, release)
+  return { release, services, version: findService(service, services, name) }
+}
+
+/** Writing a run needs the same rights as any other change of the application. */
+async function write (app: string, refusals: readonly string[], context: OrderContext, work: () => Promise<unknown>) {
+  const inventory = inventoryOf(context.view)
+  const plan = planOf(findApplication(app, inventory.applications), inventory, true)
+  await carryOut({ ...plan, refusals: [...plan.refusals, ...refusals] }, context, async () => { await work() })
+}
+
+/**
+ * A second database on the files of the first destroys them. So a volume that a replica writes is read-only, and the
+ * command of such a replica is never started a second time. A job's own command gets its volumes as the file says.
+ */
+function oneOffOf (request: RunRequest, version: ServiceVersion, services: readonly ServiceVersion[]): OneOff {
+  const { name, service, command, entrypoint, writeVolumes } = request
+  const { revision, spec } = version
+  const hasProgram = command.length > 0 || Boolean(entrypoint)
+  const written = services.flatMap(one => one.spec.job ? [] : one.spec.volumes).filter(({ readOnly }) => !readOnly)
+  const shared = spec.volumes.filter(volume => !volume.readOnly && written.some(one => one.name === volume.name))
+  if (!hasProgram && !spec.job && shared[0] !== undefined) {
+    throw new Error(`${service} writes the volume ${shared[0].name}, so its own command must not run twice. Name ` +
+      `another one: hivemind app run ${name} ${service} -- COMMAND`)
+  }
+  const program = {
+    ...hasProgram && { command: [...command] },
+    ...entrypoint !== undefined && { entrypoint: entrypoint === '' ? [] : [entrypoint] }
+  }
+  return { revision, program, readOnly: hasProgram && !writeVolumes ? shared.map(({ path }) => path) : [] }
+}
+
+export async function orderRun (request: RunRequest, context: OrderContext, at: number): Promise<OrderedRun> {
+  const { name: app, service, command, entrypoint, detach } = request
+  const { view, caller: { author, scope }, resources } = context
+  const snapshot = new Snapshot(view)
+  const { release, services, version } = findServing(request, snapshot)
+  const isJob = version.spec.schedule !== undefined && command.length === 0 && entrypoint === undefined
+  const key = detach ? undefined : randomBytes(32).toString('hex')
+  const runs = snapshot.runsOf(app)
+  const run: Run = {
+    app, service, number: nextRunNumber(runs.filter(one => one.service === service)), release, author, at,
+    state: 'waiting', note: '', ...!isJob && { oneOff: oneOffOf(request, version, services) },
+    ...key && { attachHash: sha256(key) }
+  }
+  const refusals = [...crowdRefusals(run, runs.filter(isOpenRun)), ...runRefusals(scope, run, version, snapshot)]
+  await write(app, refusals, context, async () => await resources.create(RUN.name, runName(run), { definition: run }))
+  return { ...runStatus(run), readOnly: run.oneOff?.readOnly ?? [], ...key && { key } }
+}
+
+function crowdRefusals (run: Run, open: readonly Run[]): string[] {
+  const { app, service } = run
+  if (isOfJob(run)) {
+    return open.filter(one => one.service === service && isOfJob(one)).map(({ number, state }) =>
+      `run ${number} of ${service} is still ${state}. Wait, or end it: hivemind app cancel ${app} ${service} ${number}`)
+  }
+  const isFull = open.filter(one => !isOfJob(one)).length >= ONE_OFFS_MAX
+  return isFull ? [`${app} runs ${ONE_OFFS_MAX} commands, and no more are possible: hivemind app runs ${app}`] : []
+}
+
+/** An operator may trigger a job: it runs only what the file says, so it reveals no secrets. */
+export async function triggerJob (target: Target, context: OrderContext, at: number): Promise<RunStatus> {
+  const { name, service } = target
+  if (findServing(target, new Snapshot(context.view)).version.spec.schedule === undefined)
+    throw new Error(`${service} has no schedule; hivemind app jobs ${name} lists the services that have one`)
+  return await orderRun({ ...target, command: [], detach: true, writeVolumes: false }, context, at)
+}
+
+/** A run that has ended stays as it is. */
+export async function cancelRun (
+  { name, service, run: number }: Target & { readonly run: number }, context: OrderContext
+): Promise<RunStatus> {
+  const run = new Snapshot(context.view).runsOf(name).find(one => one.service === service && one.number === number)
+  if (run === undefined) throw notFound(`${service} has no run ${number}; hivemind app runs ${name} shows all`)
+  if (!isOpenRun(run)) return runStatus(run)
+  const ending = { state: 'cancelled', note: `${context.caller.author} has cancelled it` }
+  await write(name, [], context, async () =>
+    await context.resources.change(run.row, ({ definition }) => ({ definition: { ending, ...definition } })))
+  return { ...runStatus(run), note: `it stops: ${ending.note}` }
+}

@@ -1,0 +1,132 @@
+/**
+ * The checks of a release's images, mounts, size and shadow. Each returns sentences that say why it is refused. Pure.
+ */
+import {
+  appOfImage, type Exposure, NOTHING_TO_SHADOW, type ServiceSpec, SHADOW, type ShadowOrder, SHADOWS_MAX, UNKNOWN_IMAGE
+} from '@hivemind/contracts'
+import { type App, APP, type Release, RELEASE, type Revision, REVISION } from '../kinds.ts'
+import { someOf } from '../lists.ts'
+import { routesToShadow } from '../rollout/shadows/comparisons.ts'
+import { type Application, type NamedSpec, ownValue, readRow } from '../state/applications.ts'
+import { isUnderway, stateOf } from '../state/history.ts'
+import { BUDGET, type Inventory, Usage } from '../state/inventory.ts'
+import type { View } from '../view.ts'
+import type { Content, Draft } from './draft.ts'
+
+export const APPLICATIONS_MAX = 256
+/** The limit for all services of an application together. */
+const REPLICAS_MAX = 1_000
+/** The limit for the routes and ports of an application, all of which every plan lists. */
+const EXPOSURES_MAX = 500
+
+const DEFINITION_BYTES_MAX = 16_384
+/** The rest of the application's definition is reserved for its history and its rollout. */
+const SCALE_BYTES_MAX = 4_096
+
+const imagesIn = ({ image, filesImage }: ServiceSpec): string[] =>
+  filesImage === undefined ? [image] : [image, filesImage]
+const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value))
+
+/** The SHA-256 of the images of a service, by name: those that the order expects, or else those that they have now. */
+export const hashesOf = (spec: ServiceSpec, expected: Content['images'], { images }: Inventory): Content['images'] =>
+  Object.fromEntries(imagesIn(spec).flatMap(name => {
+    const row = images.get(name)
+    return row === undefined ? [] : [[name, ownValue(expected, name) ?? String(row.definition['sha256'])]]
+  }))
+
+/** @param isPlan - whether `apply` has yet to upload images */
+export function imageRefusals (
+  app: string, services: ReadonlyArray<Pick<Content, 'spec' | 'images'> & { readonly name: string }>,
+  inventory: Inventory, isPlan: boolean
+): string[] {
+  function problemOf (image: string, sha256: string | undefined, { copy }: ServiceSpec): string | null {
+    const { definition } = inventory.images.get(image) ?? {}
+    const owner = appOfImage(image)
+    if (owner !== undefined && owner !== app && copy === undefined) return `belongs to the application ${owner}`
+    const willExist = isPlan && sha256 === undefined && (owner === app || image === UNKNOWN_IMAGE)
+    if (definition === undefined) return willExist ? null : 'does not exist: apply the file again'
+    if (definition['format'] !== 'rootfs') return 'is for virtual machines'
+    return definition['sha256'] === sha256 ? null : 'has been replaced by another one: apply the file again'
+  }
+  return services.flatMap(({ name, spec, images }) => imagesIn(spec).flatMap(image => {
+    const problem = problemOf(image, new Map(Object.entries(images)).get(image), spec)
+    return problem === null ? [] : [`service ${name}: the image ${image} ${problem}`]
+  }))
+}
+
+/**
+ * Refuse to hide a volume behind files. A mounted folder of the project becomes a volume while it is empty, and a copy
+ * once it has files, so one stray file would take the data away from a service. A new service may be a renamed one, and
+ * is therefore compared with the removed services.
+ */
+export function hiddenVolumeRefusals (present: readonly NamedSpec[], wanted: readonly NamedSpec[]): string[] {
+  const names = new Set(wanted.map(({ name }) => name))
+  const byName = Map.groupBy(present, ({ name }) => name)
+  const removed = present.filter(({ name }) => !names.has(name))
+  return wanted.flatMap(({ name, spec }) => {
+    const volumes = (byName.get(name) ?? removed).flatMap(one => one.spec.volumes)
+    return spec.files.flatMap(({ path }) => {
+      const volume = volumes.find(one => one.path === path)?.name
+      return volume === undefined ? [] : [`service ${name}: ${path} has the volume ${volume}, and would become a ` +
+        `copy of files of the project, without that data. To keep it, mount it by name (${volume}:${path}, and ` +
+        `${volume} under "volumes:"). To use the files, first apply once without a mount there`]
+    })
+  })
+}
+
+export function scaleRefusals (services: ReadonlyArray<{ readonly replicas: number }>, scale: App['scale']): string[] {
+  const sum = services.reduce((sum, { replicas }) => sum + replicas, 0)
+  return [
+    ...sum > REPLICAS_MAX ? [`it would have ${sum} replicas, and at most ${REPLICAS_MAX} are possible`] : [],
+    ...bytesOf(scale) > SCALE_BYTES_MAX ? ['too many services are scaled by hand: put their numbers into the file'] : []
+  ]
+}
+
+export const exposureRefusals = ({ length }: readonly Exposure[]): string[] =>
+  length > EXPOSURES_MAX ? [`it has ${length} routes and ports, and at most ${EXPOSURES_MAX} are possible`] : []
+
+export function sizeRefusals (
+  release: Release, revisions: readonly Revision[], { rows, applications }: Inventory
+): string[] {
+  const usage = new Usage().add(rows(REVISION.name).flatMap(row => readRow(REVISION, row) ?? []))
+  const before = usage.amounts
+  const excess = usage.add(revisions).excess(BUDGET, before)
+  const isOneMore = !applications.has(release.app) && rows(APP.name).length >= APPLICATIONS_MAX
+  return [
+    ...isOneMore ? [`there are ${APPLICATIONS_MAX} applications, and no more are possible`] : [],
+    ...bytesOf(release) > DEFINITION_BYTES_MAX
+      ? [`the list of its services has ${bytesOf(release)} bytes, and at most ${DEFINITION_BYTES_MAX} are possible: ` +
+        'shorten their names, or split the application']
+      : [],
+    ...excess === null ? [] : [`all applications would have ${excess}: remove one, or wait until old releases are pruned`]
+  ]
+}
+
+/** The number of the next release. It skips what interrupted orders have written, so nothing must be pruned first. */
+export function nextNumber (app: string, { rows, applications }: Inventory): number {
+  const numbers = [...rows(RELEASE.name), ...rows(REVISION.name)]
+    .flatMap(({ definition }) => definition['app'] === app ? [Number(definition['number'])] : [])
+  return 1 + Math.max(applications.get(app)?.app.wanted ?? 0, ...numbers)
+}
+
+/** The answer of `app show` must have room for all their reports. */
+const SHADOWED_ROUTES_MAX = 16
+
+export function shadowRefusals (
+  { routes: chosen }: ShadowOrder, { services }: Draft, application: Application | undefined, view: View
+): string[] {
+  if (application === undefined || application.app.serving === 0) return [NOTHING_TO_SHADOW]
+  const { row: { name }, app } = application
+  if (isUnderway(app) && stateOf(app, app.wanted) !== 'shadow')
+    return [`release ${app.wanted} is being rolled out: wait for that, promote it, or run hivemind app rollback ${name}`]
+  const routes = routesToShadow(view, name, services.map(one => ({ ...one, replicas: one.change.replicas })))
+  if (routes.length === 0)
+    return ['a shadow gets the requests of HTTP routes, and this release has none in common with the one that serves']
+  const running = view.resources.filter(({ kind, definition }) => kind === SHADOW.name && !definition['report']).length
+  return [
+    ...chosen.filter(route => !routes.includes(route))
+      .map(route => `no shadow is possible for the route ${route}; it is for: ${someOf(routes)}`),
+    ...routes.length > SHADOWED_ROUTES_MAX ? [`it has ${routes.length} routes, and a shadow can have ${SHADOWED_ROUTES_MAX}`] : [],
+    ...running + routes.length > SHADOWS_MAX ? [`${running} of ${SHADOWS_MAX} shadows run: hivemind shadow list`] : []
+  ]
+}

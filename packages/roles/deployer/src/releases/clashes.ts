@@ -1,0 +1,88 @@
+/**
+ * Finds what in the cluster stands in the way of a release, such as a route of another application or a missing pool.
+ * The order is refused then, instead of failing in its rollout. Pure.
+ */
+import { GUEST_KINDS, matchText, POOL, ROUTE, routeClaimProblem } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { runtimeProblem, upgradeProblems } from '../compat.ts'
+import { hadData } from '../rollout/resources/restores.ts'
+import { settingsClash } from '../rollout/resources/route-settings.ts'
+import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
+import type { NamedSpec } from '../state/applications.ts'
+import { type Ingress, ingressesOf, networkName, TAGS, volumeResource } from '../state/names.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import type { View } from '../view.ts'
+
+/** @returns sentences for the plan; none if nothing is in the way */
+export function clashesOf (view: View, app: string, services: readonly NamedSpec[]): string[] {
+  const snapshot = new Snapshot(view)
+  const pools = Map.groupBy(services, ({ spec }) => spec.pool)
+  const clashes = services.flatMap(service => [
+    ...foreignOf(service, app, snapshot).map(row => describeOwner(row, app)),
+    ...ingressesOf(app, service).map(ingress => routeProblem(ingress, app, snapshot)),
+    ...missingVolumes(service, app, snapshot), ...removedVolumes(service, app, snapshot),
+    runtimeProblem(service.spec, view), sizeProblem(service, app), poolProblem(service, app, snapshot),
+    service.spec.pool !== undefined && pools.get(service.spec.pool)?.[0] !== service
+      ? `the pool ${service.spec.pool} can follow only one service`
+      : null
+  ].flatMap(clash => clash === null ? [] : [`service ${service.name}: ${clash}`]))
+  return [...new Set([...clashes, ...upgradeProblems(view)])]
+}
+
+/** The resources that have a name which the service needs, but do not belong to its application. */
+function foreignOf (service: NamedSpec, app: string, snapshot: Snapshot): readonly ResourceRow[] {
+  return [
+    ...service.spec.networks.filter(({ external }) => !external)
+      .map(network => snapshot.find(GUEST_KINDS.network, networkName(app, network, service.spec))),
+    ...service.spec.volumes.filter(({ external }) => !external)
+      .map(volume => snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))),
+    ...ingressesOf(app, service).map(({ key, route }) => snapshot.routeWith(key) ?? snapshot.find(ROUTE.name, route))
+  ].flatMap(row => row === undefined || row.tags[TAGS.app] === app ? [] : [row])
+}
+
+const missingVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): readonly string[] => spec.volumes
+  .filter(volume => volume.external && snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume)) === undefined)
+  .map(({ name }) => `there is no volume ${name}, which is external; add it first: hivemind volume define ${name}`)
+
+const removedVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): readonly string[] => spec.volumes
+  .filter(volume => spec.replicas > 0 && !volume.external && hadData(volume.name, app, snapshot))
+  .map(volume => ({ name: volume.name, resource: volumeResource(app, volume) }))
+  .filter(({ resource }) => snapshot.find(GUEST_KINDS.guest, resource) === undefined)
+  .map(({ name, resource }) => `its volume ${name} is gone. Bring it back (hivemind vm adopt ${resource}, or hivemind ` +
+    `app restore ${app}), or begin without its data: hivemind app restore ${app} --volume ${name} --empty ${name}`)
+
+function describeOwner ({ kind, name, tags }: ResourceRow, app: string): string {
+  const owner = tags[TAGS.app]
+  return owner !== undefined
+    ? `${kind}/${name} belongs to the application ${owner}`
+    : `${kind}/${name} exists, and is not part of the application. Remove it, or give it the tag ${TAGS.app}=${app}`
+}
+
+function routeProblem (ingress: Ingress, app: string, snapshot: Snapshot): string | null {
+  const { match, key } = ingress
+  const own = snapshot.ownedBy(app, ROUTE.name).find(({ keys }) => keys.includes(key))
+  const problem = routeClaimProblem(match, snapshot.view) ?? settingsClash(ingress, own)
+  return problem === null ? null : `${matchText(match)}: ${problem}`
+}
+
+function sizeProblem (service: NamedSpec, app: string): string | null {
+  const { replicas, networks } = service.spec
+  if (ingressesOf(app, service).length === 0) return null
+  if (networks.length === 0) return 'it has routes or ports, and no network'
+  return replicas > ROUTED_REPLICAS_MAX ? `with routes or ports it can have ${ROUTED_REPLICAS_MAX} replicas` : null
+}
+
+function poolProblem (service: NamedSpec, app: string, snapshot: Snapshot): string | null {
+  const { pool, volumes, job } = service.spec
+  if (pool === undefined) return null
+  const row = snapshot.find(POOL.name, pool)
+  const [ingress] = ingressesOf(app, service)
+  if (row === undefined) return `there is no pool ${pool}; add it first: hivemind pool add ${pool}`
+  if (job || volumes.length > 0) return 'a job, or a service with volumes, cannot have a pool'
+  if (ingress === undefined || ingress.test === '')
+    return 'with a pool, its first route needs a test: the pool compares response times with that'
+  const { tags: { [TAGS.app]: owner }, definition: { service: followed = '', minimum = 0 } } = row
+  if (owner !== undefined) return owner === app ? null : describeOwner(row, app)
+  if (followed !== '' && followed !== ingress.offer) return `the pool ${pool} follows the service ${followed}`
+  return minimum === 0 ? `a pool with a service needs a minimum: hivemind pool change ${pool} --minimum 1` : null
+}

@@ -1,0 +1,105 @@
+/** What a plan tells besides its changes: consequences that its reader may not expect. Pure. */
+import {
+  GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
+} from '@hivemind/contracts'
+import type { MemberRow } from '@hivemind/role'
+import { isLegacySpec } from '../compat.ts'
+import { listed } from '../lists.ts'
+import { stopsForVolumes } from '../rollout/services/volumes.ts'
+import { type Application, servicesOf, type ServiceVersion, sharesNetwork } from '../state/applications.ts'
+import { currentOf, isUnderway } from '../state/history.ts'
+import type { Inventory } from '../state/inventory.ts'
+import type { Draft, DraftedService } from './draft.ts'
+import { unmountedPaths } from './image-volumes.ts'
+
+const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolean>> = {
+  'these images are compared only when apply has built or pulled them': ({ spec }) =>
+    spec.image === UNKNOWN_IMAGE || spec.filesImage === UNKNOWN_IMAGE,
+  'these are global, so their number of replicas is for each node': ({ spec }) => spec.runtime?.global === true,
+  'these keep the replicas of "app scale" until the file has another number': ({ change, replicas }) =>
+    change.replicas !== replicas
+}
+
+/** The services that are unavailable during the rollout. */
+function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
+  const updates = services.flatMap(({ name, spec, keeps }) => {
+    const before = serving.find(one => one.name === name)
+    return before === undefined || before.number === keeps || spec.job ? [] : [{ name, spec, before: before.spec }]
+  })
+  const forVolumes = updates.filter(({ before, spec }) => stopsForVolumes(before, spec))
+  const forNetwork = updates.filter(({ before, spec }) => [before, spec].some(sharesNetwork))
+  const routed = forVolumes.filter(({ spec }) => spec.routes.length > 0 && stopsForVolumes(spec, spec))
+  return Object.entries({
+    'these have a volume, so they stop before they start again': forVolumes,
+    'these share a network namespace, so they stop before they start again': forNetwork,
+    'these serve no requests meanwhile; a volume that two versions can share may say "concurrent: true"': routed
+  }).flatMap(([text, some]) => listed(text, some.map(({ name }) => name)))
+}
+
+const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<string> =>
+  new Set(services.flatMap(({ spec }) => spec.volumes.map(({ name }) => name)))
+
+/** Replicas have new addresses, which a program that has looked up the name once never learns. */
+function addressNotes (services: readonly DraftedService[]): string[] {
+  const moving = new Set(services.filter(({ change, spec }) => change.action === 'change' && !spec.job)
+    .map(({ name }) => name))
+  const staying = services.filter(({ keeps, spec }) =>
+    keeps !== undefined && !spec.job &&
+    spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf))
+  const text = 'these keep running while what they depend on gets new addresses; ' +
+    'one that looks a name up only once, as nginx does, needs "restart: true" in depends_on'
+  return listed(text, staying.map(({ name }) => name))
+}
+
+export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
+  ...listed('these get a volume for a VOLUME of their image', services.flatMap(({ name, spec, change }) =>
+    spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`))),
+  ...listed('these images keep data at a path that is not under "volumes", so an update or restart deletes it',
+    services.flatMap(({ name, spec }) => unmountedPaths(spec, inventory).map(path => `${name} (${path})`)))
+]
+
+function earlierRevisionNotes (services: readonly DraftedService[], present: readonly ServiceVersion[]): string[] {
+  const earlier = new Map(present.filter(({ spec }) => isLegacySpec(spec)).map(one => [one.name, one.number]))
+  const kept = services.filter(({ name, spec, keeps = 0 }) => !isLegacySpec(spec) && earlier.get(name) === keeps)
+  const text = 'these keep the limits of release 0.1.2, and ignore the keys that it ignored, until they change otherwise'
+  return listed(text, kept.map(({ name }) => name))
+}
+
+export function notesOf (
+  { services, changed }: Draft, application: Application | undefined, members: readonly MemberRow[], isCanary: boolean
+): string[] {
+  const { app } = application ?? {}
+  const present = application === undefined ? [] : servicesOf(application, currentOf(application.app))
+  const before = volumesOf(present)
+  const mounted = volumesOf(services)
+  const isExposed = services.some(({ spec }) => spec.routes.length + spec.ports.length > 0)
+  const apart = publishersOf(ROUTES, members).filter(({ publishes }) => !publishes?.includes(GUEST_TOPICS.hypervisors))
+  const isReplacing = changed && app !== undefined && isUnderway(app)
+  return [
+    ...isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : [],
+    ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
+    ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
+    ...stopNotes(services, application === undefined ? [] : servicesOf(application, application.app.serving)),
+    ...addressNotes(services),
+    ...earlierRevisionNotes(services, present),
+    ...listed('these volumes are no longer used, and keep their data', [...before].filter(name => !mounted.has(name))),
+    ...listed('these balancers are no hypervisors, so they answer 503', isExposed ? apart.map(one => one.name) : [])
+  ]
+}
+
+const CLONE_NOTES: Readonly<Record<string, (spec: ServiceSpec) => boolean>> = {
+  'the clone has no published ports, and gets no copies of their connections': ({ ports }) => ports.length > 0,
+  'in the clone these have no privileges, capabilities or devices': ({ rights = {} }) =>
+    rights.privileged === true || (rights.capAdd?.length ?? 0) + (rights.devices?.length ?? 0) > 0,
+  'in the clone these have no network, instead of that of their node': ({ runtime }) => runtime?.hostNetwork === true,
+  'in the clone these reach no other application': ({ networks }) => networks.some(({ external }) => external),
+  'in the clone these see the paths of their node as they change, and what they write there stays their own':
+    ({ rights }) => (rights?.hostPaths?.length ?? 0) > 0
+}
+
+/** How the clone of a shadow differs from the release. */
+export const shadowNotes = ({ freezeSeconds }: ShadowOrder, { services }: Draft): string[] => [
+  ...listed(`writes wait for up to ${freezeSeconds} s while these volumes are copied`, [...volumesOf(services)]),
+  ...Object.entries(CLONE_NOTES)
+    .flatMap(([text, has]) => listed(text, services.filter(({ spec }) => has(spec)).map(({ name }) => name)))
+]

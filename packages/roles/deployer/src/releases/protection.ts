@@ -1,0 +1,147 @@
+/**
+ * The schedules of the backups and standbys of a release, and what its plan says about them. They belong to the release
+ * and not to its revisions, so changing a schedule restarts nothing. Pure.
+ */
+import { GUEST_KINDS, memoryMiBOf, type ServiceSpec } from '@hivemind/contracts'
+import { supportsProtectedVolumes } from '../compat.ts'
+import type { Release } from '../kinds.ts'
+import { listed, someOf } from '../lists.ts'
+import { type Application, isProtected, type NamedSpec, ownValue, protectionOf } from '../state/applications.ts'
+import { currentOf, type ScaledService } from '../state/history.ts'
+import { TAGS } from '../state/names.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import type { View } from '../view.ts'
+
+/** Both records have the names of volumes in the Compose file as their keys. */
+export interface Schedules {
+  readonly backups: Readonly<Record<string, string>>
+  /** In seconds. */
+  readonly standbys: Readonly<Record<string, number>>
+}
+
+const volumesOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
+  services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
+
+export function schedulesIn (services: readonly NamedSpec[]): Schedules {
+  const volumes = volumesOf(services)
+  return {
+    backups: Object.fromEntries(volumes.flatMap(({ name, backup }) => backup ? [[name, backup]] : [])),
+    standbys: Object.fromEntries(volumes.flatMap(one => one.standbySeconds ? [[one.name, one.standbySeconds]] : []))
+  }
+}
+
+export const schedulesOf = (release?: Release): Schedules =>
+  ({ backups: release?.backups ?? {}, standbys: release?.standbys ?? {} })
+
+export const presentSchedules = (application: Application | undefined): Schedules =>
+  schedulesOf(application?.releases.get(currentOf(application.app)))
+
+/**
+ * A rollback or restart keeps today's schedules, because going back to old code must not end backups or standbys.
+ *
+ * @param present - the services of the current release
+ */
+export function repeatedSchedules (earlier: Schedules, today: Schedules, present: readonly NamedSpec[]): Schedules {
+  const mounted = new Set(volumesOf(present).map(({ name }) => name))
+  const unmounted = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => !mounted.has(name)))
+  return {
+    backups: { ...unmounted(earlier.backups), ...today.backups },
+    standbys: { ...unmounted(earlier.standbys), ...today.standbys }
+  }
+}
+
+export const withSchedules = (spec: ServiceSpec, schedules: Schedules): ServiceSpec => ({
+  ...spec,
+  volumes: spec.volumes.map(({ backup: _backup, standbySeconds: _seconds, ...volume }) =>
+    volume.external ? volume : { ...volume, ...protectionOf(volume.name, schedules) })
+})
+
+export const scheduleRefusals = ({ backups, standbys }: Schedules, view: View): string[] =>
+  Object.keys({ ...backups, ...standbys }).length === 0 || supportsProtectedVolumes(view)
+    ? []
+    : ['no hypervisor can protect volumes yet; enable that role, or after an upgrade run: hivemind upgrade finish']
+
+export function backupNotes (
+  services: readonly NamedSpec[], schedules: Schedules, present: readonly NamedSpec[], before: Schedules
+): string[] {
+  const { backups } = schedules
+  const names = [...new Set(volumesOf(services).map(({ name }) => name))]
+  const unconverted = new Set(volumesOf(present).filter(volume => !isProtected(volume)).map(({ name }) => name))
+  const { saved = [], unsaved = [] } = Object.groupBy(names, name => ownValue(backups, name) ? 'saved' : 'unsaved')
+  const changed = saved.filter(name => backups[name] !== ownValue(before.backups, name))
+  const converted = names.filter(name =>
+    unconverted.has(name) && isProtected(protectionOf(name, schedules)) && !isProtected(protectionOf(name, before)))
+  const halved = services.filter(service => {
+    const own = volumesOf([service]).map(({ name }) => name)
+    return own.some(name => saved.includes(name)) && own.some(name => unsaved.includes(name))
+  })
+  const notes = {
+    'these volumes have no backup, which "x-hivemind: { backup: daily }" would give them': unsaved.join(', '),
+    'these volumes get a new backup schedule': someOf(changed.map(name => `${name} (${backups[name]})`)),
+    'these volumes are converted for snapshots, and their services stay stopped while the data is copied':
+      someOf(converted),
+    'only some volumes of these services are backed up, which may be too few to start from':
+      someOf(halved.map(({ name }) => name))
+  }
+  return Object.entries(notes).flatMap(([text, list]) => list === '' ? [] : [`${text}: ${list}`])
+}
+
+type Standbys = Schedules['standbys']
+
+const tiesOf = ({ volumes, runtime }: ServiceSpec): readonly string[] => [
+  ...volumes.map(({ name, external }) => `${external ? 'external' : 'volume'} ${name}`),
+  ...runtime?.networkOf === undefined ? [] : [`namespace ${runtime.networkOf}`]
+]
+
+/** Services that share volumes or a network namespace run on one node. */
+function groupsOf (services: readonly ScaledService[]): ReadonlyArray<readonly ScaledService[]> {
+  let groups: ScaledService[][] = []
+  for (const service of services) {
+    const ties = new Set(tiesOf(service.spec))
+    const tied = groups.filter(group => group.some(({ spec }) => tiesOf(spec).some(tie => ties.has(tie))))
+    groups = [...groups.filter(group => !tied.includes(group)), [...tied.flat(), service]]
+  }
+  return groups
+}
+
+const volumeNamesOf = (group: readonly ScaledService[]): readonly string[] =>
+  [...new Set(group.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external).map(({ name }) => name))]
+
+/** A service cannot fail over with a part of its volumes, so all that run together get their shortest interval. */
+export const spreadStandbys = (standbys: Standbys, services: readonly ScaledService[]): Standbys => ({
+  ...standbys,
+  ...Object.fromEntries(groupsOf(services).map(volumeNamesOf).flatMap(names => {
+    const intervals = names.flatMap(name => ownValue(standbys, name) ?? [])
+    return intervals.length === 0 ? [] : names.map(name => [name, Math.min(...intervals)])
+  }))
+})
+
+/** How many nodes have the memory and the tags for a group. `placement` checks the rest, and reports it in `status`. */
+function countFittingNodes (app: string, group: readonly ScaledService[], snapshot: Snapshot): number {
+  const neededMiB = group.reduce((sum, { spec, replicas }) => sum + (spec.job ? 0 : replicas * memoryMiBOf(spec)), 0)
+  const own = snapshot.ownedBy(app, GUEST_KINDS.guest)
+    .filter(({ tags }) => group.some(({ name }) => name === tags[TAGS.service]))
+  return snapshot.nodesFor(group.map(({ spec }) => spec), neededMiB, own).length
+}
+
+/** @param asked - the standbys that the file names */
+export function standbyNotes (
+  app: string, services: readonly ScaledService[], asked: Standbys, before: Standbys, view: View
+): string[] {
+  const standbys = spreadStandbys(asked, services)
+  const { kept = [], none = [] } = Object.groupBy(volumeNamesOf(services), name =>
+    ownValue(standbys, name) ? 'kept' : 'none'
+  )
+  const changed = kept.filter(name => standbys[name] !== ownValue(before, name))
+  const crowded = groupsOf(services).filter(group =>
+    volumeNamesOf(group).some(name => kept.includes(name)) && countFittingNodes(app, group, new Snapshot(view)) < 2)
+  return [
+    ...listed('these volumes get a standby on another node', changed.map(name => `${name} (every ${standbys[name]}s)`)),
+    ...listed('these volumes need one because they run together with such a volume',
+      changed.filter(name => ownValue(asked, name) === undefined)),
+    ...listed('these volumes lose their standby', none.filter(name => ownValue(before, name) !== undefined)),
+    ...listed('no second node has room for these services, so they could not run with their standbys',
+      crowded.flat().map(({ name }) => name))
+  ]
+}

@@ -1,0 +1,65 @@
+/** When scheduled jobs are due. Expressions and time zones mean the same as for `hivemind cron`. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+import { type JobSchedule, SCHEDULED_JOBS_MAX } from '@hivemind/contracts'
+import { parseSchedule, Schedule } from '@hivemind/role/cron'
+import { supportsJobs } from '../../compat.ts'
+import type { App } from '../../kinds.ts'
+import { ownValue, type ServiceVersion } from '../../state/applications.ts'
+import type { View } from '../../view.ts'
+
+/** The most due times that one pass counts. After a longer outage, the next passes count the rest. */
+const TIMES_MAX = 1_000
+
+/** A cache, because every pass asks for the next time of every job, and the answer changes only with a run. */
+const known = new WeakMap<JobSchedule, { readonly parsed: Schedule, readonly after: number, readonly next: number }>()
+
+/** @returns Infinity if there is none */
+export function nextTime (schedule: JobSchedule, after: number): number {
+  const last = known.get(schedule)
+  if (last?.after === after) return last.next
+  const parsed = last?.parsed ?? new Schedule(schedule.cron, schedule.timeZone)
+  const next = parsed.nextRun(after) ?? Infinity
+  known.set(schedule, { parsed, after, next })
+  return next
+}
+
+/** The times of a schedule that have come since `after`, in ascending order. */
+export function dueTimes (schedule: JobSchedule, after: number, now: number): readonly number[] {
+  const times: number[] = []
+  for (let at = nextTime(schedule, after); at <= now && times.length < TIMES_MAX; at = nextTime(schedule, at))
+    times.push(at)
+  return times
+}
+
+/** A job without replicas is paused. The copy that a restore makes must not repeat the work of its original. */
+export const activeSchedule = (service: ServiceVersion | undefined): JobSchedule | undefined =>
+  service !== undefined && service.replicas > 0 && service.spec.copy === undefined ? service.spec.schedule : undefined
+
+type Services = ReadonlyMap<string, ServiceVersion>
+
+/** The field `scheduledSince` once a release has passed. A new or changed schedule owes no runs for the past. */
+export function scheduledSinceAfter (
+  { scheduledSince = {} }: App, before: Services, after: Services, now: number
+): App['scheduledSince'] {
+  const entries = [...after.values()].filter(activeSchedule).map(({ name, spec }) => {
+    const isSame = isDeepStrictEqual(spec.schedule, activeSchedule(before.get(name)))
+    return [name, (isSame ? ownValue(scheduledSince, name) : undefined) ?? now] as const
+  })
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
+}
+
+/** Why a release cannot have its schedules and timeouts. */
+export function jobRefusals (services: ReadonlyArray<Pick<ServiceVersion, 'name' | 'spec'>>, view: View): string[] {
+  const hasNewKeys = services.some(({ spec }) => (spec.schedule ?? spec.timeoutSeconds) !== undefined)
+  if (hasNewKeys && !supportsJobs(view))
+    return ['release 0.1.2 knows no schedules and timeouts; upgrade all nodes, and run: hivemind upgrade finish']
+  const scheduled = services.flatMap(({ name, spec: { schedule } }) => schedule ? [{ name, ...schedule }] : [])
+  if (scheduled.length > SCHEDULED_JOBS_MAX)
+    return [`it has ${scheduled.length} scheduled jobs, and at most ${SCHEDULED_JOBS_MAX} are possible`]
+  return scheduled.flatMap(({ name, cron, timeZone }) => {
+    try {
+      parseSchedule(cron, timeZone)
+      return []
+    } catch (error) { return [`service ${name}: the schedule ${(error as Error).message}`] }
+  })
+}

@@ -1,0 +1,97 @@
+/** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
+import { GUEST_KINDS, replicaDefinition, type ReplicaFields, startedReplica } from '@hivemind/contracts'
+import { isLegacySpec } from '../../compat.ts'
+import type { Run } from '../../kinds.ts'
+import type { ServiceVersion } from '../../state/applications.ts'
+import { networkName, TAGS, volumeName, volumeResource } from '../../state/names.ts'
+import type { Machine } from '../../state/snapshot.ts'
+import { type Cause, create, type Operation } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+import { offersOf } from './offers.ts'
+
+export interface NewReplica {
+  readonly name: string
+  readonly isStarted: boolean
+  readonly reason: string
+  readonly machine?: Machine | undefined
+  /** ID of the node that the replica should get if it fits there. */
+  readonly hint?: string | undefined
+  readonly cause?: Cause
+  /** The run that the guest is for. Its release is the one that serves, even while another is on trial. */
+  readonly run?: Pick<Run, 'number' | 'release' | 'attachHash'>
+}
+
+/**
+ * Why no replica of a revision can be created yet; empty if one can. Its networks and volumes must exist, and must
+ * belong to the application unless they are external.
+ */
+export function missingPrerequisite (version: ServiceVersion, rollout: RolloutState): string {
+  const [{ name: app, snapshot }, { spec }] = [rollout, version]
+  if (rollout.awaitsSwitch(version)) return 'a restore or promotion switches its volumes'
+  const needs = [
+    ...spec.networks.map(one => [GUEST_KINDS.network, networkName(app, one, spec), one.external] as const),
+    ...spec.volumes.map(one => [GUEST_KINDS.guest, volumeResource(app, one), one.external] as const)
+  ]
+  const [kind, name] = needs.find(([kind, name, isExternal]) => {
+    const row = snapshot.find(kind, name)
+    return isExternal ? row === undefined : row?.tags[TAGS.app] !== app
+  }) ?? []
+  return name === undefined ? '' : `the application has no ${kind}/${name} yet`
+}
+
+export function createReplica (version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
+  const { name, isStarted, reason, machine, hint, cause, run } = replica
+  const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
+  const { revision, secret, images } = version
+  const spec = withAliasResources(rollout.name, version)
+  const prepared = replicaDefinition({
+    application: rollout.name, service: version.name, revision, spec, secret,
+    networks: networksOf(rollout.name, version),
+    images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
+    volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,
+    after: after.length === 0 ? undefined : after,
+    isClone: rollout.isClone || spec.copy !== undefined || undefined
+  })
+  // With only a hint, the replica for a full machine could land on a node outside the pool.
+  const nodeTags = [spec.container.nodeTags ?? '', `pool=${spec.pool}`].filter(Boolean).join(',')
+  const place = machine === undefined ? hint && { hint } : { hint: machine.node.id, nodeTags }
+  const definition = { ...isStarted ? startedReplica(prepared) : prepared, ...place }
+  const tags = {
+    [TAGS.app]: rollout.name, [TAGS.service]: version.name, [TAGS.revision]: revision,
+    [TAGS.release]: String(rollout.release),
+    ...run && { [TAGS.run]: String(run.number), [TAGS.release]: String(run.release) },
+    ...rollout.application && { [TAGS.appId]: rollout.application.row.id },
+    ...machine && { [TAGS.machine]: machine.node.name }
+  }
+  return create(GUEST_KINDS.guest, name, { definition, tags }, reason, cause)
+}
+
+/** The first network of a guest has its default route, so internal networks come last. */
+const networksOf = (app: string, { spec }: ServiceVersion): readonly string[] => spec.networks
+  .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one, spec))
+
+/** A hypervisor knows networks only by the names of their resources. */
+function withAliasResources (app: string, { spec }: ServiceVersion): ServiceVersion['spec'] {
+  if (spec.runtime?.aliasNetworks === undefined) return spec
+  const aliases = Object.entries(spec.runtime.aliasNetworks).map(([alias, names]) =>
+    [alias, spec.networks.filter(({ name }) => names.includes(name)).map(one => networkName(app, one, spec))])
+  return { ...spec, runtime: { ...spec.runtime, aliasNetworks: Object.fromEntries(aliases) } }
+}
+
+/**
+ * The services for which a replica waits when its node boots. A job does not run again then, so the dependencies of the
+ * job take its place.
+ */
+function awaitedBy ({ spec }: ServiceVersion, rollout: RolloutState): NonNullable<ReplicaFields['after']> {
+  const awaited = new Map<string, boolean>()
+  const [links, jobs] = [[...spec.dependsOn], new Set<string>()]
+  for (const { service, condition } of links) {
+    const other = rollout.target.get(service)?.spec
+    if (other?.job === false) awaited.set(service, awaited.get(service) === true || condition === 'healthy')
+    else if (other !== undefined && !jobs.has(service)) {
+      jobs.add(service)
+      links.push(...other.dependsOn)
+    }
+  }
+  return [...awaited].map(([service, mustBeHealthy]) => ({ service, mustBeHealthy }))
+}

@@ -1,0 +1,85 @@
+/**
+ * What the releases of all applications have in the log, and how much they may have. Orders and the pruner use both.
+ *
+ * A cluster has at most 256 images, and 1,000 secrets of 16 MiB together. Other roles need some of them too. Pure.
+ */
+import { appOfImage, GUEST_KINDS } from '@hivemind/contracts'
+import type { ResourceRow, RoleState } from '@hivemind/role'
+import { type Revision, revisionName } from '../kinds.ts'
+import { type Application, readApplications } from './applications.ts'
+
+export interface Inventory {
+  readonly rows: (kind: string) => readonly ResourceRow[]
+  readonly applications: ReadonlyMap<string, Application>
+  /** By name. */
+  readonly images: ReadonlyMap<string, ResourceRow>
+  /** Names of the revisions that have a replica. */
+  readonly running: ReadonlySet<string>
+  /** Names of the images of all guests, also of those that are no replicas. */
+  readonly guestImages: ReadonlySet<unknown>
+}
+
+export function inventoryOf ({ resources }: Pick<RoleState, 'resources'>): Inventory {
+  const byKind = Map.groupBy(resources, ({ kind }) => kind)
+  const rows = (kind: string): readonly ResourceRow[] => byKind.get(kind) ?? []
+  const guests = rows(GUEST_KINDS.guest).map(({ definition }) => definition)
+  return {
+    rows, applications: readApplications(resources),
+    images: new Map(rows(GUEST_KINDS.image).map(row => [row.name, row])),
+    running: new Set(guests.flatMap(({ replica }) => (replica as { revision?: string } | undefined)?.revision ?? [])),
+    guestImages: new Set(guests.map(({ image }) => image))
+  }
+}
+
+export interface Budget {
+  readonly revisions: number
+  readonly secrets: number
+  readonly secretBytes: number
+  readonly images: number
+}
+
+const MIB = 1_048_576
+
+/** An order that needs more is refused. `image import` and `apply` limit the images themselves. */
+export const BUDGET: Budget = { revisions: 5_000, secrets: 800, secretBytes: 9 * MIB, images: Infinity }
+/** Earlier releases are kept only up to this, so that they leave room for the next. */
+export const HISTORY_BUDGET: Budget = { revisions: 2_500, secrets: 500, secretBytes: 5 * MIB, images: 160 }
+
+const WORDS: Readonly<Record<keyof Budget, string>> =
+  { revisions: 'revisions of services', secrets: 'secrets', secretBytes: 'bytes of secrets', images: 'images' }
+
+/** Adds up what revisions use. A secret or an image that several revisions share counts once. */
+export class Usage {
+  readonly #revisions = new Set<string>()
+  readonly #secrets = new Set<string>()
+  readonly #images = new Set<string>()
+  #secretBytes = 0
+
+  add (revisions: Iterable<Revision>): this {
+    for (const revision of revisions) {
+      const { secret, secretBytes, images } = revision
+      this.#revisions.add(revisionName(revision))
+      for (const name of Object.keys(images)) if (appOfImage(name) !== undefined) this.#images.add(name)
+      if (secret === '' || this.#secrets.has(secret)) continue
+      this.#secrets.add(secret)
+      this.#secretBytes += secretBytes
+    }
+    return this
+  }
+
+  get amounts (): Budget {
+    const [revisions, secrets, images] = [this.#revisions.size, this.#secrets.size, this.#images.size]
+    return { revisions, secrets, secretBytes: this.#secretBytes, images }
+  }
+
+  /**
+   * @param before - the earlier amounts; an amount over the budget is tolerated unless it has grown
+   * @returns a sentence about the amount that is too high; null if all fit
+   */
+  excess (budget: Budget, before: Budget): string | null {
+    const { amounts } = this
+    const name = (Object.keys(WORDS) as Array<keyof Budget>)
+      .find(name => amounts[name] > Math.max(budget[name], before[name]))
+    return name === undefined ? null : `${amounts[name]} ${WORDS[name]}, and at most ${budget[name]} are possible`
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * A snapshot of the cluster: the resources in the log and the facts that the nodes report, indexed for the questions
+ * that the deployer asks. It never changes, so all decisions of one pass see the same state. Pure.
+ */
+import {
+  GUEST_KINDS, GUEST_TOPICS, HYPERVISOR_OFFERS, isLeaving, MACHINE, type ObservedReplica, pickFields, POOL, readFacts,
+  readRows, type ReplacementSet, replacementSets, REPLICA_DEFAULTS, type ReplicaFields, replicaStatus, ROUTE,
+  ROUTE_GROUPS, ROUTES, routeStanding, type RouteStanding, type ServiceSpec, SHADOW, SHADOW_TALLIES
+} from '@hivemind/contracts'
+import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
+import { type Run, RUN } from '../kinds.ts'
+import type { View } from '../view.ts'
+import { type Application, readApplications, readRow } from './applications.ts'
+import { originalOf, TAGS } from './names.ts'
+
+/** The kinds that rollouts write, besides the application. */
+export const WRITTEN_KINDS = [GUEST_KINDS.guest, GUEST_KINDS.network, ROUTE.name, POOL.name, SHADOW.name]
+export const READ_KINDS = [...WRITTEN_KINDS, MACHINE.name]
+export const READ_TOPICS =
+  [GUEST_TOPICS.guests, GUEST_TOPICS.hypervisors, ROUTES.name, ROUTE_GROUPS.name, SHADOW_TALLIES.name]
+
+const MACHINES = pickFields(MACHINE, 'pool', 'state')
+
+/** A guest of an application, with what its node reports about it. */
+export interface Replica extends ObservedReplica {
+  readonly row: ResourceRow
+  readonly service: string
+  readonly revision: string
+  readonly release: number
+  readonly isJob: boolean
+  /** Whether the guest belongs to a run, and so takes no part in rollouts. */
+  readonly isRun: boolean
+  /** Whether it has volumes or shares a service's network, so that it cannot be replaced on another node. */
+  readonly isPinned: boolean
+  /** Whether the log wants the replica to run, and whether it ever did. */
+  readonly isStarted: boolean
+  readonly hasRun: boolean
+  /** Whether the replica was admitted: the names of its service resolve to it, and its routes list it. */
+  readonly isLive: boolean
+  readonly node: MemberRow | undefined
+}
+
+/** The new volumes of a restore that is underway. */
+export type Restore = ReplacementSet<ResourceRow>
+
+export interface RecordedRun extends Run { readonly row: ResourceRow }
+
+/** A machine of a pool, and the node that it has become. */
+export interface Machine { readonly row: ResourceRow, readonly node: MemberRow }
+
+/** The indexes over the resources. Snapshots share them for as long as only facts change. */
+class Resources {
+  readonly applications: ReadonlyMap<string, Application>
+  readonly owned: ReadonlyMap<string, readonly ResourceRow[]>
+  /** The names of the clones, by the name of their original. */
+  readonly clones: ReadonlyMap<string, readonly string[]>
+  readonly runs: ReadonlyMap<string, readonly RecordedRun[]>
+  readonly byName: ReadonlyMap<string, ResourceRow>
+  readonly byKey: ReadonlyMap<string, ResourceRow>
+  readonly machines: ReadonlyMap<string, readonly ResourceRow[]>
+  readonly leaving: ReadonlySet<string>
+  readonly networks: readonly ResourceRow[]
+  readonly usedNetworks: ReadonlySet<unknown>
+  readonly restores: readonly Restore[]
+  /** The memory of the guests that should run, by the ID of their node. */
+  readonly usedMiB = new Map<string, number>()
+
+  constructor (rows: readonly ResourceRow[]) {
+    const machines = readRows(MACHINES, rows)
+    const owned = rows.filter(({ kind, tags }) => WRITTEN_KINDS.includes(kind) && tags[TAGS.app] !== undefined)
+    this.applications = readApplications(rows)
+    this.owned = Map.groupBy(owned.sort(byName), ({ tags }) => tags[TAGS.app] ?? '')
+    this.clones = Map.groupBy([...this.owned.keys()].filter(name => originalOf(name) !== name), originalOf)
+    this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
+    this.byName = new Map(rows.map(row => [`${row.kind}/${row.name}`, row]))
+    this.byKey = new Map(rows.filter(({ kind }) => kind === ROUTE.name).flatMap(row => row.keys.map(key => [key, row])))
+    this.machines = Map.groupBy(machines.map(({ row }) => row).sort(byName), row => String(row.definition['pool']))
+    this.leaving = new Set(machines.filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name))
+    this.restores = replacementSets(rows).filter(({ phase }) => phase !== 'cancelled')
+    this.networks = rows.filter(({ kind }) => kind === GUEST_KINDS.network)
+    this.usedNetworks = new Set(rows.filter(({ kind }) => kind === GUEST_KINDS.guest)
+      .flatMap(({ definition }) => listOf<{ network?: unknown } | null>(definition['networks']))
+      .map(card => card?.network))
+    for (const row of rows) this.usedMiB.set(row.parent, (this.usedMiB.get(row.parent) ?? 0) + reservedMiBOf(row))
+  }
+}
+
+const readRuns = (rows: readonly ResourceRow[]): RecordedRun[] => rows.flatMap(row => {
+  const run = readRow(RUN, row)
+  return run === undefined ? [] : { ...run, row }
+}).sort((one, other) => other.number - one.number)
+
+const reservedMiBOf = ({ kind, definition }: ResourceRow): number =>
+  kind === GUEST_KINDS.guest && definition['wanted'] === 'running'
+    ? Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB)
+    : 0
+
+const byName = (one: ResourceRow, other: ResourceRow): number => one.name < other.name ? -1 : 1
+
+/** Read a field of an unparsed definition as a list. */
+export const listOf = <Item>(value: unknown): readonly Item[] => Array.isArray(value) ? value : []
+
+const readOffers = (feeds: View['feeds']) => readFacts(HYPERVISOR_OFFERS, feeds)
+
+const indexed = new WeakMap<readonly ResourceRow[], Resources>()
+
+export class Snapshot {
+  readonly view: View
+  readonly #resources: Resources
+  readonly #members: ReadonlyMap<string, MemberRow>
+  readonly #nodes: ReadonlyMap<string, MemberRow>
+  readonly #guests: ReadonlyMap<string, Readonly<Record<string, unknown>>>
+  readonly #offers: ReturnType<typeof readOffers>
+  /** The balancers that are also hypervisors, with their facts. Other balancers cannot reach guests. */
+  readonly balancers: Pick<View, 'members' | 'feeds'>
+  readonly #routeStatuses = new Map<string, RouteStanding>()
+
+  constructor (view: View) {
+    const { members, feeds, resources } = view
+    this.view = view
+    this.#resources = indexed.get(resources) ?? new Resources(resources)
+    indexed.set(resources, this.#resources)
+    this.#members = new Map(members.map(member => [member.id, member]))
+    this.#nodes = new Map(members.map(member => [member.name, member]))
+    this.#guests = new Map(feeds.flatMap(row => row.topic === GUEST_TOPICS.guests ? [[row.origin, row.facts]] : []))
+    this.#offers = readOffers(feeds)
+    this.balancers = {
+      members: members.filter(({ publishes = [] }) =>
+        publishes.includes(GUEST_TOPICS.hypervisors) && publishes.includes(ROUTE_GROUPS.name)),
+      feeds: feeds.filter(({ topic }) => topic === ROUTE_GROUPS.name || topic === SHADOW_TALLIES.name)
+    }
+  }
+
+  get applications (): ReadonlyMap<string, Application> { return this.#resources.applications }
+  get networks (): readonly ResourceRow[] { return this.#resources.networks }
+
+  /** Names of all applications, also of those that are gone and have left something behind. */
+  get names (): readonly string[] {
+    const { owned, runs } = this.#resources
+    return [...new Set([...this.applications.keys(), ...Array.from(owned.keys(), originalOf), ...runs.keys()])]
+  }
+
+  /** The names of an application's clones of which any resource still exists. */
+  clonesOf (app: string): readonly string[] { return this.#resources.clones.get(app) ?? [] }
+
+  find (kind: string, name: string): ResourceRow | undefined { return this.#resources.byName.get(`${kind}/${name}`) }
+  routeWith (key: string): ResourceRow | undefined { return this.#resources.byKey.get(key) }
+  isNetworkUsed (name: string): boolean { return this.#resources.usedNetworks.has(name) }
+
+  /** Whether a restore of a volume is underway, and in the given phase if one is named. */
+  isRestoring (volume: string, phase?: Restore['phase']): boolean {
+    return this.#resources.restores.some(one => one.names.has(volume) && one.phase === (phase ?? one.phase))
+  }
+
+  /** Whether the standby of a volume still waits for its last changes. */
+  awaitsLastTransfer (volume: string): boolean {
+    return this.#resources.restores.some(({ names, isTentative }) => isTentative && names.has(volume))
+  }
+
+  restoresOf (app: string): readonly Restore[] {
+    return this.#resources.restores.filter(({ members }) => members.some(({ row }) => row.tags[TAGS.app] === app))
+  }
+
+  isReachable (node: string): boolean { return this.#members.get(node)?.reachable === true }
+
+  ownedBy (app: string, kind: string): readonly ResourceRow[] {
+    return this.#resources.owned.get(app)?.filter(row => row.kind === kind) ?? []
+  }
+
+  replicasOf (app: string): readonly Replica[] {
+    return this.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['replica'] !== undefined)
+      .map(row => this.#replica(row))
+  }
+
+  /** The runs of each service come with the newest first. */
+  runsOf (app: string): readonly RecordedRun[] { return this.#resources.runs.get(app) ?? [] }
+
+  /** What the node of a guest has last reported about it. */
+  factOf ({ id, parent }: Pick<ResourceRow, 'id' | 'parent'>): unknown {
+    return this.#guests.get(parent)?.[id.toLowerCase()]
+  }
+
+  #replica (row: ResourceRow): Replica {
+    const { tags, definition, parent } = row
+    const node = this.#members.get(parent)
+    const fields = definition['replica'] as Partial<ReplicaFields> | null
+    // A hypervisor without guests publishes no facts about guests, so its offer tells whether it reports.
+    const isReporting = node?.reachable === true && this.#offers.has(parent)
+    return {
+      ...replicaStatus(row, isReporting ? this.#guests.get(parent) ?? {} : undefined),
+      row, node, service: tags[TAGS.service] ?? '', revision: tags[TAGS.revision] ?? '',
+      release: Number(tags[TAGS.release]),
+      isJob: fields?.job === true, isRun: tags[TAGS.run] !== undefined,
+      isPinned: listOf(definition['volumes']).length > 0 || fields?.runtime?.networkOf !== undefined,
+      isStarted: definition['wanted'] === 'running', hasRun: Number(definition['run']) > 0,
+      isLive: definition['ready'] === true
+    }
+  }
+
+  /** Whether a node is drained, or its machine is about to be deleted. */
+  isLeaving (node: MemberRow): boolean { return node.isDraining === true || this.#resources.leaving.has(node.name) }
+
+  takesGuests ({ id, reachable }: MemberRow): boolean { return reachable && this.#offers.has(id) }
+
+  isOfPool ({ name }: MemberRow): boolean { return this.find(MACHINE.name, name) !== undefined }
+
+  /**
+   * The nodes that have the tags for these services, and that much free memory. `placement` checks the rest.
+   *
+   * @param leaving - guests whose memory counts as free
+   */
+  nodesFor (specs: readonly ServiceSpec[], neededMiB: number, leaving: readonly ResourceRow[] = []): MemberRow[] {
+    const selectors = specs.flatMap(({ container }) => container.nodeTags || []).map(text => parseSelector(text))
+    const freeMiBOf = (node: string): number =>
+      (this.#offers.get(node)?.facts.node.memoryMiB ?? 0) - (this.#resources.usedMiB.get(node) ?? 0) +
+      leaving.reduce((sum, row) => sum + (row.parent === node ? reservedMiBOf(row) : 0), 0)
+    return this.view.members.filter(node => this.takesGuests(node) && !this.isLeaving(node) &&
+      freeMiBOf(node.id) >= neededMiB && selectors.every(selector => selects(selector, node.tags ?? {})))
+  }
+
+  /**
+   * The nodes on which a global service belongs, even if they are drained or unreachable at the moment. The machines of
+   * pools are left out, because a guest would keep its pool from deleting them.
+   */
+  eligibleNodes ({ container: { nodeTags } }: ServiceSpec): MemberRow[] {
+    const selector = nodeTags ? parseSelector(nodeTags) : undefined
+    return this.view.members.filter(node => !this.isOfPool(node) &&
+      (this.#offers.has(node.id) || node.publishes?.includes(GUEST_TOPICS.guests) === true) &&
+      (selector === undefined || selects(selector, node.tags ?? {})))
+  }
+
+  runsContainers ({ id, reachable }: MemberRow): boolean {
+    return reachable && this.#offers.get(id)?.facts.node.drivers.includes('container') === true
+  }
+
+  /** The machines of a pool that have joined the cluster, and are not leaving. */
+  machinesOf (pool: string): readonly Machine[] {
+    return (this.#resources.machines.get(pool) ?? []).flatMap(row => {
+      const node = this.#nodes.get(row.name)
+      return node === undefined || this.isLeaving(node) ? [] : [{ row, node }]
+    })
+  }
+
+  routeStatus (route: ResourceRow): RouteStanding {
+    const status = this.#routeStatuses.get(route.id) ?? routeStanding(route, this.balancers)
+    this.#routeStatuses.set(route.id, status)
+    return status
+  }
+}
