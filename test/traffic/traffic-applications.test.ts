@@ -12,7 +12,7 @@ import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { ROUTE_GROUPS, type RouteStanding, routeStanding } from '@hivemind/contracts'
+import { ROUTE_GROUPS, type RouteStatus, routeStatusOf } from '@hivemind/contracts'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
 import { endPrograms, stopBalancers } from '../support/balancers.ts'
@@ -63,11 +63,11 @@ const hasProblem = async (type: string, meanwhile: () => Promise<unknown> = asyn
   })
 
 /** What the balancer on node a says about a route, as a role would read it. */
-async function standingOf (name: string): Promise<RouteStanding> {
+async function readRouteStatus (name: string): Promise<RouteStatus> {
   const [row, { items }] = await Promise.all([`resource show route/${name}`, `role facts ${ROUTE_GROUPS.name}`]
     .map(async line => JSON.parse(await hivemind(`${line} -o json`))))
   const members = [{ id: 'a', name: 'a', reachable: true, publishes: [ROUTE_GROUPS.name] }]
-  return routeStanding(row.item, {
+  return routeStatusOf(row.item, {
     members,
     feeds: items.map((one: { node: string }) => ({ ...one, origin: one.node }))
   })
@@ -194,9 +194,9 @@ t.test('applications behind routes', { skip }, async t => {
     }
     const reaches = async (route: string, name: string, state: string, open = 0) =>
       await until(`${name} is ${state} at ${route}`, async () => {
-        const standing = await standingOf(route)
-        const instance = standing.instance(name)
-        return standing.behind.length === 0 && instance.state === state && instance.open === open && standing
+        const status = await readRouteStatus(route)
+        const instance = status.instance(name)
+        return status.behind.length === 0 && instance.state === state && instance.open === open && status
       })
     await admit('create route ', 'a')
     for (const route of Object.keys(routes)) await reaches(route, 'a', 'serving')

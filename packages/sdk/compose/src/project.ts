@@ -23,7 +23,7 @@ export interface Build {
   readonly kind: 'build'
   /** A folder, or the URL of a Git repository. */
   readonly context: string
-  /** For a URL it is relative. Absent with `dockerfileText`. */
+  /** The path of the Dockerfile, which is relative if the context is a URL. Absent with `dockerfileText`. */
   readonly dockerfile?: string
   readonly dockerfileText?: string
   readonly target?: string
@@ -67,6 +67,6 @@ export interface Project {
   /** Absolute paths of the files of variables and secrets. They must not get into an image. */
   readonly privateFiles: readonly string[]
   readonly services: readonly ProjectService[]
-  /** What is accepted, but is not as with Docker. */
+  /** Remarks about keys that are accepted, but do not work as with Docker. */
   readonly notes: readonly Remark[]
 }

@@ -4,9 +4,8 @@ import { applicationName } from '@hivemind/contracts'
 import { labelOf } from './compile/definitions.ts'
 import { compileServices } from './compile/services.ts'
 import { Value } from './compile/value.ts'
-import { Boundary } from './loading/boundary.ts'
+import { Boundary, isFile, type Lookup, Sources } from './loading/sources.ts'
 import { Loader, readDocuments, withVariables } from './loading/load.ts'
-import { isFile, type Lookup, Sources } from './loading/sources.ts'
 import type { Project, ReadOptions } from './project.ts'
 import { refuse } from './remarks.ts'
 import type { Mapping } from './yaml/tree.ts'
@@ -46,7 +45,7 @@ export function readProject (options: ReadOptions): Project {
   return { name: given.name, directory, files, privateFiles: [...sources.privateFiles], services, notes: sources.notes }
 }
 
-/** Only what the user has typed counts: a `.env` could name any folder with COMPOSE_FILE. */
+/** The boundary follows only from what the user has typed, since a `.env` could name any folder in COMPOSE_FILE. */
 function boundaryOf ({ directory, files = [], envFiles = [], environment }: ReadOptions): Boundary {
   const [first = '-'] = files
   const named = [...files, ...envFiles].map(path => resolve(directory, path))
@@ -68,9 +67,7 @@ function filesOf (options: ReadOptions, sources: Sources): readonly string[] {
 }
 
 function variablesOf (
-  { environment, envFiles = [], files = [], directory: here }: ReadOptions,
-  directory: string,
-  sources: Sources
+  { environment, envFiles = [], files = [], directory: here }: ReadOptions, directory: string, sources: Sources
 ): Lookup {
   // The .env that names a file in another folder, with COMPOSE_FILE, counts for that file too.
   const defaults = [...new Set(files.length > 0 ? [directory] : [directory, here])].map(one => join(one, '.env'))

@@ -9,7 +9,11 @@ const CAUSES: Readonly<Record<string, string>> = {
   EACCES: 'you may not read it'
 }
 
-/** It also ends on a pipe or a device that never does. @returns what is wrong, if it cannot be read */
+/**
+ * Read up to a limit, so that an endless pipe or device does no harm.
+ *
+ * @returns the content, or why it cannot be read
+ */
 export function readBytes (path: string, bytesMax: number): Buffer | string {
   let descriptor: number | undefined
   try {

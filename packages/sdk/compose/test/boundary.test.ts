@@ -1,4 +1,4 @@
-/** Goal: no file of a project has a file from elsewhere sent to a cluster, unless the user allows that. */
+/** Goal: a Compose file cannot send files from outside its project to a cluster, unless the user allows that. */
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'

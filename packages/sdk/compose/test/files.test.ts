@@ -33,7 +33,7 @@ t.test('a reason names the file that has the key', async t => {
   )
 })
 
-t.test('the shell counts more than .env, and environment more than env_file', async t => {
+t.test('the shell takes precedence over .env, and environment over env_file', async t => {
   const { services } = read({
     'compose.yaml': web('env_file: [one.env, two.env]\nenvironment: [A=$A, B, C=own, "D=$$A"]'),
     '.env': 'A=dot\nexport B = "two\\nlines" # why\n', 'one.env': "C=one\nE=one\nF='$A'", 'two.env': 'E=${B:+two} # why'
@@ -57,7 +57,7 @@ t.test('the name comes from the option, the variable, the file or the folder', a
   )
 })
 
-t.test('own keys count more than merged ones, and earlier anchors more than later ones', async t => {
+t.test('own keys take precedence over merged ones, and earlier anchors over later ones', async t => {
   t.strictSame(readYaml('a: &a { x: 1, y: 1 }\nb: &b { y: 2, z: 2 }\nc: { x: 3, <<: [*a, *b] }', 'f').value,
     { a: { x: 1, y: 1 }, b: { y: 2, z: 2 }, c: { x: 3, y: 1, z: 2 } })
 })
@@ -94,7 +94,7 @@ for (const [form, save] of Object.entries(SAVED)) {
   })
 }
 
-t.test('a text may have a fence, and no-break spaces', async t => {
+t.test('a string value may contain a Markdown fence and no-break spaces', async t => {
   const [service] = read(web('environment:\n  A: 1\u00a0km\n  B: |\n    ```\n    \u00a0x')).services
   t.match(service?.private.environment, { A: '1\u00a0km', B: '```\n\u00a0x' })
 })

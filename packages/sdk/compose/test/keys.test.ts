@@ -206,7 +206,7 @@ configs: { motd: { content: hello } }
 const shop = read(SHOP)
 const [front, migrate, db] = shop.services
 
-t.test('a service that another waits for to end is a job', async t => {
+t.test('a service is a job if another service waits for its completion', async t => {
   t.match(migrate?.spec, { job: true, container: { restartPolicy: 'no' } })
   t.strictSame(front?.spec.dependsOn,
     [{ service: 'migrate', condition: 'completed', restart: true }, { service: 'my-db', condition: 'started' }])

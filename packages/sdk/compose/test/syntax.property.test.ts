@@ -2,11 +2,8 @@
 import { draw, prng, type RandomSource } from '@hivemind/base'
 import t from 'tap'
 import { parseEnvFile } from '../src/syntax/env-file.ts'
-import { parseMount } from '../src/syntax/mounts.ts'
-import { parsePorts } from '../src/syntax/ports.ts'
-import { parseMiB, parseSeconds } from '../src/syntax/quantities.ts'
+import { parseMiB, parseMount, parsePorts, parseSeconds, splitWords } from '../src/syntax/short-forms.ts'
 import { interpolate } from '../src/syntax/template.ts'
-import { splitWords } from '../src/syntax/words.ts'
 import { refusal } from './project.ts'
 
 const SIGNS = [...'ab1 \n\t$$\'"\\{}:-#=/;ä[]']

@@ -1,9 +1,9 @@
 /** What the command line asks the role `hivemind-deployer`, and what that answers. Pure. */
 import * as z from 'zod'
-import { applicationName, compiledApplication, portHostOf, type ServiceDraft } from './application.ts'
-import type { RestoreStatus } from './replacement.ts'
-import { restoreOptions } from './restore.ts'
-import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadow.ts'
+import { applicationName, compiledApplication, portHostOf, type ServiceDraft } from './applications/application.ts'
+import type { RestoreStatus } from './guests/replacement.ts'
+import { restoreOptions } from './guests/restore.ts'
+import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadows/shadow.ts'
 
 export const DEPLOYER = 'hivemind-deployer'
 
@@ -15,18 +15,18 @@ export const appOfImage = (name: string): string | undefined => /^app-([a-z0-9-]
 /** For a dry run, the name of an image whose content is not known before it is built or pulled. */
 export const UNKNOWN_IMAGE = '?'
 
-/** It is a part of the definition of its application. */
+/** A shadow order is stored in the definition of its application, and must leave room there. */
 const SHADOW_BYTES_MAX = 2_048
 
-/** A release is first tried as a shadow: a clone of it gets copies of the requests. */
+/** The options of `apply --shadow`, with which a clone of the release first gets copies of real requests. */
 export const shadowOrder = z.strictObject({
-  /** Whether it is rolled out if its verdict is "same". */
+  /** Whether the release is rolled out if the verdict is "same". */
   promote: z.boolean().default(false),
-  /** Longest time for which it gets them. */
+  /** Longest time for which the clone gets requests. */
   seconds: z.int().min(1).max(86_400).default(1_800),
   /** Longest time for which writes to volumes wait while they are copied. */
   freezeSeconds: z.int().min(1).max(600).default(10),
-  /** Those whose answers are compared, such as `shop.example.com/api`; none for all. */
+  /** The routes whose answers are compared, such as `shop.example.com/api`; none for all. */
   routes: z.array(z.string().max(800)).default([]),
   ...z.object(shadowSettings).pick({ answers: true, percent: true, ignorePaths: true, ignoreFields: true }).shape
 })
@@ -41,17 +41,18 @@ const boundedShadowOrder = shadowOrder
 
 export const PREVIEW_SECONDS_MAX = 365 * 86_400
 
-/** In a dry run, images need not exist yet. */
+/** The input of the ask `app-apply`. In a dry run, the images need not exist yet. */
 export const applyRequest = z.strictObject({
   application: compiledApplication,
-  /** That of the plan; 0 for an application that does not exist. Only a dry run may leave it out. */
+  /** The `version` of the plan that the caller has seen; 0 for a new application. Only a dry run may leave it out. */
   version: z.int().min(0).optional(),
   canaryPercent: z.int().min(1).max(99).optional(),
   shadow: boundedShadowOrder.optional(),
   /** It makes a new application a preview, which is removed this long after its last `apply`. */
   expiresSeconds: z.int().min(1).max(PREVIEW_SECONDS_MAX).optional(),
   /**
-   * By name, the SHA-256 of the images that the caller has brought: any operator can replace one that is not in use.
+   * The SHA-256 of each image that the caller has uploaded, by name. The deployer checks them, because any operator
+   * could replace an image that is not in use yet.
    */
   hashes: z.record(z.string().max(63), z.string().regex(/^[0-9a-f]{64}$/)).optional()
 })
@@ -86,7 +87,7 @@ export const exposuresOf = (services: ReadonlyArray<{ name: string, spec: Servic
 /** The answer to `app-apply`, and to the other orders. */
 export interface Plan {
   readonly app: string
-  /** Counts the orders for the application: after this one, or before it in a dry run. */
+  /** The number of orders that the application has had. It includes this order, except in a dry run. */
   readonly version: number
   /** The release that is to serve. */
   readonly release: number
@@ -97,22 +98,22 @@ export interface Plan {
   readonly needsAdmin: readonly string[]
   /** Why this caller cannot order it now, such as a clash of names. Without a dry run, the ask fails instead. */
   readonly refusals: readonly string[]
-  /** The data that it deletes. */
+  /** The data that the order deletes. */
   readonly losses?: readonly string[]
   readonly notes: readonly string[]
 }
 
 const volumeNames = z.array(z.string().min(1).max(100)).max(256)
 
-/** Volumes have the names of the file, or those of `volume list`. */
+/** The input of the ask `app-restore`. Volumes are named as in the Compose file, or as in `volume list`. */
 export const restoreRequest = z.strictObject({
   name: applicationName,
   ...restoreOptions,
   /** The name of a backup's record, instead of `at`. */
   record: z.string().max(200).optional(),
-  /** By default all that the backup has. */
+  /** The volumes to restore; by default all that the backup has. */
   volumes: volumeNames.optional(),
-  /** Those that begin again without data. */
+  /** The volumes that begin again without data. */
   empty: volumeNames.optional(),
   /** The name of a new application that gets the data instead. */
   as: applicationName.optional(),
@@ -124,7 +125,7 @@ export type RestoreRequest = z.input<typeof restoreRequest>
 /** The answer to `app-restore`. */
 export interface RestorePlan extends Plan {
   readonly restore: {
-    /** As `app-show` reports it. */
+    /** The ID under which `app-show` reports this restore. */
     readonly id: string
     /** The name of the backup's record, and the moment that it shows; absent if no backup is used. */
     readonly record?: string
@@ -156,7 +157,7 @@ export interface ReleaseStatus {
   readonly at: string
   /** Services that it added, changed or removed. */
   readonly changed: readonly string[]
-  /** Of its shadow; `failed` if the clone did not work. Empty without one. */
+  /** The verdict of its shadow; `failed` if the clone did not work, and empty without a shadow. */
   readonly verdict: ShadowVerdict | 'failed' | ''
   /** Why it has failed, or else why it has that verdict; otherwise empty. */
   readonly reason: string
@@ -171,7 +172,7 @@ export interface ReplicaStatus {
   readonly revision: string
   readonly node: string
   readonly state: string
-  /** In all its time on its node: restarts for any reason, and processes that were killed for memory. */
+  /** Totals since the replica came to its node: restarts for any reason, and processes killed for lack of memory. */
   readonly restarts: number
   readonly memoryKills: number
   /** Its `mem_limit`; empty for none. */
@@ -190,7 +191,7 @@ export interface ServiceStatus {
   readonly image: string
   readonly imageSource: string
   readonly state: string
-  /** Replicas of the revision that it should have: those that work, and how many it needs. */
+  /** How many replicas of the wanted revision work, and how many are needed. */
   readonly ready: number
   readonly wanted: number
   /** What it waits for; empty for nothing. */
@@ -203,7 +204,7 @@ export interface ShadowStatus {
   readonly release: number
   /** What it waits for; empty for nothing. */
   readonly note: string
-  /** Of the clone, while there is one. */
+  /** The services of the clone, while it exists. */
   readonly services: ReadonlyArray<Pick<ServiceStatus, 'service' | 'ready' | 'wanted'>>
   readonly reports: readonly RouteShadow[]
 }
@@ -226,9 +227,9 @@ export interface AppStatus {
   readonly exposed: readonly Exposure[]
   /** When it is removed, if it is a preview. */
   readonly expiresAt?: string
-  /** If the wanted release was ordered with one. */
+  /** Set if the wanted release was ordered with a shadow. */
   readonly shadow?: ShadowStatus
-  /** The last one, if its volumes were ever restored. */
+  /** The last restore, if the volumes were ever restored. */
   readonly restore?: RestoreStatus
   /** The newest first. */
   readonly releases: readonly ReleaseStatus[]

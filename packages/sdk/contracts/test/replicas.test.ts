@@ -40,7 +40,7 @@ t.test('a network of an application avoids other networks, and that of the nodes
   t.equal(networkDefinition({ ...around, networks: [{ subnet: '10.0.0.0/8' }] }, false), null)
 })
 
-t.test('it is encrypted only if all hypervisors can do that', async t => {
+t.test('a network is encrypted only if all hypervisors support that', async t => {
   const encrypted = (...feeds: Array<ReturnType<typeof offer>>): unknown =>
     networkDefinition({ networks: [], members: [], feeds }, true)?.['encrypted']
   t.same([encrypted(offer('a', 'wireguard')), encrypted(offer('a', 'wireguard'), offer('b'))], [true, undefined])

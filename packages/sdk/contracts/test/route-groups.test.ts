@@ -1,7 +1,7 @@
 /** What a role that writes routes learns from the facts of balancers. */
 import t from 'tap'
 import {
-  type BalancerState, type GroupsReport, groupsFacts, parseMatch, ROUTE_GROUPS, ROUTES, routeClaimProblem, routeStanding
+  type BalancerState, type GroupsReport, groupsFacts, parseMatch, ROUTE_GROUPS, ROUTES, routeClaimProblem, routeStatusOf
 } from '../src/index.ts'
 
 const ROUTE = { id: 'R1', version: 5 }
@@ -15,11 +15,11 @@ const feed = (origin: string, report: Partial<GroupsReport>): BalancerState['fee
 t.test('a balancer is behind until it reports the version, unless it cannot be reached', async t => {
   const members = [member('new'), member('old'), member('silent'), member('dead', false), member('other', true, [])]
   const feeds = [feed('new', {}), feed('old', { version: 4 }), feed('dead', { version: 1 })]
-  t.same(routeStanding(ROUTE, { members, feeds }).behind, ['old', 'silent'])
+  t.same(routeStatusOf(ROUTE, { members, feeds }).behind, ['old', 'silent'])
 })
 
 t.test('an instance has its worst state, and the open requests of all balancers', async t => {
-  const { instance } = routeStanding(ROUTE, {
+  const { instance } = routeStatusOf(ROUTE, {
     members: [member('a'), member('b')],
     feeds: [
       feed('a', {
@@ -30,11 +30,11 @@ t.test('an instance has its worst state, and the open requests of all balancers'
   })
   t.same(instance('g1'), { state: 'failed', problem: 'balancer b: status 500', open: 3 })
   t.has(instance('g2'), { state: 'waiting' })
-  t.has(routeStanding(ROUTE, { members: [], feeds: [] }).instance('g1'), { state: 'waiting' })
+  t.has(routeStatusOf(ROUTE, { members: [], feeds: [] }).instance('g1'), { state: 'waiting' })
 })
 
 t.test('the figures of a group are those of all balancers that serve the route', async t => {
-  const { group, refusal } = routeStanding(ROUTE, {
+  const { group, refusal } = routeStatusOf(ROUTE, {
     members: [member('a'), member('b'), member('c')],
     feeds: [
       feed('a', { groups: { r1: { requests: 40, errors: 10, medianMs: 10, p90Ms: 20 } } }),
@@ -47,7 +47,7 @@ t.test('the figures of a group are those of all balancers that serve the route',
   t.equal(refusal, 'c: the port is taken')
 })
 
-t.test('an operator gets no port of the balancers, and a low one only with consent', async t => {
+t.test('an operator cannot take a port of the balancers, nor a low port unless it is permitted', async t => {
   const facts = { certificates: { index: 0 }, ports: { own: [80, 8_443], permitted: ['tcp:25'] } }
   const problem = (match: string, members = [member('a')]): string =>
     routeClaimProblem(parseMatch(match), { members, feeds: [{ topic: ROUTES.name, origin: 'a', facts }] }) ?? ''

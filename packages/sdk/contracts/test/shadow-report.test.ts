@@ -91,7 +91,7 @@ t.test('counts and times of balancers add up, and those that do not follow are n
   })
 })
 
-t.test('a path is slower if most of enough answers are', async t => {
+t.test('a path counts as slower if it has enough answers, and most of them are slower', async t => {
   const report = reportOf({ paths: [path('GET /', 99, 99, 50), path('GET /a', 9, 9, 9), path('GET /b', 12, 12, 9)] })
   t.strictSame([report.verdict, report.slowerPaths], ['same', ['GET /b']])
   t.match(report.reason, /twice as long for GET \/b$/)

@@ -5,7 +5,7 @@
 import {
   GUEST_KINDS, GUEST_TOPICS, HYPERVISOR_OFFERS, isLeaving, MACHINE, type ObservedReplica, pickFields, POOL, readFacts,
   readRows, type ReplacementSet, replacementSets, REPLICA_DEFAULTS, type ReplicaFields, replicaStatus, ROUTE,
-  ROUTE_GROUPS, ROUTES, routeStanding, type RouteStanding, type ServiceSpec, SHADOW, SHADOW_TALLIES
+  ROUTE_GROUPS, ROUTES, routeStatusOf, type RouteStatus, type ServiceSpec, SHADOW, SHADOW_TALLIES
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
 import { type Run, RUN } from '../kinds.ts'
@@ -113,7 +113,7 @@ export class Snapshot {
   readonly #offers: ReturnType<typeof readOffers>
   /** The balancers that are also hypervisors, with their facts. Other balancers cannot reach guests. */
   readonly balancers: Pick<View, 'members' | 'feeds'>
-  readonly #routeStatuses = new Map<string, RouteStanding>()
+  readonly #routeStatuses = new Map<string, RouteStatus>()
 
   constructor (view: View) {
     const { members, feeds, resources } = view
@@ -241,8 +241,8 @@ export class Snapshot {
     })
   }
 
-  routeStatus (route: ResourceRow): RouteStanding {
-    const status = this.#routeStatuses.get(route.id) ?? routeStanding(route, this.balancers)
+  routeStatus (route: ResourceRow): RouteStatus {
+    const status = this.#routeStatuses.get(route.id) ?? routeStatusOf(route, this.balancers)
     this.#routeStatuses.set(route.id, status)
     return status
   }

@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import { readSelector } from '@hivemind/base'
 import { containerSpec, serviceRights } from '@hivemind/contracts'
 import type * as z from 'zod'
-import { splitWords } from '../syntax/words.ts'
+import { splitWords } from '../syntax/short-forms.ts'
 import { firstGiven, present, type Value } from './value.ts'
 
 const { shape } = containerSpec
@@ -16,7 +16,7 @@ export function compileContainer (service: Value, isJob: boolean): Record<string
     service.get(key).checked(schema, service.get(key).text() || undefined)
   const entrypoint = wordsOf(service.get('entrypoint'))
   return {
-    // An empty one removes that of the image.
+    // An empty entry point is kept, because it removes that of the image.
     ...entrypoint === undefined ? {} : { entrypoint },
     ...present({
       command: wordsOf(service.get('command')),
@@ -41,6 +41,7 @@ function wordsOf (value: Value): readonly string[] | undefined {
   return value.checked(shape.command, value.kind === 'list' ? value.texts() : value.parsed(splitWords))
 }
 
+/** Warn if a variable that looks like a secret is interpolated into a command, which is not stored as a secret. */
 function noteSecrets (value: Value): void {
   const name = value.variables.find(variable => /PASS|.PWD|SECRET|TOKEN|KEY|AUTH/i.test(variable))
   if (name === undefined) return
@@ -62,7 +63,7 @@ function stopSecondsOf (value: Value): number | undefined {
 }
 
 const RESTARTS = { 'no': 'no', 'on-failure': 'on-failure', 'always': 'always', 'unless-stopped': 'always' }
-/** Compose also takes the words of `restart` there. */
+/** Under `deploy.restart_policy`, Compose also accepts the values of `restart`. */
 const SWARM_RESTARTS = { none: 'no', any: 'always', ...RESTARTS }
 
 function restartOf (service: Value, isJob: boolean): string | undefined {
@@ -75,7 +76,7 @@ function restartOf (service: Value, isJob: boolean): string | undefined {
   return isJob ? 'no' : policy
 }
 
-/** For a 0, Docker takes the value of the image. */
+/** A value of 0 is left out, because Docker then takes the value of the image. */
 function healthCheckOf (check: Value): object | undefined {
   const time = (key: string, schema: z.ZodType): unknown =>
     check.get(key).checked(schema, check.get(key).seconds() || undefined)
@@ -105,7 +106,7 @@ function testOf (test: Value): readonly string[] | undefined {
 
 function limitsOf (service: Value): object {
   const resources = service.get('deploy').get('resources')
-  // Its keys get their remarks one by one.
+  // Reading the mapping makes `other-keys.ts` remark on each of its keys, instead of refusing it as a whole.
   resources.get('reservations')
   const cpus = firstGiven(resources.get('limits').get('cpus'), service.get('cpus'))
   const count = cpus.number() || undefined
@@ -119,7 +120,7 @@ function limitsOf (service: Value): object {
   }
 }
 
-/** The labels of Swarm's nodes are the tags of ours. */
+/** Turn Swarm's constraints on node labels into a selector of node tags. */
 function constraintsOf (list: Value): string | undefined {
   const conditions = list.items().flatMap(item => {
     const text = item.text()?.replace(/\s/g, '') ?? ''
@@ -135,7 +136,7 @@ function constraintsOf (list: Value): string | undefined {
 function extraHostsOf (hosts: Value): unknown {
   return hosts.checked(shape.extraHosts, hosts.entries().flatMap(([name, value]) => value.oneOrMore().flatMap(one => {
     const address = one.text()?.replace(/^\[(.*)\]$/, '$1')
-    if (address === 'host-gateway') return [] // It is among the runtime options.
+    if (address === 'host-gateway') return [] // `runtime.ts` compiles this entry.
     return one.checked(shape.extraHosts, [{ name, address }]) ?? []
   })))
 }
@@ -143,7 +144,7 @@ function extraHostsOf (hosts: Value): unknown {
 const capabilitiesOf = (list: Value): readonly string[] =>
   [...new Set(list.texts().map(name => name.toUpperCase().replace(/^CAP_/, '')))]
 
-/** Without the paths of the node, which are among the mounts. */
+/** The privileges, capabilities and devices of a service. `mounts.ts` adds the paths of the node. */
 export function compileRights (service: Value): Record<string, unknown> {
   const [privileged, added, devices] = [service.get('privileged'), service.get('cap_add'), service.get('devices')]
   const rights = present({

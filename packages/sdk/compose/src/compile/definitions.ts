@@ -1,12 +1,13 @@
-/** What the services of one project share while they are compiled. */
+/** The networks, volumes, secrets and configs that a file defines at its top level, and how names become DNS labels. */
 import { createHash } from 'node:crypto'
 import { APPLICATION_LIMITS, applicationName } from '@hivemind/contracts'
 import type { Lookup, Sources } from '../loading/sources.ts'
 import type { Value } from './value.ts'
 
-export interface Surroundings {
+/** What the services of one project share while they are compiled. */
+export interface ProjectContext {
   readonly sources: Sources
-  /** Of the project. */
+  /** The folder of the project. */
   readonly directory: string
   readonly lookup: Lookup
   readonly networks: Definitions
@@ -15,7 +16,7 @@ export interface Surroundings {
   readonly configs: Definitions
 }
 
-/** For the sections whose entries cannot be external. */
+/** The sections whose entries cannot be external, each with the advice for the error. */
 const REMEDIES: Readonly<Record<string, string>> = {
   secrets: 'give it a "file" or an "environment"',
   configs: 'give it a "file" or a "content"'
@@ -46,7 +47,7 @@ export class Definitions {
 
   has (name: string): boolean { return this.#all.has(name) }
 
-  /** @param from - it is rejected if there is no such entry */
+  /** @param from - the value that refers to the entry, and is rejected if that does not exist */
   use (name: string, from: Value): Value | undefined {
     const definition = this.#all.get(name)
     if (definition === undefined)
@@ -67,7 +68,7 @@ export class Definitions {
   }
 }
 
-/** Compose also allows capitals, dots and underscores in names. */
+/** Make a DNS label of a name. Compose also allows capitals, dots and underscores. */
 export const labelOf = (name: string): string => name.toLowerCase().replace(/[._]/g, '-').replace(/^-+|(?<!-)-+$/g, '')
 
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')

@@ -1,9 +1,8 @@
-/** How clients reach a service: its published ports, and its routes and pool under `x-hivemind`. */
+/** How clients reach a service: its published ports, and its routes, their settings and its pool under `x-hivemind`. */
 import {
-  type ApplicationSettings, parseMatch, parseTestRequest, type ServiceDraft, serviceDraft
+  type ApplicationSettings, checkedSettings, parseMatch, parseTestRequest, type ServiceDraft, serviceDraft
 } from '@hivemind/contracts'
-import { type Port, pairPorts, parsePorts } from '../syntax/ports.ts'
-import { routeSettingsOf, SETTING_KEYS } from './route-settings.ts'
+import { type Port, pairPorts, parsePorts } from '../syntax/short-forms.ts'
 import type { Value } from './value.ts'
 
 const [HTTP_PORT, HTTPS_PORT, FIRST_UNPRIVILEGED_PORT] = [80, 443, 1_024]
@@ -43,7 +42,7 @@ export function compileExposure (service: Value, hasHostNetwork: boolean): Expos
   return { ports, routes, ...poolOf(own.get('pool'), routes) }
 }
 
-/** A range only says what it listens on, so it may be long. */
+/** A range under `expose` is skipped. It publishes nothing, so it may be longer than `parsePorts` allows. */
 const exposedPorts = (text: string): readonly Port[] => /^\d+-\d+(\/\w+)?$/.test(text) ? [] : parsePorts(text)
 
 function portsOf (item: Value): readonly Port[] {
@@ -54,13 +53,13 @@ function portsOf (item: Value): readonly Port[] {
   return item.attempt(() => pairPorts({ address, published, target, protocol })) ?? []
 }
 
-/** Those that balancers should listen on, each once. */
+/** The ports on which the balancers should listen, each once. */
 function publishable (listed: readonly Listed[]): readonly Published[] {
   const chosen = new Map<string, Published>()
   for (const port of listed) {
     const { item, address, published, target, protocol } = port
     if (published === undefined) item.note(`not published, since it names no outer port; write ${target}:${target}`)
-    // A user who writes this may have left the service without a password.
+    // A user who binds a port to loopback may have left the service without a password.
     else if (/^(127\.|::1$)/.test(address)) item.note('not published, since it is meant for one machine only')
     else if (protocol === 'sctp') item.reject('balancers publish only TCP and UDP; services reach each other anyway')
     else {
@@ -86,7 +85,7 @@ interface RouteDefaults {
   readonly candidates: ReadonlySet<number>
 }
 
-/** A host with a path, or a mapping with that under `route` and settings of its own. */
+/** Read one route: either a host with a path, or a mapping that has that under `route`, with its own settings. */
 function routesOf (item: Value, defaults: RouteDefaults): Exposure['routes'] {
   const isLong = item.kind === 'mapping'
   const setting = (key: 'port' | 'test'): Value => isLong && item.get(key).isGiven ? item.get(key) : defaults[key]
@@ -111,4 +110,34 @@ function poolOf (value: Value, routes: Exposure['routes']): Pick<Exposure, 'pool
   if (pool === undefined) return {}
   if (!routes.some(({ test }) => test !== '')) value.reject('a pool needs a "route" with a "test" for its machines')
   return { pool }
+}
+
+type RouteSetting = readonly [field: keyof ApplicationSettings, read: (value: Value) => unknown]
+
+const asText = (value: Value): unknown => value.text()
+
+/** For each key, its field and its reader. The keys are named after the options of `hivemind route add`. */
+const ROUTE_SETTINGS: Readonly<Record<string, RouteSetting>> = {
+  response_timeout: ['timeoutSeconds', value => value.seconds()],
+  max_body: ['bodyMiB', value => value.mebibytes()],
+  allow: ['allow', value => value.oneOrMore().flatMap(item => item.text() ?? [])],
+  cache: ['cache', asText],
+  rate: ['rate', asText],
+  rate_by: ['rateBy', asText],
+  burst: ['burst', value => value.number()],
+  sticky: ['sticky', value => value.choice({ none: 'none', cookie: 'cookie', address: 'address' })],
+  streaming: ['streaming', value => value.flag()],
+  protocol: ['protocol', value => value.choice({ http: 'http', grpc: 'grpc' })],
+  https: ['https', value => value.choice({ redirect: 'redirect', on: 'on', off: 'off' })]
+}
+
+const SETTING_KEYS: readonly string[] = Object.keys(ROUTE_SETTINGS)
+
+/** The route settings under `x-hivemind`. Each is checked by itself, so that an error has the line of its key. */
+function routeSettingsOf (mapping: Value): ApplicationSettings {
+  return Object.fromEntries(Object.entries(ROUTE_SETTINGS).flatMap(([key, [field, read]]) => {
+    const value = mapping.get(key)
+    const setting = value.isGiven ? read(value) : undefined
+    return setting === undefined ? [] : Object.entries(value.checked(checkedSettings, { [field]: setting }) ?? {})
+  }))
 }

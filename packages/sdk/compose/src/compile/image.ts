@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { isRemote } from '../loading/long-forms.ts'
 import { isFile } from '../loading/sources.ts'
 import type { Build, Pull } from '../project.ts'
-import type { Surroundings } from './definitions.ts'
+import type { ProjectContext } from './definitions.ts'
 import { variablesOf } from './private-part.ts'
 import { present, type Value } from './value.ts'
 
@@ -12,7 +12,7 @@ import { present, type Value } from './value.ts'
 const REFERENCE = /^(?:[\w.:[\]-]+\/)?[a-z0-9][a-z0-9._/-]*(?<![./])(?::\w[\w.-]{0,127})?(?:@sha256:[0-9a-f]{64})?$/
 const REFERENCE_MAX = 512
 
-export function compileImage (service: Value, surroundings: Surroundings): Build | Pull | undefined {
+export function compileImage (service: Value, project: ProjectContext): Build | Pull | undefined {
   const [image, build] = [service.get('image'), service.get('build')]
   const [policy, platform] = [service.get('pull_policy'), service.get('platform')]
   const reference = image.text() || undefined
@@ -20,42 +20,42 @@ export function compileImage (service: Value, surroundings: Surroundings): Build
     image.reject(`"${reference.slice(0, 80)}" is no name of an image, such as nginx:1.27 or example.org/team/app`)
   const always = policy.text() === 'always' && !build.isGiven
   if (policy.isGiven && !always) policy.note('not used: what has a "build" is built, and a tag is pulled when it is new')
-  if (build.isGiven) return buildOf(build, reference, platform.text(), surroundings)
+  if (build.isGiven) return buildOf(build, reference, platform.text(), project)
   if (platform.text() !== undefined) platform.note('not used: the image is pulled for the processor of the nodes')
   if (reference !== undefined) return { kind: 'pull', reference, ...always && { always } }
-  surroundings.sources.reject(service.place, 'expected an "image" or a "build"', service.key)
+  project.sources.reject(service.place, 'expected an "image" or a "build"', service.key)
   return undefined
 }
 
 function buildOf (
-  build: Value, tag: string | undefined, platform: string | undefined, surroundings: Surroundings
+  build: Value, tag: string | undefined, platform: string | undefined, project: ProjectContext
 ): Build {
   const given = build.get('context').text() ?? '.'
-  const context = isRemote(given) ? given : resolve(surroundings.directory, given)
+  const context = isRemote(given) ? given : resolve(project.directory, given)
   const [name, dockerfileText] = [build.get('dockerfile').text(), build.get('dockerfile_inline').text()]
   if (name !== undefined && dockerfileText !== undefined)
     build.get('dockerfile').reject('expected it or dockerfile_inline')
   const isFolder = !isRemote(given) && existsSync(context) && !isFile(context)
   if (!isFolder && !isRemote(given))
-    build.get('context').reject(`there is no folder ${surroundings.sources.shown(context)}`)
+    build.get('context').reject(`there is no folder ${project.sources.shown(context)}`)
   const dockerfile =
-    isFolder && dockerfileText === undefined ? findDockerfile(build.get('dockerfile'), context, surroundings) : name
+    isFolder && dockerfileText === undefined ? findDockerfile(build.get('dockerfile'), context, project) : name
   if (isFolder) build.uses(context)
   if (isFolder && dockerfile !== undefined) build.uses(dockerfile)
   const target = build.get('target').text() || undefined
   return {
     kind: 'build', context, ...present({ dockerfile, dockerfileText, target, tag }),
-    args: variablesOf(build.get('args')), options: optionsOf(build, platform, surroundings)
+    args: variablesOf(build.get('args')), options: optionsOf(build, platform, project)
   }
 }
 
-function findDockerfile (value: Value, context: string, { sources }: Surroundings): string | undefined {
+function findDockerfile (value: Value, context: string, { sources }: ProjectContext): string | undefined {
   const name = value.text()
   const paths = (name ? [name] : ['Dockerfile', 'dockerfile', 'Containerfile']).map(one => resolve(context, one))
   return paths.find(isFile) ?? value.reject(`there is no file ${sources.shown(paths[0] ?? '')}`)
 }
 
-function optionsOf (build: Value, platform: string | undefined, surroundings: Surroundings): readonly string[] {
+function optionsOf (build: Value, platform: string | undefined, project: ProjectContext): readonly string[] {
   const option = (name: string, value: string | undefined): string[] =>
     value === undefined ? [] : [`--${name}=${value}`]
   const pairs = (key: string): string[] =>
@@ -78,12 +78,12 @@ function optionsOf (build: Value, platform: string | undefined, surroundings: Su
     ...pairs('extra_hosts').map(host => `--add-host=${host.replace('=', ':')}`),
     ...pairs('ssh').map(key => `--ssh=${key.replace(/=$/, '')}`),
     ...build.get('additional_contexts').entries().flatMap(([name, value]) =>
-      option('build-context', contextOf(name, value, surroundings))),
-    ...build.get('secrets').items().flatMap(item => option('secret', secretOf(item, surroundings)))
+      option('build-context', contextOf(name, value, project))),
+    ...build.get('secrets').items().flatMap(item => option('secret', secretOf(item, project)))
   ]
 }
 
-function contextOf (name: string, value: Value, { directory }: Surroundings): string | undefined {
+function contextOf (name: string, value: Value, { directory }: ProjectContext): string | undefined {
   const text = value.text() ?? ''
   if (text.startsWith('service:')) return value.reject('a build cannot use that of another service; make it a stage')
   if (isRemote(text)) return `${name}=${text}`
@@ -91,7 +91,7 @@ function contextOf (name: string, value: Value, { directory }: Surroundings): st
   return `${name}=${resolve(directory, text)}`
 }
 
-function secretOf (item: Value, { secrets, directory, sources }: Surroundings): string | undefined {
+function secretOf (item: Value, { secrets, directory, sources }: ProjectContext): string | undefined {
   const isLong = item.kind === 'mapping'
   const name = (isLong ? item.get('source') : item).text() ?? ''
   const id = (isLong ? item.get('target').text() : undefined) ?? name

@@ -14,8 +14,8 @@ import {
   volumeNameAt
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
-import { parseMiB } from '../syntax/quantities.ts'
-import { externalNameOf, isExternal, type Surroundings, sha256 } from './definitions.ts'
+import { parseMiB } from '../syntax/short-forms.ts'
+import { externalNameOf, isExternal, type ProjectContext, sha256 } from './definitions.ts'
 import type { SecretFiles } from './private-part.ts'
 import { present, type Value } from './value.ts'
 
@@ -31,13 +31,14 @@ export interface Mounts {
 interface Target { readonly item: Value, readonly path: string, readonly readOnly: boolean }
 
 const DOCKER_FILES = /\/(docker|podman|containerd)\.sock$|^\/var\/lib\/docker(\/|$)/
-/** They ask Docker for the containers that they pass requests to. */
+/** These proxies ask Docker for the containers to which they pass requests. */
 const DOCKER_PROXIES = /traefik|nginx-proxy|docker-gen|caddy-docker-proxy/
+/** A missing path with such an ending was meant to be a file, so it does not become a volume. */
 const FILE_ENDING =
   /\.(conf|cnf|cfg|ini|ya?ml|json|toml|xml|properties|env|txt|sql|sh|js|py|php|pem|crt|key|db|sqlite)$/
 const DATABASE_FOLDER =
   /^\/var\/lib\/(postgresql|mysql|mongodb|redis|rabbitmq|clickhouse|influxdb2?)(\/|$)|^\/data\/db$/
-/** They only keep an empty folder in Git. */
+/** These files only keep a folder in Git, which counts as empty in spite of them. */
 const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.placeholder', '.DS_Store']
 
 const volumeNameOf = (prefix: string, path: string): string => volumeNameAt(prefix, path, sha256)
@@ -53,17 +54,17 @@ function examine (path: string): 'missing' | 'empty' | 'folder' | 'file' | Error
   }
 }
 
-/** One for a project, since its services can share folders. */
+/** There is one instance for a whole project, because its services can share folders. */
 export class MountCompiler {
-  readonly #surroundings: Surroundings
+  readonly #project: ProjectContext
   /** Paths that some service mounts for writing. */
   readonly #written = new Set<string>()
 
-  constructor (services: readonly Value[], surroundings: Surroundings) {
-    this.#surroundings = surroundings
+  constructor (services: readonly Value[], project: ProjectContext) {
+    this.#project = project
     for (const { item, readOnly } of services.flatMap(service => targetsOf(service.get('volumes')))) {
       if (item.get('type').text() === 'bind' && !readOnly)
-        this.#written.add(resolve(surroundings.directory, item.get('source').text() ?? ''))
+        this.#written.add(resolve(project.directory, item.get('source').text() ?? ''))
     }
   }
 
@@ -82,7 +83,7 @@ export class MountCompiler {
       const [type, source = ''] = [item.get('type').text(), item.get('source').text()]
       const sizeMiB = item.get('tmpfs').get('size').mebibytes()
       const mayCreate = item.get('bind').get('create_host_path').flag() ?? true
-      // Its keys get their remarks one by one.
+      // Reading the mapping makes `other-keys.ts` remark on each of its keys, instead of refusing it as a whole.
       item.get('volume')
       if (type === 'tmpfs') addTmpfs(mounts, target, sizeMiB, longTmpfsOptions(target))
       else if (type === 'volume') this.#addVolume(mounts, target, source, name, image)
@@ -91,9 +92,9 @@ export class MountCompiler {
     }
     for (const item of service.get('tmpfs').items()) addShortTmpfs(mounts, item)
     for (const { file, path } of configs) {
-      const from = resolve(this.#surroundings.directory, file.text() ?? '')
+      const from = resolve(this.#project.directory, file.text() ?? '')
       if (examine(from) === 'file') addPacked(mounts, { item: file, path, readOnly: true }, from)
-      else file.reject(`there is no file ${this.#surroundings.sources.shown(from)}`)
+      else file.reject(`there is no file ${this.#project.sources.shown(from)}`)
     }
     return mounts
   }
@@ -105,7 +106,7 @@ export class MountCompiler {
       addVolume(mounts, target, name)
       return
     }
-    const definition = this.#surroundings.volumes.use(source, target.item)
+    const definition = this.#project.volumes.use(source, target.item)
     if (definition === undefined) return
     if (isExternal(definition)) {
       addExternalVolume(mounts, target, source, definition)
@@ -116,7 +117,7 @@ export class MountCompiler {
     const options = definition.get('driver_opts')
     if (options.entries().length > 0) {
       const device = boundPathOf(options)
-      if (device !== undefined) addHostPath(mounts, target, resolve(this.#surroundings.directory, device), image)
+      if (device !== undefined) addHostPath(mounts, target, resolve(this.#project.directory, device), image)
       return
     }
     const extension = definition.get('x-hivemind')
@@ -125,7 +126,7 @@ export class MountCompiler {
   }
 
   #addBind (mounts: Mounts, target: Target, source: string, mayCreate: boolean, image: string): void {
-    const { directory, lookup } = this.#surroundings
+    const { directory, lookup } = this.#project
     const from = resolve(directory, source)
     const near = relative(directory, from)
     // A path that begins with the variable PWD is absolute, and yet in the project.
@@ -137,7 +138,7 @@ export class MountCompiler {
 
   #addProjectPath (mounts: Mounts, target: Target, near: string, mayCreate: boolean): void {
     const { item, path, readOnly } = target
-    const from = resolve(this.#surroundings.directory, near)
+    const from = resolve(this.#project.directory, near)
     const shown = near.startsWith('../') ? near : `./${near}`
     const found = examine(from)
     const isNew = found === 'empty' || (found === 'missing' && mayCreate && !FILE_ENDING.test(from))
@@ -190,7 +191,7 @@ function addHostPath ({ hostPaths }: Mounts, { item, path, readOnly }: Target, s
   item.note(`${source} is a path on the node of each replica, which only an admin may apply${caution}`)
 }
 
-/** The last entry for a path counts. */
+/** The mounts of a service. If several have the same path, the last one counts. */
 function targetsOf (list: Value): readonly Target[] {
   const targets = new Map<string, Target>()
   for (const item of list.items()) {
@@ -225,7 +226,7 @@ function addVolume ({ volumes }: Mounts, target: Target, name: string, settings:
   volumes.push(...item.checked(serviceDraft.shape.volumes, [present({ name, path, readOnly, ...settings })]) ?? [])
 }
 
-/** Older files have its name below `external`. */
+/** Mount a volume that the cluster has already, and that the application does not own. */
 function addExternalVolume (
   { volumes }: Mounts, { item, path, readOnly }: Target, key: string, definition: Value
 ): void {
@@ -236,7 +237,7 @@ function addExternalVolume (
   item.note(`the cluster must have the volume ${name.slice(0, 80)} already, and only an admin may apply this`)
 }
 
-/** Each has a name of its own at the top of the image, so that none is below a link of another. */
+/** Pack a file or folder into the release. Each gets its own top-level name, so none is below another's symlink. */
 function addPacked ({ files, pack }: Mounts, { item, path, readOnly }: Target, from: string): void {
   const source = `mount-${pack.length + 1}`
   files.push(...item.checked(serviceDraft.shape.files, [{ source, path, readOnly }]) ?? [])

@@ -2,7 +2,7 @@
 import { didYouMean } from '@hivemind/base'
 import type { Value } from './value.ts'
 
-/** Below a path, the keys that share each message. */
+/** By the pattern of a mapping, and then by keys that are separated by spaces: the message for those keys. */
 type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 const NO_LABELS = 'not used: nothing reads labels here'

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import { APPLICATION_LIMITS, type ServiceDraft, serviceDraft } from '@hivemind/contracts'
 import { readBytes } from '../text-file.ts'
-import type { Surroundings } from './definitions.ts'
+import type { ProjectContext } from './definitions.ts'
 import { present, type Value } from './value.ts'
 
 /** Docker reads a value without quotes as a number or a truth value, and prints that: `1.10` becomes `1.1`. */
@@ -15,7 +15,7 @@ function variableText (value: Value): string | undefined {
   return text
 }
 
-/** In the order of their names. Those without a value are left out. */
+/** The variables of a mapping, sorted by name. Those without a value are left out. */
 export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string> = new Map()): Record<string, string> {
   const values = new Map(earlier)
   for (const [name, value] of mapping.entries()) {
@@ -27,8 +27,8 @@ export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string
   return Object.fromEntries([...values].sort(([one], [other]) => one < other ? -1 : 1))
 }
 
-export function compileEnvironment (service: Value, surroundings: Surroundings): Record<string, string> {
-  const { sources, directory, lookup } = surroundings
+export function compileEnvironment (service: Value, project: ProjectContext): Record<string, string> {
+  const { sources, directory, lookup } = project
   const own = new Map(service.get('environment').entries())
   const values = new Map<string, string>()
   const known = (name: string): string | undefined => lookup(name) ?? own.get(name)?.text() ?? values.get(name)
@@ -43,8 +43,8 @@ export function compileEnvironment (service: Value, surroundings: Surroundings):
   return variablesOf(service.get('environment'), values)
 }
 
-/** @returns in Base64 */
-function contentOf (definition: Value, { sources, directory, lookup }: Surroundings): string | undefined {
+/** @returns the content of a secret or config, in Base64 */
+function contentOf (definition: Value, { sources, directory, lookup }: ProjectContext): string | undefined {
   const keys = ['file', 'environment', ...definition.pattern === 'configs.*' ? ['content'] : []]
   const [key, second] = keys.filter(name => definition.get(name).isGiven)
   if (key === undefined || second !== undefined) return definition.reject(`expected one of ${keys.join(', ')}`)
@@ -74,13 +74,13 @@ function modeOf (value: Value): number | undefined {
 
 interface Grant { readonly item: Value, readonly name: string, readonly definition: Value, readonly access: object }
 
-/** By path; the last entry for one counts. */
-function grantsOf (service: Value, surroundings: Surroundings): ReadonlyMap<string, Grant> {
+/** The secrets and configs of a service, by their path in the container. The last entry for a path counts. */
+function grantsOf (service: Value, project: ProjectContext): ReadonlyMap<string, Grant> {
   const grants = new Map<string, Grant>()
   for (const [section, folder, prefix] of [['secrets', '/run/secrets', ''], ['configs', '/', 'config.']] as const) {
     for (const item of service.get(section).items()) {
       const source = item.get('source').text() ?? item.reject('expected a name under "source"')
-      const definition = source === undefined ? undefined : surroundings[section].use(source, item)
+      const definition = source === undefined ? undefined : project[section].use(source, item)
       const path = posix.resolve(folder, item.get('target').text() ?? source ?? '')
       const [uid, gid] = [item.get('uid').number(), item.get('gid').number()]
       const access = present({ mode: modeOf(item.get('mode')), uid, gid })
@@ -99,15 +99,15 @@ export interface SecretFiles {
   readonly plainFiles: Array<{ readonly file: Value, readonly path: string }>
 }
 
-export function compileSecrets (service: Value, surroundings: Surroundings): SecretFiles {
+export function compileSecrets (service: Value, project: ProjectContext): SecretFiles {
   const found: SecretFiles = { secrets: [], contents: {}, plainFiles: [] }
-  for (const [path, { item, name, definition, access }] of grantsOf(service, surroundings)) {
+  for (const [path, { item, name, definition, access }] of grantsOf(service, project)) {
     const file = definition.get('file')
     if (definition.pattern === 'configs.*' && file.isGiven && Object.keys(access).length === 0) {
       found.plainFiles.push({ file, path })
       continue
     }
-    const content = contentOf(definition, surroundings)
+    const content = contentOf(definition, project)
     const [secret] = item.checked(serviceDraft.shape.secrets, [{ name, path, ...access }]) ?? []
     if (content === undefined || secret === undefined) continue
     if (Object.hasOwn(found.contents, name) && found.contents[name] !== content)

@@ -1,4 +1,4 @@
-/** How the services of a project stand to each other: which wait for which, their networks, and their names there. */
+/** The relations between the services of a project: their dependencies, their networks, and their names there. */
 import { containerSpec, type ServiceDraft, sharedNetworkName } from '@hivemind/contracts'
 import { type Definitions, externalNameOf, isExternal, labelsOf } from './definitions.ts'
 import type { NetworkOptions } from './runtime.ts'
@@ -45,7 +45,7 @@ export class Relations {
   readonly #networks: Definitions
   readonly #networkLabels: ReadonlyMap<string, string>
 
-  /** @param all - the names of those that profiles leave out, too */
+  /** @param all - the names of all services, also of those that profiles leave out */
   constructor (services: ReadonlyMap<string, Value>, all: ReadonlySet<string>, networks: Definitions) {
     this.labels = labelsOf(services)
     this.#all = all
@@ -130,7 +130,7 @@ export class Relations {
       : Object.fromEntries(partial.map(([alias, some]) => [alias, [...some].sort()]))
   }
 
-  /** Those that hold in all its networks, each with its place in the file. */
+  /** The names that a service has in all its networks, each with its place in the file. */
   #namesOf (name: string, service: Value): ReadonlyArray<readonly [string, Value]> {
     const own = name.length > DNS_LABEL_MAX ? '' : name // No resolver could ask for it.
     const named = [service.get('container_name'), service.get('hostname')].map(withText)
@@ -154,7 +154,7 @@ export class Relations {
     }).sort((one, other) => one.name < other.name ? -1 : 1)
   }
 
-  /** All names by which Docker would find it, besides its label. */
+  /** All names by which Docker would find a service, besides its label. */
   aliasesOf (name: string, service: Value): readonly string[] {
     const listed = service.get('networks').entries().flatMap(([, network]) => network.get('aliases').items())
     const aliases = [...this.#namesOf(name, service), ...listed.map(withText)].flatMap(([alias, value]) =>

@@ -53,7 +53,7 @@ function journaldOf (logging: Value): RuntimeOptions['journald'] {
   return journald
 }
 
-/** The kernel has no smaller quota than a hundredth. */
+/** A CPU limit that is no whole number. The kernel has no smaller quota than a hundredth. */
 function fractionOf (cpus: Value): number | undefined {
   const count = cpus.number() ?? 0
   return count % 1 > 0 ? cpus.checked(shape.cpuLimit, Math.max(count, 0.01)) : undefined

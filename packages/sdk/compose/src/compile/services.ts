@@ -1,27 +1,31 @@
-/** Compiles the merged files into the services of an application. */
+/**
+ * Compiles the merged files into the services of an application. It decides which services run, how many replicas they
+ * have and which are jobs, and collects the other parts of each spec from the files beside it.
+ */
 import {
-  APPLICATION_LIMITS, applicationProblems, mountPathsOf, privatePart, type ServiceProblem, serviceDraft
+  APPLICATION_LIMITS, applicationProblems, jobSchedule, jobTimeoutSeconds, mountPathsOf, privatePart, serviceDraft,
+  type ServiceDraft, type ServiceProblem
 } from '@hivemind/contracts'
 import type { Build, ProjectService } from '../project.ts'
 import { refuse } from '../remarks.ts'
 import { compileContainer, compileRights } from './container.ts'
-import { Definitions, type Surroundings } from './definitions.ts'
+import { Definitions, type ProjectContext } from './definitions.ts'
 import { compileExposure } from './exposure.ts'
 import { compileImage } from './image.ts'
-import { compileJob } from './job.ts'
 import { MountCompiler } from './mounts.ts'
 import { remarkOnUnread } from './other-keys.ts'
 import { compileEnvironment, compileSecrets } from './private-part.ts'
 import { Relations } from './relations.ts'
 import { compileRuntime } from './runtime.ts'
 import { firstGiven, present, type Value } from './value.ts'
+import * as z from 'zod'
 
-/** The names of its images are added to a spec later. */
+/** A draft leaves room for the names of its images, which are added later. */
 const DRAFT_BYTES_MAX = APPLICATION_LIMITS.specBytesMax - 768
 
 type Field = ServiceProblem['field']
 
-/** The keys that each field of a spec may come from. */
+/** The Compose keys from which each field of a spec may come, so that an error can name a line. */
 const KEYS: Partial<Record<Field, readonly string[]>> = {
   dependsOn: ['depends_on', 'links'], ports: ['ports'], routes: ['x-hivemind', 'ports'], networks: ['networks'],
   volumes: ['volumes'], files: ['volumes', 'configs'], secrets: ['secrets', 'configs'], replicas: ['deploy', 'scale'],
@@ -31,15 +35,15 @@ const KEYS: Partial<Record<Field, readonly string[]>> = {
 const originOf = (service: Value, field: Field): Value =>
   KEYS[field]?.map(key => service.get(key)).find(({ isGiven }) => isGiven) ?? service
 
-interface Parts { readonly surroundings: Surroundings, readonly relations: Relations, readonly mounts: MountCompiler }
+interface Parts { readonly project: ProjectContext, readonly relations: Relations, readonly mounts: MountCompiler }
 
 /** @throws {RefusedFile} with all reasons */
 export function compileServices (
-  root: Value, profiles: readonly string[], given: Pick<Surroundings, 'sources' | 'directory' | 'lookup'>
+  root: Value, profiles: readonly string[], given: Pick<ProjectContext, 'sources' | 'directory' | 'lookup'>
 ): readonly ProjectService[] {
   const of = (key: string): Definitions => new Definitions(root.get(key))
   const shared = { networks: of('networks'), volumes: of('volumes'), secrets: of('secrets'), configs: of('configs') }
-  const surroundings = { ...given, ...shared }
+  const project = { ...given, ...shared }
   const section = root.get('services')
   const all = section.entries()
   const running = new Map(all.filter(([, service]) => isEnabled(service, profiles)))
@@ -47,7 +51,7 @@ export function compileServices (
   if (running.size > APPLICATION_LIMITS.servicesMax)
     refuse(section.place, `expected at most ${APPLICATION_LIMITS.servicesMax} services`, section.key)
   const relations = new Relations(running, new Set(all.map(([name]) => name)), shared.networks)
-  const parts = { surroundings, relations, mounts: new MountCompiler([...running.values()], surroundings) }
+  const parts = { project, relations, mounts: new MountCompiler([...running.values()], project) }
   const services = [...running].flatMap(([name, value]) => compileService(name, value, parts) ?? [])
   for (const definitions of Object.values(shared)) definitions.noteUnused()
   remarkOnUnread(root)
@@ -68,14 +72,14 @@ function isEnabled (service: Value, profiles: readonly string[]): boolean {
 }
 
 function compileService (name: string, service: Value, parts: Parts): ProjectService | undefined {
-  const { surroundings, relations, mounts } = parts
+  const { project, relations, mounts } = parts
   const label = relations.labels.get(name)
   if (label === undefined || service.kind === 'scalar' || service.kind === 'list') return undefined
   if (label !== name) service.note(`in the cluster its name is ${label}; other services reach it by both`)
-  const image = compileImage(service, surroundings)
+  const image = compileImage(service, project)
   const { job: isJob, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
   const { job, ...timing } = compileJob(service, isJob)
-  const { secrets, contents, plainFiles } = compileSecrets(service, surroundings)
+  const { secrets, contents, plainFiles } = compileSecrets(service, project)
   const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
@@ -90,7 +94,7 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
     secrets, ...timing, ...compileExposure(service, runtime.hostNetwork === true),
     ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
   }
-  const environment = compileEnvironment(service, surroundings)
+  const environment = compileEnvironment(service, project)
   const hidden = service.get('environment').checked(privatePart, { environment, secrets: contents })
   const { data: spec, error } = serviceDraft.safeParse(draft)
   if (error !== undefined) originOf(service, error.issues[0]?.path[0] as Field).checked(serviceDraft, draft)
@@ -98,8 +102,7 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
 }
 
 function countOf (
-  service: Value,
-  isAwaited: boolean
+  service: Value, isAwaited: boolean
 ): { job: boolean, replicas: number | undefined, isGlobal: boolean } {
   const mode = service.get('deploy').get('mode')
   const isJobMode = mode.choice({ 'replicated': false, 'global': false, 'replicated-job': true })
@@ -136,4 +139,26 @@ function withSharedBuilds (services: readonly ProjectService[]): readonly Projec
   for (const { image } of services) if (image.kind === 'build') builds.set(untagged(image.tag), image)
   return services.map(({ image, ...service }) =>
     ({ ...service, image: image.kind === 'pull' ? builds.get(untagged(image.reference)) ?? image : image }))
+}
+
+function isTimeZone (timeZone: string): boolean {
+  try { return new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone !== '' } catch { return false }
+}
+
+/** Only the compiler checks the time zone, because a revision must stay readable on a node that knows fewer zones. */
+const knownTimeZone = z.string().max(64).refine(isTimeZone, 'expected a time zone such as Europe/Amsterdam')
+
+/** @param isJob - whether its other keys make the service a job. A schedule does that too */
+function compileJob (service: Value, isJob: boolean): Pick<ServiceDraft, 'job' | 'schedule' | 'timeoutSeconds'> {
+  const keys = service.get('x-hivemind')
+  const [times, zone, timeout] = [keys.get('schedule'), keys.get('time_zone'), keys.get('timeout')]
+  const job = isJob || times.isGiven
+  if (times.isGiven && keys.get('job').flag() === false) keys.get('job').reject('a service with a schedule is a job')
+  if (zone.isGiven && !times.isGiven) zone.reject('expected it beside "schedule"')
+  if (timeout.isGiven && !job) timeout.reject('only a job has a time limit; for a route, use "response_timeout"')
+  const cron = times.checked(jobSchedule.shape.cron.optional(), times.text()?.trim().replace(/\s+/g, ' '))
+  const timeZone = zone.checked(knownTimeZone.optional(), zone.text()) ?? 'UTC'
+  const seconds = timeout.seconds()
+  const timeoutSeconds = timeout.checked(jobTimeoutSeconds.optional(), seconds && Math.ceil(seconds))
+  return { job, ...cron && { schedule: { cron, timeZone } }, ...timeoutSeconds && { timeoutSeconds } }
 }

@@ -1,11 +1,14 @@
 /**
- * A value of the merged files, as the compiler reads it. It may be absent; one that is wrong is rejected, and then
- * reads as absent. It remembers which keys were asked for, so that no other key goes without a remark.
+ * A value of the merged files, as the compiler reads it. A value may be absent. An invalid one is rejected and then
+ * reads as absent, so that compiling goes on and the user gets all errors at once.
+ *
+ * A value remembers which of its keys the compiler has read. `other-keys.ts` later notes or refuses all the others, so
+ * no key is ever ignored silently.
  */
 import type * as z from 'zod'
 import type { Sources } from '../loading/sources.ts'
 import type { Place } from '../remarks.ts'
-import { parseMiB, parseSeconds } from '../syntax/quantities.ts'
+import { parseMiB, parseSeconds } from '../syntax/short-forms.ts'
 import { childOf, isNull, type Scalar, type Tree } from '../yaml/tree.ts'
 
 const KEY_SHOWN_MAX = 80
@@ -23,7 +26,7 @@ export class Value {
   readonly key: string
   /** The key with `*` for names that users choose, such as `services.*.ports`. */
   readonly pattern: string
-  /** Its own, or that of the nearest value above it. */
+  /** The file and line of the value; for an absent value, those of the nearest value above it. */
   readonly place: Place
   readonly #tree: Tree | undefined
   readonly #sources: Sources
@@ -49,7 +52,7 @@ export class Value {
 
   note (message: string): undefined { this.#sources.note(this.place, message, this.key) }
 
-  /** Say that it names a file or folder whose content may get into the cluster. */
+  /** Declare that the value names a file or folder whose content may get into the cluster. */
   uses (path: string): void { this.#sources.use(path, this.place, this.key) }
 
   reject (message: string): undefined {
@@ -57,14 +60,14 @@ export class Value {
     this.settle()
   }
 
-  /** What is below it needs no remarks of its own. */
+  /** Mark the value as handled, so that its unread keys get no remarks. */
   settle (): void { this.#isSettled = true }
 
   get (name: string): Value {
     return this.#child(name, this.#is('mapping', 'keys with values') ? childOf(this.#tree, name) : undefined, name)
   }
 
-  /** Of a mapping whose keys the user chooses. */
+  /** The entries of a mapping whose keys the user chooses. */
   entries (): ReadonlyArray<readonly [string, Value]> {
     if (!this.#is('mapping', 'names with values') || this.#tree?.kind !== 'mapping') return []
     return [...this.#tree.entries].map(([name, tree]) => [name, this.#child(name, tree, '*')])
@@ -82,7 +85,7 @@ export class Value {
   /** One value, or a list of them. */
   oneOrMore (): readonly Value[] { return this.kind === 'list' ? this.items() : this.isGiven ? [this] : [] }
 
-  /** As it is written. */
+  /** The text of a scalar as it is written in the file. */
   text (): string | undefined { return this.scalar()?.text }
 
   texts (): string[] { return this.items().flatMap(item => item.text() ?? []) }
@@ -128,7 +131,7 @@ export class Value {
     return Object.hasOwn(choices, text) ? choices[text] : this.reject(`expected ${Object.keys(choices).join(', ')}`)
   }
 
-  /** What was made of this value, if the schema of a spec takes it. */
+  /** Check what was compiled from this value against a schema. A failure is reported at this value's line. */
   checked<Schema extends z.ZodType> (schema: Schema, made: unknown): z.output<Schema> | undefined {
     if (made === undefined) return undefined
     const { data, error } = schema.safeParse(made)
@@ -168,12 +171,12 @@ function describeIssue ({ issues: [issue] }: z.ZodError): string {
   return issue?.code === 'invalid_type' && issue.expected === 'int' ? 'expected a whole number' : issue?.message ?? ''
 }
 
-/** Of two keys for the same thing. */
+/** Choose between two keys that mean the same. If both are given, the second gets a note. */
 export function firstGiven (first: Value, second: Value): Value {
   if (first.isGiven && second.isGiven) second.note(`not used, since there is ${first.key}`)
   return first.isGiven ? first : second
 }
 
-/** Without the fields that are undefined or empty lists, so that equal services have equal specs. */
+/** Drop the fields that are undefined or empty lists, so that equal services have equal specs. */
 export const present = (fields: Readonly<Record<string, unknown>>): Record<string, unknown> => Object.fromEntries(
   Object.entries(fields).filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0)))

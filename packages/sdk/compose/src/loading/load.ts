@@ -10,13 +10,13 @@ import { isRemote, longForms, type Scope } from './long-forms.ts'
 import { merge, mergeFiles, withoutResets } from './merge.ts'
 import { isFile } from './sources.ts'
 
-/** Of files that include each other, and of services that extend each other. */
+/** The longest chain of files that include each other, or of services that extend each other. */
 const CHAIN_MAX = 16
 const DOCUMENTS_MAX = 16
-/** Profiles may leave many out. */
+/** A file may have more services than an application, because profiles can leave many out. */
 const SERVICES_MAX = 4 * APPLICATION_LIMITS.servicesMax
 const SECTIONS = ['services', 'networks', 'volumes', 'secrets', 'configs']
-/** What a key that `extends` repeats counts as. */
+/** Each key that `extends` repeats counts as this many characters towards the limit of `Sources`. */
 const KEY_CHARACTERS = 32
 
 /** The documents of a file, as they are written. */
@@ -27,7 +27,7 @@ export function readDocuments (path: string, { sources }: Pick<Scope, 'sources'>
   return documents.map(tree => tree.kind === 'mapping' ? tree : refuse(tree, 'expected keys such as "services:"'))
 }
 
-/** Keys stay as they are. */
+/** Interpolate the variables in all values of a tree. Keys are not interpolated. */
 export function withVariables<Of extends Tree> (tree: Of, scope: Pick<Scope, 'sources' | 'lookup'>): Of
 export function withVariables (tree: Tree, scope: Pick<Scope, 'sources' | 'lookup'>): Tree {
   if (tree.kind === 'list') return { ...tree, items: tree.items.map(item => withVariables(item, scope)) }
@@ -142,7 +142,7 @@ export class Loader {
       }
       return withEntries(whole, section, entries)
     }, mappingAt(file, []))
-    // Other keys of those files get their notes or refusals too; their names mean nothing.
+    // The other keys of included files get their notes or refusals too. Only their `name` is dropped.
     const others = included.flatMap(one => [...one.entries].filter(([key]) => ![...SECTIONS, 'name'].includes(key)))
     return mergeFiles(mappingAt(file, [...others, ...joined.entries]), without(file, 'include'))
   }

@@ -4,7 +4,7 @@
  */
 import { isAbsolute, relative, resolve } from 'node:path'
 import { splitAssignment } from '../syntax/env-file.ts'
-import { parseMount } from '../syntax/mounts.ts'
+import { parseMount } from '../syntax/short-forms.ts'
 import { childOf, isNull, listAt, type Mapping, mappingAt, type Scalar, scalarAt, type Tree } from '../yaml/tree.ts'
 import type { Lookup, Sources } from './sources.ts'
 
@@ -61,7 +61,7 @@ const assignments = listAsMapping(item => {
   return [name, scalarAt(item, value)]
 })
 
-/** A variable without a value gets that of the user. */
+/** A variable without a value gets the value from the user's shell or from `.env`. */
 const variables = inTurn(assignments, eachEntry(name => (tree, { lookup, sources }) => {
   const value = isNull(tree) ? lookup(name) : undefined
   sources.spend(value?.length ?? 0, tree)

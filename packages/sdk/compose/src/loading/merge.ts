@@ -1,11 +1,12 @@
 /** How a later file overrides an earlier one, as in "Merge and override" of the Compose specification. Pure. */
 import { isNull, type Mapping, mappingAt, type Tree } from '../yaml/tree.ts'
 
-/** Paths below a service whose values are replaced, also by nothing. */
+/** The keys of a service whose values a later file replaces instead of merging them, even with an empty value. */
 const REPLACED = /^(command|entrypoint|healthcheck\.test|(environment|build\.args)\..*)$/s
 
 /**
- * Both are in their long forms. Lists are joined; their readers let the last entry for a path or port count.
+ * Merge two trees that are in their long forms. Lists are concatenated, and the compiler later lets the last entry for
+ * a path or port count.
  *
  * @param path - below the service; null outside of services
  */
@@ -34,7 +35,7 @@ export const mergeFiles = (earlier: Mapping, later: Mapping): Mapping =>
       ? mergeEntries(old, value, (service, override) => merge(service, override, ''))
       : merge(old, value, null))
 
-/** What is marked `!reset` has removed the earlier values, and now goes itself. */
+/** Drop the values that are marked `!reset`. They have done their work by replacing the earlier values. */
 export function withoutResets<Of extends Tree> (tree: Of): Of
 export function withoutResets (tree: Tree): Tree {
   const stays = ({ tag }: Tree): boolean => tag !== '!reset'

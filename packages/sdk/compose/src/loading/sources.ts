@@ -1,24 +1,26 @@
-/** The files and variables of one reading, with a limit on all of them together, and the remarks about them. */
-import { existsSync, statSync } from 'node:fs'
-import { relative } from 'node:path'
+/**
+ * Reads the files and variables of one project. It limits their total size, checks that they belong to the project, and
+ * collects the remarks about them.
+ */
+import { existsSync, realpathSync, statSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { type Place, RefusedFile, type Remark, refuse } from '../remarks.ts'
 import { parseEnvFile, parseRawEnvFile } from '../syntax/env-file.ts'
 import { readText } from '../text-file.ts'
 import { YAML_LIMITS } from '../yaml/parse.ts'
-import type { Boundary } from './boundary.ts'
 
 export type Lookup = (name: string) => string | undefined
 
 /** Files name other files, and variables repeat other variables: both could multiply without end. */
 const CHARACTERS_MAX = 8 * 1_048_576
-/** What opening a file counts as. */
+/** Opening a file counts as this many characters, which also limits the number of files. */
 const FILE_CHARACTERS = 1_024
 const REMARKS_MAX = 10_000
 
 export const isFile = (path: string): boolean => existsSync(path) && !statSync(path).isDirectory()
 
 export class Sources {
-  /** Those with variables and secrets. */
+  /** The files that have variables or secrets. */
   readonly privateFiles = new Set<string>()
   readonly #directory: string
   readonly #boundary: Boundary
@@ -47,7 +49,7 @@ export class Sources {
   /** Reading goes on, so that the user gets all reasons at once. */
   reject (place: Place, message: string, key = ''): void { add(this.#reasons, place, message, key) }
 
-  /** For each file or folder whose content may get into the cluster. */
+  /** Check a file or folder whose content may get into the cluster against the boundary of the project. */
   use (path: string, place: Place, key = ''): void {
     const outside = path === '-' ? undefined : this.#boundary.outside(path)
     if (outside === undefined) return
@@ -87,7 +89,7 @@ export class Sources {
     })
   }
 
-  /** Variables of `outer` count most, then those of later files. */
+  /** The variables of `outer` take precedence, and then those of later files. */
   withEnvFiles (outer: Lookup, paths: readonly string[], from?: Place): Lookup {
     const values = new Map<string, string>()
     const lookup: Lookup = name => outer(name) ?? values.get(name)
@@ -102,3 +104,46 @@ function add (remarks: Map<string, Remark>, { file, line }: Place, message: stri
 
 const inOrder = (remarks: ReadonlyMap<string, Remark>): readonly Remark[] =>
   [...remarks.values()].sort((one, other) => one.file.localeCompare(other.file) || one.line - other.line)
+
+const contains = (folder: string, path: string): boolean => !/^\.\.(\/|$)/.test(relative(folder, path))
+
+/**
+ * Only the native function treats `LINK/..` as the kernel does.
+ *
+ * @returns undefined for a missing file, or a pipe
+ */
+function realPathOf (path: string): string | undefined {
+  try { return realpathSync.native(path) } catch { return undefined }
+}
+
+/** The root of a project: its Git repository, or else its folder. A home folder that is kept in Git does not count. */
+function rootOf (directory: string, home: string | undefined): string {
+  for (let folder = directory; folder !== dirname(folder); folder = dirname(folder)) {
+    if (home !== undefined && contains(folder, home)) break
+    if (existsSync(join(folder, '.git'))) return folder
+  }
+  return directory
+}
+
+/** Tells which files belong to a project. A stranger's project must not get the user's keys copied into a cluster. */
+export class Boundary {
+  readonly #roots: readonly string[]
+
+  /**
+   * @param directory - that of the project
+   * @param named - files that the user has named
+   */
+  constructor (directory: string, named: readonly string[], home: string | undefined) {
+    const realHome = home ? realPathOf(home) : undefined
+    this.#roots = [
+      rootOf(realPathOf(directory) ?? directory, realHome),
+      ...named.flatMap(path => realPathOf(path) ?? [])
+    ]
+  }
+
+  /** @returns the real path, with links followed, if it is outside the project */
+  outside (path: string): string | undefined {
+    const real = realPathOf(path)
+    return real === undefined || this.#roots.some(root => contains(root, real)) ? undefined : real
+  }
+}

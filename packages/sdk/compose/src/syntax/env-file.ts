@@ -4,7 +4,7 @@ import { interpolate } from './template.ts'
 
 export interface EnvFileInput {
   readonly file: string
-  /** These count more than earlier lines of the file. */
+  /** The variables of the surrounding scope, which take precedence over earlier lines of the file. */
   readonly lookup: (name: string) => string | undefined
   readonly onUnset: (name: string, place: Place) => void
   /** Called with the length of each value that is inserted. */
@@ -18,7 +18,11 @@ const ESCAPES: Readonly<Record<string, string>> =
 const linesOf = (text: string): readonly string[] => text.split(/\r\n?|\n/)
 const isBlank = (line: string): boolean => /^\s*(#|$)/.test(line)
 
-/** Messages never quote a line, which may have a password. @throws {RefusedFile} */
+/**
+ * Messages never quote a line, which may have a password.
+ *
+ * @throws {RefusedFile}
+ */
 export function parseEnvFile (text: string, input: EnvFileInput): Map<string, string> {
   const values = new Map<string, string>()
   const lines = linesOf(text)

@@ -7,7 +7,7 @@ import { type Place, refuse } from '../remarks.ts'
 import { listAt, mappingAt, nearestTo, plainOf, scalarAt, type Tree } from './tree.ts'
 
 export interface YamlLimits {
-  /** Of the text. With its aliases expanded, it may be four times as much. */
+  /** The length of the text. With its aliases expanded, it may be four times as long. */
   readonly charactersMax: number
   /** Keys and values, with aliases expanded. */
   readonly valuesMax: number
@@ -16,13 +16,13 @@ export interface YamlLimits {
 export const YAML_LIMITS: YamlLimits = { charactersMax: 1_048_576, valuesMax: 100_000 }
 const DEPTH_MAX = 40
 const EXPANSION_MAX = 4
-/** Indentation, dashes, colons, comments and line ends, for each value. */
+/** The allowance for the indentation, dashes, colons, comments and line ends around each value. */
 const LEXEMES_PER_VALUE = 4
 
 const TAGS = /^(tag:yaml\.org,2002:(str|int|float|bool|null|map|seq|merge)|!)$/
 
 const FENCE = /^```/m
-/** Where a line has its indentation, or the space after a dash or a key. */
+/** A no-break space in the indentation of a line, or after a dash or a key. */
 const NO_BREAK_IN_LINE = /^[ -]*([\w.-]+: *)?\u00a0/m
 /** The same in a text without quotes, into which YAML takes such a character. */
 const NO_BREAK_IN_TEXT = /^(-|[\w.-]+:)?\u00a0|\u00a0$/
@@ -31,7 +31,10 @@ const NO_BREAK = 'this line has a no-break space (U+00A0), as text from a web pa
 /** A tree, and what it costs wherever an alias repeats it. */
 interface Measured { readonly tree: Tree, readonly values: number, readonly characters: number, readonly depth: number }
 
-/** @returns a tree for each document that has something. @throws {RefusedFile} */
+/**
+ * @returns a tree for each document that has something.
+ * @throws {RefusedFile}
+ */
 export function parseDocuments (text: string, file: string, limits = YAML_LIMITS): readonly Tree[] {
   if (text.length > limits.charactersMax)
     refuse({ file, line: 0 }, `it has ${text.length} characters; expected at most ${limits.charactersMax}`)
@@ -63,7 +66,7 @@ function describe ({ code, message }: YAMLError): string {
   return `invalid YAML: ${message.replace(/: .*$/s, '').slice(0, 200)}`
 }
 
-/** It stops as soon as a limit is passed, before anything recurses. */
+/** Tokenize a text, and stop as soon as a limit is passed, before the library's recursive composer sees it. */
 function * tokensOf (
   text: string, lines: LineCounter, placeAt: (offset: number) => Place, { valuesMax }: YamlLimits
 ): Generator<CST.Token> {
@@ -84,7 +87,7 @@ const tooMany = (valuesMax: number): string => `the file is too large; expected 
 class TreeBuilder {
   readonly #placeAt: (offset: number) => Place
   readonly #limits: YamlLimits
-  /** Null while its value is being read. */
+  /** An anchor is null while its own value is being read. */
   readonly #anchors = new Map<string, Measured | null>()
   #values = 0
   #characters = 0
@@ -139,7 +142,7 @@ function tagged (tree: Tree, tag: string | undefined): Tree {
   return refuse(tree, 'a value that begins with "!" is a tag, and this one is unknown; put text in quotes')
 }
 
-/** Its own keys count more than those of `<<`, and there earlier ones more than later ones. */
+/** A mapping's own keys take precedence over those of `<<`, and among those the earlier over the later. */
 function mappingOf (node: YAMLMap.Parsed, place: Place, child: (node: ParsedNode | null) => Tree): Tree {
   const entries = new Map<string, Tree>()
   const merged: Tree[] = []
@@ -161,16 +164,20 @@ function mappingOf (node: YAMLMap.Parsed, place: Place, child: (node: ParsedNode
 export interface YamlFile {
   /** Null for an empty file. */
   readonly value: unknown
-  /** Of what is at a path, or else of the nearest value above it. */
+  /** The place of the value at a path, or else of the nearest value above it. */
   placeOf (path: readonly PropertyKey[]): Place
 }
 
-/** Read one document as plain values. @throws {RefusedFile} */
+/**
+ * Read one document as plain values.
+ *
+ * @throws {RefusedFile}
+ */
 export function readYaml (text: string, file: string, limits = YAML_LIMITS): YamlFile {
   const [tree = scalarAt({ file, line: 0 }, null), second] = parseDocuments(text, file, limits)
   if (second !== undefined) refuse(second, 'a second document begins here; expected one')
   return { value: plainOf(tree), placeOf: path => ({ file, line: nearestTo(tree, path).line }) }
 }
 
-/** Without anchors, and without folded lines, so that a change of a value is one of a line. */
+/** Write YAML without anchors and folded lines, so that a changed value is one changed line in a diff. */
 export const writeYaml = (value: unknown): string => stringify(value, { aliasDuplicateObjects: false, lineWidth: 0 })

@@ -1,0 +1,72 @@
+/** Chooses the subnet and the VXLAN of a network of an application. Pure. */
+import { HYPERVISOR_OFFERS } from './replica-status.ts'
+import { readFacts } from '../topic.ts'
+
+type Definition = Readonly<Record<string, unknown>>
+
+/** The feature that a hypervisor announces if it has the program wg(8). */
+export const WIREGUARD_FEATURE = 'wireguard'
+
+/** Subnets of 1,022 addresses in 10.208.0.0/12, which clouds, Docker, Podman and Kubernetes do not use by default. */
+const SUBNETS = { first: (10 * 256 + 208) * 65_536, count: 1_024, prefix: 22, size: 1_024 } as const
+/** A node's own network is assumed to have this prefix length, and no subnet may overlap it. */
+const NODE_PREFIX = 16
+
+export interface NetworkInventory {
+  /** Definitions of all networks, also of those that are about to be written. */
+  readonly networks: readonly Definition[]
+  readonly members: ReadonlyArray<{ readonly addresses: readonly string[] }>
+  readonly feeds: ReadonlyArray<{ readonly topic: string, readonly origin: string, readonly facts: Definition }>
+}
+
+/** @returns the first address and the one after the last, as numbers; no range if the text is no IPv4 address */
+function rangesOf (text: string, prefix: number): Array<readonly [number, number]> {
+  const bytes = /^(\d+)\.(\d+)\.(\d+)\.(\d+)/.exec(text)?.slice(1).map(Number)
+  const size = 2 ** (32 - prefix)
+  const first = Math.floor((bytes?.reduce((sum, byte) => sum * 256 + byte, 0) ?? 0) / size) * size
+  return bytes === undefined ? [] : [[first, first + size]]
+}
+
+const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
+
+/**
+ * The gateway of a network whose owner has chosen none. A VXLAN gets the first address of its subnet, which the caller
+ * validates. A network on an existing bridge gets `none`, because only its owner knows the router there.
+ */
+export function defaultGateway (subnet: string, isBridged: boolean): string {
+  const [address = ''] = subnet.split('/')
+  return isBridged ? 'none' : addressOf(address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0) + 1)
+}
+
+/** The smallest VXLAN number that is not in use. */
+export function freeVxlan (used: Iterable<unknown>): number {
+  const taken = new Set(used)
+  let vxlan = 1
+  while (taken.has(vxlan)) vxlan++
+  return vxlan
+}
+
+/**
+ * A network that no other one reaches, encrypted if all hypervisors can do that.
+ *
+ * @param internal - whether it has no way out
+ * @returns null while no hypervisor has reported, and when no subnet is free
+ */
+export function networkDefinition (
+  { networks, members, feeds }: NetworkInventory, internal: boolean
+): Definition | null {
+  const offers = [...readFacts(HYPERVISOR_OFFERS, feeds).values()]
+  const taken = [
+    ...networks.flatMap(({ subnet }) => rangesOf(String(subnet), Number(String(subnet).split('/')[1]))),
+    ...members.flatMap(({ addresses }) => addresses).flatMap(address => rangesOf(address, NODE_PREFIX))
+  ]
+  const first = Array.from({ length: SUBNETS.count }, (_, at) => SUBNETS.first + at * SUBNETS.size)
+    .find(begin => taken.every(([from, to]) => to <= begin || from >= begin + SUBNETS.size))
+  if (first === undefined || offers.length === 0) return null
+  const vxlan = freeVxlan(networks.map(({ vxlan = 1 }) => vxlan))
+  return {
+    subnet: `${addressOf(first)}/${SUBNETS.prefix}`, vxlan, isolated: true,
+    ...!internal && { gateway: addressOf(first + 1) },
+    ...offers.every(({ facts }) => facts.node.features.includes(WIREGUARD_FEATURE)) && { encrypted: true }
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * What a hypervisor says about the networks of guests: `guest/ID` for each guest that runs on it, and `node` for
+ * itself. Hypervisors and name servers answer names from it. Pure.
+ */
+import * as z from 'zod'
+import type { Topic } from '../topic.ts'
+
+const label = z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/)
+
+const namedGuest = z.object({
+  id: z.string().max(128),
+  /** Its own name first, then its aliases. */
+  names: z.array(label).max(17),
+  addresses: z.array(z.ipv4()).max(8),
+  /** False while its node has not found out yet whether it still runs. */
+  isConfirmed: z.boolean()
+})
+export type NamedGuest = z.output<typeof namedGuest>
+
+/** `publicKey` is that of WireGuard, in Base64. */
+const node = z.object({ publicKey: z.string().regex(/^[A-Za-z0-9+/]{43}=$/).optional() })
+
+export interface GuestNetworksReport extends z.output<typeof node> { readonly guests: readonly NamedGuest[] }
+
+/**
+ * When the role ends, its facts are withdrawn while its guests run on. The schema requires the fact `node`, so that
+ * withdrawn facts do not read as a node without guests.
+ */
+export const GUEST_NETWORKS: Topic<GuestNetworksReport, GuestNetworksReport> = {
+  name: 'hivemind-guest-networks',
+  schema: z.looseObject({ node }).transform(({ node, ...facts }) => ({
+    ...node, guests: Object.values(facts).flatMap(fact => namedGuest.safeParse(fact).data ?? [])
+  })),
+  encode: ({ guests, ...node }) =>
+    ({ node, ...Object.fromEntries(guests.map(guest => [`guest/${guest.id.toLowerCase()}`, guest])) })
+}

@@ -1,0 +1,212 @@
+/**
+ * Replacements: how a restore gives a volume or a guest other disks, without touching the old ones. Pure.
+ *
+ * A replacement is a new `vm` resource under a temporary name, which a node fills while the old one still works. Those
+ * of one restore form a set. When all are complete, `placement` removes the old resources and gives their names to the
+ * new ones. The old node, alive or returning, keeps its disks, because the log no longer describes them.
+ *
+ * The log changes one resource at a time. So only the head of a set has its phase, and the head is created first and
+ * renamed last: one write decides whether a whole set takes effect or none of it does.
+ */
+import * as z from 'zod'
+import { GUEST_KINDS } from './replica.ts'
+
+type Definition = Readonly<Record<string, unknown>>
+
+/** A resource, as roles see it. */
+export interface GuestRow {
+  readonly id: string
+  readonly kind: string
+  readonly name: string
+  readonly parent: string
+  readonly tags: Readonly<Record<string, string>>
+  readonly definition: Definition
+}
+
+const fields = z.record(z.string(), z.unknown())
+const setStamp = {
+  /** Twelve random hexadecimal digits. */
+  set: z.string().max(32),
+  /** When it was ordered, in milliseconds since 1970. A later set supersedes an earlier one. */
+  at: z.int().min(0)
+}
+
+/** A failover takes standbys as they are. A switchover first fetches the last changes of their volumes. */
+const promotionMode = z.enum(['failover', 'switchover'])
+export type PromotionMode = z.output<typeof promotionMode>
+
+/** The field `replaces`, which makes a resource a replacement until it has taken over its name. */
+export const replacesField = z.object({
+  ...setStamp,
+  /** The name of the resource whose place it takes. That need not exist. */
+  name: z.string().max(128),
+  /** The fields that it gets only with that name, such as addresses, which two guests cannot share. */
+  fields: fields.optional(),
+  head: z.object({
+    count: z.int().min(1),
+    /** From `switching` on, the set cannot be cancelled, unless it is tentative. */
+    phase: z.enum(['filling', 'switching', 'cancelled']),
+    /** When it entered the phase `switching`. */
+    since: z.int().min(0).optional(),
+    /** Set if the members are standbys. */
+    promotion: promotionMode.optional(),
+    /** Set while a switchover lacks its last transfer: the time at which `placement` cancels it. */
+    tentativeUntil: z.int().min(0).optional()
+  }).optional()
+})
+export type Replaces = z.output<typeof replacesField>
+
+/** The field `replaced`, in which a resource remembers its predecessors once it has taken over their name. */
+export const replacedField = z.object({
+  ...setStamp,
+  /** The IDs of its predecessors, the latest first. A node that still runs one of them stops it. */
+  ids: z.array(z.string()),
+  /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
+  last: z.object({ id: z.string(), node: z.string(), fields }).optional()
+})
+export type Replaced = z.output<typeof replacedField>
+
+/** The stamp in `replaced` of a volume whose predecessors all had the same data. */
+export const NO_RESTORE = { set: '', at: 0 } as const
+
+export const replacedIn = (row: GuestRow | undefined): Replaced | undefined =>
+  replacedField.optional().safeParse(row?.definition['replaced']).data
+
+export interface Replacement<Row extends GuestRow = GuestRow> { readonly row: Row, readonly replaces: Replaces }
+
+export interface ReplacementSet<Row extends GuestRow = GuestRow> {
+  readonly id: string
+  readonly at: number
+  /** A set without a head counts as cancelled. */
+  readonly phase: NonNullable<Replaces['head']>['phase']
+  readonly promotion: PromotionMode | undefined
+  readonly isTentative: boolean
+  readonly head: Replacement<Row> | undefined
+  /** The replacements that do not have their final names yet; the head comes last. */
+  readonly members: ReadonlyArray<Replacement<Row>>
+  /** The names that they take. */
+  readonly names: ReadonlySet<string>
+}
+
+/** @returns the oldest first */
+export function replacementSets<Row extends GuestRow> (rows: readonly Row[]): ReadonlyArray<ReplacementSet<Row>> {
+  const all = rows.filter(({ kind, definition }) => kind === GUEST_KINDS.guest && 'replaces' in definition)
+    .flatMap(row => {
+      const replaces = replacesField.safeParse(row.definition['replaces']).data
+      return replaces === undefined ? [] : [{ row, replaces }]
+    })
+  return [...Map.groupBy(all, ({ replaces }) => replaces.set)].map(([id, found]): ReplacementSet<Row> => {
+    const head = found.find(({ replaces }) => replaces.head !== undefined)
+    const { phase = 'cancelled', promotion, tentativeUntil } = head?.replaces.head ?? {}
+    return {
+      id, head, at: head?.replaces.at ?? 0, phase, promotion, isTentative: tentativeUntil !== undefined,
+      members: found.toSorted((one, other) => Number(one === head) - Number(other === head)),
+      names: new Set(found.map(({ replaces }) => replaces.name))
+    }
+  }).sort((one, other) => one.at - other.at || (one.id < other.id ? -1 : 1))
+}
+
+/**
+ * The definition that cancels a set when it is written to the set's head.
+ *
+ * @throws if the switch has begun
+ */
+export function cancelledReplacement ({ definition }: Pick<GuestRow, 'definition'>): Definition {
+  const replaces = replacesField.safeParse(definition['replaces']).data
+  if (replaces?.head === undefined || replaces.head.phase === 'switching')
+    throw new Error('the restore is taking effect already; when it has ended, go back with --undo')
+  return { ...definition, replaces: { ...replaces, head: { ...replaces.head, phase: 'cancelled' } } }
+}
+
+/** A resource as it is to be after a restore. Without a parent, `placement` chooses its node. */
+export interface ReplacementDraft extends Pick<GuestRow, 'name' | 'tags' | 'definition'> {
+  /** Set only to go back to kept disks, which their node knows by this ID. */
+  readonly id?: string
+  readonly parent?: string
+}
+
+/** The time for a new set. It is later than that of all other sets, even if the clocks of the nodes disagree. */
+export function nextSetTime (now: number, present: readonly GuestRow[]): number {
+  const earlier = [...replacementSets(present), ...present.flatMap(row => replacedIn(row) ?? [])]
+  return Math.max(now, ...earlier.map(one => one.at + 1))
+}
+
+/** The fields that a replacement gets only together with its final name. */
+const DEFERRED = ['networks', 'aliases', 'services', 'ports', 'volumes', 'wanted']
+
+/**
+ * The resources to create for a set, in this order.
+ *
+ * @param present - all resources
+ */
+export function replacementRows (
+  drafts: readonly ReplacementDraft[], set: string, now: number, present: readonly GuestRow[]
+): ReadonlyArray<GuestRow & { readonly keys: string[] }> {
+  const at = nextSetTime(now, present)
+  return drafts.map(({ id, name, tags, definition, parent = '' }, index) => {
+    const entries = Object.entries(definition).filter(([, value]) => value !== undefined)
+    const { first = [], later = [] } = Object.groupBy(entries, ([field]) =>
+      DEFERRED.includes(field) ? 'later' : 'first'
+    )
+    const replaces: Replaces = {
+      set, at, name, fields: Object.fromEntries(later),
+      ...index === 0 && { head: { count: drafts.length, phase: 'filling' } }
+    }
+    const installation = { installed: true, install: 1, placed: Number(parent !== '') }
+    return {
+      id: id ?? `R${set}${index.toString(16).padStart(4, '0')}`, kind: GUEST_KINDS.guest, parent, tags, keys: [],
+      name: `${name.slice(0, 110)}.new-${set.slice(0, 6)}`,
+      definition: { ...installation, ...Object.fromEntries(first), replaces }
+    }
+  })
+}
+
+/** How far the last restore of some volumes or guests is. */
+export interface RestoreStatus {
+  readonly id: string
+  readonly phase: 'filling' | 'switching' | 'done'
+  /** How far a node is with its download; empty if none says. */
+  readonly progress: string
+  /** What `placement` waits for, or why a node fails; empty for nothing. */
+  readonly obstacle: string
+}
+
+/** A node reports progress and failures in the same field. A report that begins with this text is progress. */
+export const RESTORE_PROGRESS = 'restoring its backup'
+
+/**
+ * Detects an obstacle that will not go away by itself. A node keeps retrying, so its failure comes and goes, and the
+ * time is counted from when a text was first seen.
+ *
+ * @returns a function that tells whether an obstacle is older than the limit
+ */
+export function stallWatch (limitMs = 60_000): (obstacle: string, nowMs: number) => boolean {
+  const firstSeenMs = new Map<string, number>()
+  return (obstacle, nowMs) => {
+    const sinceMs = firstSeenMs.get(obstacle) ?? nowMs
+    firstSeenMs.set(obstacle, sinceMs)
+    return obstacle !== '' && nowMs - sinceMs > limitMs
+  }
+}
+
+/** @param problemOf - what the node of a resource reports about it */
+export function restoreStatus<Row extends GuestRow> (
+  rows: readonly Row[], problemOf: (row: Row) => string
+): RestoreStatus | undefined {
+  const set = replacementSets(rows).findLast(({ phase }) => phase !== 'cancelled')
+  if (set === undefined) {
+    const [last] = rows.flatMap(row => replacedIn(row) ?? []).filter(one => one.set !== NO_RESTORE.set)
+      .sort((one, other) => other.at - one.at)
+    return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
+  }
+  const reports = set.members.filter(({ row }) => problemOf(row) !== '')
+    .map(({ row, replaces }) => `${replaces.name}: ${problemOf(row)}`)
+  const progress = reports.find(text => text.includes(RESTORE_PROGRESS)) ?? ''
+  const failure = reports.find(text => !text.includes(RESTORE_PROGRESS)) ?? ''
+  const obstacle = String(set.head?.row.definition['problem'] || failure)
+  return { id: set.id, phase: set.phase === 'filling' ? 'filling' : 'switching', progress, obstacle }
+}
+
+/** A line of progress for a restore that is underway. */
+export const restoreText = ({ phase, progress, obstacle }: RestoreStatus): string =>
+  obstacle || progress || (phase === 'filling' ? 'preparing the data' : 'switching to it')

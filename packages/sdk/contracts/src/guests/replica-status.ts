@@ -1,0 +1,101 @@
+/** What the log and the hypervisors say about a replica. Pure. */
+import * as z from 'zod'
+import type { Topic } from '../topic.ts'
+
+/** `guests` has a fact for each guest, under its ID in lower case. `hypervisors` has the one fact `node`. */
+export const GUEST_TOPICS = { guests: 'guests', hypervisors: 'hypervisors' } as const
+
+export const programExit = z.object({
+  /** The guest's counter `run` at the start that this exit belongs to. */
+  run: z.int(),
+  /** The exit code; for a signal, 128 plus its number. */
+  code: z.int(),
+  /** `asked`: somebody has shut it down. `interrupted`: a job whose end nobody saw; it has the code 255. */
+  outcome: z.enum(['finished', 'failed', 'out-of-memory', 'asked', 'interrupted'])
+})
+export type ProgramExit = z.output<typeof programExit>
+
+const offer = z.object({
+  node: z.object({
+    drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional()
+  })
+})
+type Offer = z.output<typeof offer>
+
+/** The nodes that have reported what they offer to guests. */
+export const HYPERVISOR_OFFERS: Topic<Offer, Offer> =
+  { name: GUEST_TOPICS.hypervisors, schema: offer, encode: value => value }
+
+/** The fields of a guest's definition that say what the log wants. */
+const ordered = z.object({
+  wanted: z.string().default('stopped'), run: z.int().default(0), problem: z.string().default(''),
+  installed: z.boolean().default(false), placed: z.int().default(0), exit: programExit.optional(),
+  networks: z.array(z.object({ address: z.string().default('') })).default([])
+})
+/** The fields of a node's fact that say what the guest really does. */
+const reported = z.object({
+  state: z.string(), install: z.int(), run: z.int(), problem: z.string(), young: z.boolean().optional(),
+  health: z.enum(['starting', 'healthy', 'unhealthy']).optional(), exit: programExit.optional(),
+  restarts: z.int().default(0), calledOff: z.int().optional(), wasHealthy: z.boolean().optional(),
+  allRestarts: z.int().optional(), memoryKills: z.int().optional()
+})
+
+export interface ObservedReplica {
+  /**
+   * - `placing`: it has no node yet. `preparing`: its node fetches its images. `prepared`: it can start at once.
+   * - `starting`: it should run, and does not yet, or not for a second without a passed health check, or it has
+   * crashed.
+   * - `stopped`: as it was ordered; nothing is mounted. `ended`: by itself and for good, as `exit` says.
+   * - `unknown`: its node is unreachable or says nothing, so it may run. `lost`: it will never run again; remove it.
+   */
+  readonly phase: 'placing' | 'preparing' | 'prepared' | 'starting' | 'running' | 'stopping' | 'stopped' | 'ended' |
+    'unknown' | 'lost'
+  /** The address in its first network; empty until it has one. */
+  readonly address: string
+  /** Absent without a health check, and while it does not run. */
+  readonly health?: 'starting' | 'healthy' | 'unhealthy' | undefined
+  /** Whether its health check has passed since its program last started. */
+  readonly wasHealthy?: boolean | undefined
+  /** The last end of its program since it was told to start, also if it runs again. */
+  readonly exit?: ProgramExit | undefined
+  /** How often it was started again by its node. Ten minutes without a crash reset it. */
+  readonly restarts: number
+  /** Totals since the replica came to its node: restarts for any reason, and processes killed for lack of memory. */
+  readonly allRestarts?: number | undefined
+  readonly memoryKills?: number | undefined
+  /** Why it has no node, what its node is doing, or what fails. It has no output of the program. */
+  readonly problem: string
+}
+
+interface Row { readonly id: string, readonly parent: string, readonly definition: unknown }
+
+/** @param facts - what the replica's node publishes on the topic `guests`; undefined if it does not report */
+export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>> | undefined): ObservedReplica {
+  const order = ordered.safeParse(row.definition).data
+  if (order === undefined) return { phase: 'lost', address: '', restarts: 0, problem: 'its definition is invalid' }
+  const fact = reported.safeParse(facts?.[row.id.toLowerCase()]).data
+  const exit = [order.exit, fact?.exit].find(one => one?.run === order.run)
+  return {
+    phase: order.exit?.run === order.run ? 'ended' : phaseOf(row, order, fact, facts !== undefined),
+    address: order.networks[0]?.address ?? '', health: fact?.health, exit, restarts: fact?.restarts ?? 0,
+    wasHealthy: fact?.wasHealthy, allRestarts: fact?.allRestarts, memoryKills: fact?.memoryKills,
+    problem: fact?.problem || order.problem
+  }
+}
+
+function phaseOf (
+  { parent }: Row, { wanted, run, installed, placed }: z.output<typeof ordered>,
+  fact: z.output<typeof reported> | undefined, isReporting: boolean
+): ObservedReplica['phase'] {
+  if (parent === '') return placed === 0 ? 'placing' : 'lost'
+  if (!installed) return 'lost'
+  if (!isReporting || fact?.state === 'unknown') return 'unknown'
+  // A node that has just begun has not looked at all its guests yet.
+  if (fact === undefined) return run === 0 ? 'preparing' : 'unknown'
+  const hasNoProcess = fact.state === 'stopped' || fact.install === 0
+  if (wanted === 'stopped' && run > 0) return hasNoProcess && fact.calledOff === run ? 'stopped' : 'stopping'
+  if (fact.install === 0) return 'preparing'
+  if (wanted === 'stopped') return fact.state === 'stopped' ? 'prepared' : 'preparing'
+  const isUp = fact.state === 'running' && fact.run === run && (fact.young !== true || fact.health === 'healthy')
+  return isUp ? 'running' : 'starting'
+}

@@ -1,0 +1,145 @@
+/**
+ * Replicas: the containers of applications, as the deployer writes them and hypervisors run them. Each is a resource of
+ * the kind `vm` with the field `replica`. A replica's own files are disposable: when the resource is removed, its node
+ * shuts it down and deletes them. Pure.
+ */
+import * as z from 'zod'
+import { containerSpec, type ServiceSpec, serviceDraft, serviceRights } from '../applications/application.ts'
+import { runtimeOptions } from '../applications/runtime-options.ts'
+
+export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image' } as const
+
+/** The tag that names the application of a replica, volume, network, route or pool. */
+export const APPLICATION_TAG = 'hivemind-app'
+
+/** Marks the services of a replica that must not run beside its successor, until its program has ended. */
+export const SOLE_WRITER_TAG = 'hivemind-sole-writer'
+
+/** The feature that a hypervisor announces if it knows the field `replica`, and the upgrade from 0.1.1 is finished. */
+export const REPLICAS_FEATURE = 'replicas'
+
+/** The field of a guest that names its secret: the JSON of a `PrivatePart`. For `protects.secrets` of the deployer. */
+export const REPLICA_SECRET_FIELD = 'vm.secret'
+
+/**
+ * The sizes for a service that names none. The disk is for what it writes outside of volumes. With runtime options the
+ * memory has no limit, and the disk and the volumes grow from these sizes.
+ */
+export const REPLICA_DEFAULTS = { memoryMiB: 512, diskMiB: 1_024, volumeMiB: 2_048 } as const
+
+/** What placement counts for a replica without a memory limit. */
+export const MEMORY_ESTIMATE_MIB = 128
+
+const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
+
+export const replicaFields = z.object({
+  application: z.string().max(128),
+  service: z.string().max(128),
+  /** Replicas of the same revision are spread over the nodes. */
+  revision: z.string().max(128),
+  /** A job is started at most once. */
+  job: z.boolean().default(false),
+  /** Its program waits for the client of `app run`, who has the key with this SHA-256. */
+  attachHash: sha256.optional(),
+  /** The image is identified by its content, because somebody may give its name to another image. */
+  image: sha256,
+  filesImage: sha256.optional(),
+  files: serviceDraft.shape.files,
+  secrets: serviceDraft.shape.secrets,
+  /** Its DNS names. The guest of a run has none, so that it gets no connections that are meant for its service. */
+  names: z.array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/)).max(16).default([]),
+  /** Without a limit, it shares all CPUs of its node. */
+  hasCpuLimit: z.boolean().default(false),
+  ...containerSpec.pick({ readOnly: true, tmpfs: true, capDrop: true, hostname: true, extraHosts: true }).shape,
+  rights: serviceRights.optional(),
+  runtime: runtimeOptions.optional(),
+  /** Set if the replica has no memory limit, so that `memoryMiB` is only an estimate. */
+  sharesMemory: z.literal(true).optional(),
+  /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
+  concurrent: z.literal(true).optional(),
+  /** The services that it waits for when its node has booted. */
+  after: z.array(z.object({ service: z.string().max(128), mustBeHealthy: z.boolean() })).readonly().optional(),
+  /** Set in the clone for a shadow. What the replica writes to paths of its node then goes to its own disk. */
+  isClone: z.boolean().optional()
+})
+export type ReplicaFields = z.output<typeof replicaFields>
+
+type Definition = Readonly<Record<string, unknown>>
+
+export interface ReplicaOrder
+  extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after'> {
+  readonly spec: ServiceSpec
+  /** Set for the guest of a run. */
+  readonly run?: Pick<ReplicaFields, 'attachHash'> | undefined
+  /** The resources of `spec.image` and `spec.filesImage`. */
+  readonly images: { readonly image: Definition, readonly filesImage?: Definition | undefined }
+  /** Name of the secret with its private part; empty for none. */
+  readonly secret: string
+  /** Names of its `network` resources. It offers its services in the first. */
+  readonly networks: readonly string[]
+  /** The name in the cluster, as in `hivemind volume list`, of a volume of the spec that is not external. */
+  readonly volumeName: (name: string) => string
+  readonly services: ReadonlyArray<{ readonly name: string, readonly port: number, readonly protocol?: 'udp' }>
+}
+
+/** The memory that a node reserves for each replica. */
+export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
+  container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : MEMORY_ESTIMATE_MIB)
+
+/** The definition of a new, stopped replica. It gets a node and its images, but mounts no volume until it starts. */
+export function replicaDefinition (order: ReplicaOrder): Definition {
+  const { application, service, revision, spec, images, secret, isClone, after } = order
+  const { job, files, secrets, rights, volumes, runtime } = spec
+  const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
+  const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
+  const grows = (runtime !== undefined && diskMiB === undefined) || undefined
+  const written = volumes.filter(({ readOnly }) => !readOnly)
+  const concurrent = (written.length > 0 && written.every(one => one.concurrent) && !runtime?.networkOf) || undefined
+  const replica = {
+    application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
+    image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
+    names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
+    runtime, sharesMemory, concurrent, after, ...order.run && { names: [], attachHash: order.run.attachHash }
+  }
+  return withoutUndefined({
+    driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),
+    ...container, grows, ...job && { restartPolicy: 'no' },
+    disks: [{ name: 'root', sizeMiB: diskMiB ?? REPLICA_DEFAULTS.diskMiB }],
+    networks: order.networks.map(network => ({ network })), services: order.services,
+    volumes: volumes.map(({ name, path, readOnly, external }) =>
+      ({ name: external ? name : order.volumeName(name), path, readOnly })),
+    replica, secret: secret || undefined, installed: true, install: 1, wanted: 'stopped', run: 0
+  })
+}
+
+const withoutUndefined = (definition: Definition): Definition => JSON.parse(JSON.stringify(definition)) as Definition
+
+/** The definition that starts a replica. Unless it is a job, it may be started again after it has ended. */
+export function startedReplica (definition: Definition): Definition {
+  if (definition['wanted'] === 'running') return definition
+  return { ...definition, wanted: 'running', run: Number(definition['run'] ?? 0) + 1, force: false }
+}
+
+/** The definition that shuts a replica down and starts it again on its node, with its address and its files. */
+export const restartedReplica = (definition: Definition): Definition =>
+  ({ ...definition, run: Number(definition['run']) + 1 })
+
+/** The definition that stops a replica: it gets its stop signal, and is killed after `stopSeconds`. */
+export const stoppedReplica = (definition: Definition): Definition => ({
+  ...definition,
+  wanted: 'stopped',
+  ready: false
+})
+
+/**
+ * Admit or withdraw a replica. A name resolves to the replicas that are ready and healthy, and to the others only while
+ * there is no such replica.
+ */
+export const readyReplica = (definition: Definition, ready: boolean): Definition => ({ ...definition, ready })
+
+export const VOLUME_DRIVER = 'hivemind-volume'
+
+/** A volume is a resource of the kind `vm`, too. It gets its node and its disk when its first container starts. */
+export const volumeResourceName = (volume: string): string => `volume.${volume}`
+export const volumeDefinition = (sizeMiB: number = REPLICA_DEFAULTS.volumeMiB, storage = 'local') =>
+  ({ driver: VOLUME_DRIVER, memoryMiB: 8, disks: [{ name: 'data', sizeMiB }], storage })

@@ -1,0 +1,113 @@
+/**
+ * Where a restore takes its data from: a recorded backup, the disks that the last restore has replaced, or nothing.
+ * The deployer orders restores for applications, and `placement` for other volumes and for machines. Pure.
+ */
+import * as z from 'zod'
+import { BACKUP_RECORD, type BackupPart, type BackupRecord, PROTECTED_VOLUMES } from '../storage/backup.ts'
+import { readRows } from '../kind.ts'
+import { type GuestRow, type ReplacementDraft, replacedIn } from './replacement.ts'
+import { volumeDefinition } from './replica.ts'
+
+type Definition = GuestRow['definition']
+
+/** The options that all restores have. */
+export const restoreOptions = {
+  at: z.string().min(1).max(200).optional()
+    .describe('Use the newest backup up to this time, such as "2 hours ago" or 2027-03-01T14:00 (UTC).'),
+  undo: z.boolean().default(false).describe('Go back to the data that the last restore has replaced.'),
+  cancel: z.boolean().default(false).describe('Give up a restore that has not taken effect yet.')
+}
+
+/** @throws for options that contradict each other, and while a node of release 0.1.2 may be in the cluster */
+export function checkRestore (
+  { undo = false, cancel = false, ...others }: Readonly<Record<string, unknown>>, capabilities: readonly string[] = []
+): void {
+  if (!capabilities.includes(PROTECTED_VOLUMES))
+    throw new Error('no hypervisor can restore yet; enable that role, or after an upgrade run: hivemind upgrade finish')
+  const other = undo && cancel ? 'undo' : ['at', 'record', 'as', 'empty'].find(name => others[name] !== undefined)
+  if ((undo || cancel) && other !== undefined)
+    throw new Error(`--${cancel ? 'cancel' : 'undo'} cannot be combined with --${other}. Nothing was changed`)
+}
+
+export interface Backup extends BackupRecord { readonly name: string }
+
+export const partIn = (backup: Backup | undefined, name: string): BackupPart | undefined =>
+  backup?.parts.find(part => part.name === name && (part.type === 'volume' || part.type === 'machine'))
+
+export interface BackupQuery {
+  readonly subject: string
+  /** The names of volumes, or the name of a machine. */
+  readonly names: readonly string[]
+  /** A time, or the name of a record. */
+  readonly at: string | undefined
+  /** That time in milliseconds since 1970; NaN if it is none. */
+  readonly atMs: number
+}
+
+/**
+ * The newest backup up to a time that has one of the names.
+ *
+ * @throws when there is none
+ */
+export function chooseBackup ({ subject, names, at, atMs }: BackupQuery, rows: readonly GuestRow[]): Backup {
+  const all = readRows(BACKUP_RECORD, rows.filter(({ definition }) => definition['subject'] === subject))
+    .map(({ row, definition }): Backup => ({ ...definition, name: row.name }))
+    .filter(backup => names.some(name => partIn(backup, name) !== undefined))
+    .sort((one, other) => other.at - one.at)
+  const named = all.find(({ name }) => name === at)
+  if (named !== undefined) return named
+  const limit = at === undefined ? Number.POSITIVE_INFINITY : atMs
+  if (Number.isNaN(limit))
+    throw new Error(`"${at}" is no backup of ${subject}; expected a time such as "2 hours ago" or 2027-03-01T14:00`)
+  const found = all.find(backup => backup.at <= limit)
+  if (found !== undefined) return found
+  const sought = `${names.slice(0, 8).join(' or ') || subject}${at === undefined ? '' : ` from before ${at}`}`
+  throw new Error(`there is no backup of ${sought}; hivemind backup list shows all`)
+}
+
+/** The fields with which a node fills a new resource from a backup. */
+export const restoredFields = ({ subject, at, secret }: Backup, { snapshot }: BackupPart): Definition =>
+  ({ restored: { subject, snapshot, at }, secret })
+
+/** A new volume with the settings of another one, and with at least that size. */
+export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition {
+  const { disks = [], storage = 'local', grows, backup, standbySeconds } = old?.definition ?? {}
+  const sizeMiB = Math.max(leastMiB, ...(disks as ReadonlyArray<{ sizeMiB?: number }>).map(one => one.sizeMiB ?? 0))
+  return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup, standbySeconds }
+}
+
+/** Whether the disks of a volume or machine are on a node that is gone or unreachable. */
+export const isStranded = (row: GuestRow | undefined, isReachable: (node: string) => boolean): boolean =>
+  row?.definition['installed'] === true && Number(row.definition['placed']) > 0 && !isReachable(row.parent)
+
+export interface UndoTerms {
+  /** Ids of the reachable nodes that say that they keep the disks of a resource. */
+  readonly keepersOf: (id: string) => readonly string[]
+  readonly isAdmin: boolean
+  /** The id of the new set. */
+  readonly set: string
+}
+
+/**
+ * The resource that had a name before the last restore, with its kept disks.
+ *
+ * @param settings - what it takes over from the present one
+ * @throws when no node has those disks
+ */
+export function undoDraft (
+  row: GuestRow, settings: Definition, { keepersOf, isAdmin, set }: UndoTerms
+): ReplacementDraft {
+  const { name, tags } = row
+  const { last } = replacedIn(row) ?? {}
+  if (last === undefined) throw new Error(`no restore has replaced data of ${name}. Nothing was changed`)
+  const keepers = keepersOf(last.id)
+  // A node that has left and joined again has another ID. Only an admin may trust its claim to have the disks.
+  const parent = last.node === '' && isAdmin && keepers.length === 1 ? keepers[0] : keepers.find(id => id === last.node)
+  if (parent === undefined) {
+    throw new Error(`the earlier data of ${name} was discarded, or its node is away; hivemind vm disks shows what ` +
+      'nodes keep. Nothing was changed')
+  }
+  const { install } = last.fields
+  const definition = { ...settings, ...last.fields, placed: install, made: install, adopted: `undo/${set}` }
+  return { id: last.id, name, tags, parent, definition }
+}

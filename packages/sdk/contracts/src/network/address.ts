@@ -1,0 +1,25 @@
+/** Floating addresses of the role `floating-ip`. Pure. */
+import { ipFamily, NAMES } from '@hivemind/base'
+import * as z from 'zod'
+import { defineKind, textField } from '../kind.ts'
+
+/** Value of `former` when any node may still have the address. */
+export const ANYBODY = '*'
+
+export const ADDRESS = defineKind('address', {
+  ip: z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address').min(2).max(45)
+    .meta({ key: 'ip', description: 'IPv4 or IPv6 address.' }),
+  prefix: z.int().min(1).max(128).describe('Length of the prefix of its network.'),
+  interface: z.string().max(15).regex(/^[\w.-]*$/, 'expected the name of an interface')
+    .describe('Network interface; empty for the one in the network of the address.').default(''),
+  nodes: z.array(z.string().max(128).regex(NAMES.reference.pattern, `expected ${NAMES.reference.expected}`)).max(64)
+    .describe('Nodes that may have it, the preferred one first; empty for all that run the role.').default([]),
+  check: textField(1_024, 'What must answer on its node: a URL, or tcp://HOST:PORT; empty for nothing.'),
+  /** In the schema that it gives the log, the role narrows this field to the providers that it knows. */
+  provider: z.string().describe('Provider that has reserved it; empty for none.').default(''),
+  holder: textField(128, 'ID of the node that has it, or is about to get it; empty for none.'),
+  former: textField(128, 'ID of another node that may still have it, * for any, or empty for none.', ANYBODY),
+  moveTo: textField(128, 'ID of the node that an operator moves it to; empty for none.'),
+  reason: textField(256, 'Why the holder has it.'),
+  since: z.int().min(0).describe('Since when the holder has it, in milliseconds since 1970.').default(0)
+})

@@ -1,0 +1,119 @@
+/** Routes of the role `nginx`, and what its nodes publish. The role `certificates` reads both. Pure. */
+import * as z from 'zod'
+import { type DefinitionOf, defineKind, withoutDefaults } from '../kind.ts'
+import { defineTopic } from '../topic.ts'
+
+/** A route keeps only a few purges, because each request is compared with all of them. */
+export const PURGES_MAX = 32
+
+/** A path, as in a route, and all below it. */
+const purge = z.strictObject({ path: z.string().max(512), number: z.int().min(1) })
+export type Purge = z.output<typeof purge>
+
+const label = z.string().max(63).regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, 'expected small letters, digits and dashes')
+
+/** The name of the group for the instances that are in no other. */
+export const OTHERS = '*'
+
+/** Instances of a service that share a part of the requests. One that is in several groups counts for the first. */
+const group = z.strictObject({
+  name: z.string().max(63).refine(name => name === OTHERS || label.safeParse(name).success, 'expected a tag, or *'),
+  weight: z.int().min(0).max(1_000),
+  /** Ids of guests in small letters, or names of nodes. Without it, those that have the name of the group as a tag. */
+  instances: z.array(label).max(400).optional()
+})
+export type RouteGroup = z.output<typeof group>
+
+const line = z.string().max(1_024)
+const time = z.iso.datetime()
+
+/** What users set on a route. */
+export const routeSettings = {
+  to: z.array(line).min(1).max(64)
+    .describe('Where requests go: service:NAME, a URL, tcp://HOST:PORT, unix:/SOCKET, redirect:URL, or files:/DIR.'),
+  sticky: z.enum(['none', 'cookie', 'address'])
+    .describe('Send requests of a client to the same instance, by a cookie or by address.').default('none'),
+  slots: z.int().min(0).max(10_000).describe('Requests that each instance handles at once; 0 to learn it.').default(0),
+  timeoutSeconds: z.int().min(1).max(86_400).describe('Longest time without data from an instance.').default(60),
+  streaming: z.boolean().describe('Pass on data as it comes, and keep connections open for an hour without any.')
+    .default(false),
+  bodyMiB: z.int().min(1).max(1_048_576).describe('Largest body of a request.').default(100),
+  maintenance: line.describe('Answer all requests with this text and status 503.').default(''),
+  directives: z.array(line).max(32).describe('Directives of nginx.').default([]),
+  test: z.string().max(600)
+    .describe('Request that an instance must answer before it gets traffic, such as "GET /healthz 204".').default(''),
+  rate: z.string().max(40).describe('Most requests in a time, such as 100/s or 5/m; "" for no limit.').default(''),
+  rateBy: z.string().max(80).describe('Who has the rate: all together, or each address, header:NAME or cookie:NAME.')
+    .default('all'),
+  burst: z.int().min(0).max(1_000_000).describe('Requests that may come at once; 0 for as many as the rate names.')
+    .default(0),
+  cache: z.string().max(40).describe('Keep answers that do not say how long, such as 10m; "" for no cache.')
+    .default(''),
+  https: z.enum(['redirect', 'on', 'off'])
+    .describe('With a certificate, send clients to HTTPS, or serve HTTP as well; off to order none.')
+    .default('redirect'),
+  tls: z.string().max(253).describe('Encrypt to instances of a service that have a certificate for this name, or ' +
+    '"unchecked" for any certificate; "" for no encryption.').default(''),
+  // Fields since 0.1.2 have no default. The log would add it to every route, which 0.1.1 then would not serve.
+  protocol: z.enum(['http', 'grpc']).optional().describe('What the instances speak; by default http.'),
+  allow: z.array(z.string().max(64)).max(256).optional()
+    .describe('Only clients from these addresses or networks, such as 10.0.0.0/8; "" for all.'),
+  auth: z.string().max(63).optional()
+    .describe('Ask for a password: the name of a secret with lines of htpasswd, such as nginx.staff; "" for none.'),
+  clusters: z.array(z.string().max(300)).max(8).optional()
+    .describe('Other clusters that get requests during an overload or outage, as https://HOST; receive-only to take ' +
+      'theirs and send none; "" for neither.'),
+  hsts: z.string().max(80).optional()
+    .describe('Tell browsers to use only HTTPS for a time, such as 365d or "365d includeSubDomains"; "" for not.'),
+  requestHeaders: z.array(line).max(32).optional()
+    .describe('Header that instances get, as "NAME: VALUE"; without a value it is removed.'),
+  responseHeaders: z.array(line).max(32).optional()
+    .describe('Header that clients get, as "NAME: VALUE"; without a value it is removed.'),
+  spread: z.boolean().optional()
+    .describe('Close a few websockets at a time at instances that have too many, so that their clients move.'),
+  slowPaths: z.enum(['apart', 'off']).optional()
+    .describe('Find slow paths, and keep them to some instances while they hold up others; by default apart.')
+}
+
+/** What the file of an application may set on its routes. None of them names a target, a secret or a file. */
+export const applicationSettings = z.strictObject(withoutDefaults(routeSettings)).pick({
+  timeoutSeconds: true, bodyMiB: true, allow: true, cache: true, rate: true, rateBy: true, burst: true, sticky: true,
+  streaming: true, protocol: true, https: true
+}).partial()
+export type ApplicationSettings = z.output<typeof applicationSettings>
+
+/** A list of approved targets, which only admins write. It has their texts, so a changed target is not approved. */
+export const targetList = (about: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
+  z.array(line).max(72).optional().describe(about)
+
+export const ROUTE = defineKind('route', {
+  host: z.string().min(1).max(253).describe('Host name of the requests.'),
+  path: z.string().max(512).describe('Path of the requests, with all below it.').default('/'),
+  ...routeSettings,
+  limitsLiftedUntil: z.string().max(40)
+    .refine(text => text === '' || time.safeParse(text).success, 'expected a time such as 2027-01-05T08:00:00Z')
+    .describe('Time until which the rate limit does not apply; empty for none.').default(''),
+  limitsLiftedFor: z.string().max(200).describe('Why the rate limit is lifted.').default(''),
+  capacity: z.number().min(0.01).max(1_000_000).optional()
+    .describe('Requests a second that one instance carries without getting slow; a pool computes its size from it.'),
+  purges: z.array(purge).max(PURGES_MAX).describe('What was purged from the cache.').default([]),
+  groups: z.array(group).max(8).optional()
+    .describe('Only these instances of the service get requests, each group by its weight.'),
+  hold: z.boolean().optional()
+    .describe('The instances that the groups list are being replaced, so requests wait while there is none.'),
+  overridden: z.strictObject({ names: z.array(z.string().max(40)).max(32), values: applicationSettings }).optional()
+    .describe('The settings that the file of an application has taken over, and the values that they had before.'),
+  adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address.'),
+  inheritedTargets: targetList('Entries that led to a closed address before release 0.1.3. They serve, and are reported.')
+})
+export type RouteDefinition = DefinitionOf<typeof ROUTE>
+
+/**
+ * Each balancer publishes how many routes it serves, since 0.1.2 which format of them it reads and which ports TCP
+ * routes may have, and the log index of the last certificate change that it has.
+ */
+export const ROUTES = defineTopic('routes', z.object({
+  routes: z.object({ served: z.int(), invalid: z.int(), format: z.int().optional() }).optional(),
+  ports: z.object({ own: z.array(z.int()), permitted: z.array(z.string()) }).optional(),
+  certificates: z.object({ index: z.number() })
+}))

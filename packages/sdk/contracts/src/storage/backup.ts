@@ -1,0 +1,120 @@
+/**
+ * Backups: how the role `hivemind-backup` orders them from hypervisors, and what it records for a restore. Pure.
+ *
+ * Each subject has a restic repository and a password of its own. A node gets that password only by placement, through
+ * a job or a volume that the log puts on it.
+ */
+import { parseDuration } from '@hivemind/base'
+import * as z from 'zod'
+import { type DefinitionOf, defineKind } from '../kind.ts'
+
+export const BACKUP_ROLE = 'hivemind-backup'
+
+/** The capability of hypervisors that know btrfs and replacements. The log lists it once `upgrade finish` has run. */
+export const PROTECTED_VOLUMES = 'hypervisor.protected-volumes/1'
+
+const NAMED_INTERVALS = new Map([['hourly', '1h'], ['daily', '1d'], ['weekly', '7d']])
+const INTERVAL_MS = { least: 60_000, most: 31 * 86_400_000 } as const
+
+/** @returns NaN if it is no duration */
+export function backupIntervalMs (schedule: string): number {
+  try { return parseDuration(NAMED_INTERVALS.get(schedule) ?? schedule) } catch { return Number.NaN }
+}
+
+export const backupSchedule = z.string().max(32).refine(
+  text => backupIntervalMs(text) >= INTERVAL_MS.least && backupIntervalMs(text) <= INTERVAL_MS.most,
+  'expected hourly, daily, weekly, or an interval from 1m to 31d'
+)
+
+/** What is backed up together: an application, a volume that belongs to none, a virtual machine, or the cluster. */
+export const backupSubject = z.string().regex(/^(cluster|(app|volume|vm)\/[A-Za-z0-9][\w.-]{0,127})$/)
+
+/** The folder that has all repositories of a cluster. It is shown to people, so it has no place for a password. */
+export const backupLocation = z.string().max(512).regex(
+  /^(s3:(https?:\/\/)?(?!https?:)[\w.:[\]-]+(\/[\w.=-]+)+|sftp:(\w[\w.-]*@)?\w[\w.-]*:\P{Cc}+|\/\P{Cc}+)$/u,
+  'expected s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or an absolute path'
+)
+
+/** The file for `backup restore` in each snapshot of the cluster. */
+export const CLUSTER_BACKUP_FILE = 'cluster.hivebak'
+
+/** The JSON in the secret that opens one repository. */
+export const repositoryAccess = z.object({
+  /** As restic takes it, such as `s3:https://HOST/BUCKET/app/shop`. */
+  repository: z.string(),
+  password: z.string(),
+  /** Variables for restic, such as `AWS_ACCESS_KEY_ID`. */
+  keys: z.record(z.string(), z.string())
+})
+export type RepositoryAccess = z.output<typeof repositoryAccess>
+
+const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
+const count = z.int().min(0)
+const time = count.max(8e15)
+
+/** One snapshot of restic. */
+export const backupPart = z.object({
+  type: z.enum(['volume', 'machine', 'image', 'cluster']),
+  /** As in `volume list` or `vm list`; for an image, its SHA-256; for the cluster, its folder. */
+  name: z.string().max(128),
+  snapshot: sha256,
+  files: count,
+  bytes: count,
+  /** What the repository did not have before. */
+  addedBytes: count,
+  /** The size that a volume had, and needs for a restore. */
+  sizeMiB: count.optional()
+})
+export type BackupPart = z.output<typeof backupPart>
+
+/** Tells the node that is its parent to save or fetch data. Removing the job cancels the work. */
+export const BACKUP_JOB = defineKind('hivemind-backup-job', {
+  subject: backupSubject.describe('What it is a part of.'),
+  secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
+  run: z
+    .object({ name: z.string().max(128), jobs: count, orderedAt: time })
+    .default({ name: '', jobs: 1, orderedAt: 0 })
+    .describe('The backup that it is a part of: its name, the number of its jobs, and when they were ordered.'),
+  guests: z.array(z.string()).default([]).describe('Ids of the volumes to save as of one moment, or of one machine.'),
+  images: z.array(sha256).default([]).describe('The images to save.'),
+  restoreImages: z.array(z.object({ sha256, snapshot: sha256 })).default([])
+    .describe('The images to fetch from the repository, because no node has them.')
+})
+export type BackupJob = DefinitionOf<typeof BACKUP_JOB>
+
+/** Topic on which hypervisors report on their jobs, each under its id in lower case. */
+export const BACKUP_JOBS = 'hivemind-backup-jobs'
+
+export const backupJobFact = z.discriminatedUnion('state', [
+  /** `doneBytes` grows for as long as the work advances. */
+  z.object({ state: z.literal('running'), doneBytes: count }),
+  /** The repository has all parts. `at` is the time as of which they have the data. */
+  z.object({ state: z.literal('done'), at: time, parts: z.array(backupPart) }),
+  z.object({ state: z.literal('failed'), problem: z.string().max(500) })
+])
+export type BackupJobFact = z.output<typeof backupJobFact>
+
+/** A complete backup. It is written after the repository has it, and removed before the repository loses it. */
+export const BACKUP_RECORD = defineKind('hivemind-backup-record', {
+  subject: backupSubject.describe('What was backed up.'),
+  at: time.describe('The moment that it shows, in milliseconds since 1970.'),
+  secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
+  parts: z.array(backupPart).describe('Its snapshots.'),
+  throughIndex: count.optional().describe('For the cluster: the log index of the last backup or release in it.'),
+  isAdminOnly: z.boolean().default(false).describe('Whether only an admin could change its subject then.')
+})
+export type BackupRecord = DefinitionOf<typeof BACKUP_RECORD>
+
+/** A record as `backup list` shows it, with the sums of its parts. */
+export type BackupEntry = Pick<BackupRecord, 'subject' | 'at' | 'parts' | 'isAdminOnly'> &
+  Pick<BackupPart, 'name' | 'files' | 'bytes' | 'addedBytes'>
+
+/** What the asks `app-backup` and `backup-enable` stream. */
+export type BackupProgress = { readonly text: string } | { readonly backup: BackupEntry }
+
+/**
+ * The field `restored` of a volume or machine: the snapshot from which its node fills it. The resource's field `secret`
+ * opens the repository.
+ */
+export const restoredFrom = z.object({ subject: backupSubject, snapshot: sha256, at: time })
+export type RestoredFrom = z.output<typeof restoredFrom>
