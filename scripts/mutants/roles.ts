@@ -116,7 +116,7 @@ export const ROLES: readonly Mutant[] = [
     becomes: ''
   },
   {
-    id: 'role-notifier-ends-problems-of-lost-nodes', rows: ['R3'], file: 'due.ts',
+    id: 'role-notifier-ends-problems-of-lost-nodes', rows: ['R3'], file: 'notices.ts',
     bug: 'a problem is reported as ended because its node cannot be reached',
     text: '(nodes.length > 0 && nodes.every',
     becomes: '(nodes.length < 0 && nodes.every'

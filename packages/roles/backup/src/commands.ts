@@ -43,14 +43,14 @@ function list (view: BackupView, name: string | undefined): BackupEntry[] {
   return subjects.flatMap(subject => subject?.backups ?? []).sort((one, other) => other.at - one.at).map(entryOf)
 }
 
-/** A new holder, and a new subject, have a worker within a second. */
+/** Wait for the worker of a subject. After a new holder or a new subject, that takes up to a second. */
 async function workerOf (holder: Holder, subject: string, context: Asked): Promise<Worker> {
   for (; subject in context.view.subjects; await delay(POLL_MS, null, { signal: context.signal })) {
-    const { tenure, obstacle, workers } = holder
+    const { session, obstacle, workers } = holder
     if (obstacle !== null) throw new Error(obstacle)
-    if (tenure === null) throw new Error('backups have no repository yet; run hivemind backup enable')
-    if (tenure !== undefined && !mayWrite(tenure)) {
-      const { cause, remedy } = readOnlyProblem(tenure.target.location)
+    if (session === null) throw new Error('backups have no repository yet; run hivemind backup enable')
+    if (session !== undefined && !mayWrite(session)) {
+      const { cause, remedy } = readOnlyProblem(session.target.location)
       throw new Error(`${cause}. ${remedy}`)
     }
     const worker = workers.get(subject)
@@ -59,6 +59,7 @@ async function workerOf (holder: Holder, subject: string, context: Asked): Promi
   throw notFound(`${subject} was removed`)
 }
 
+/** Ask a worker for a backup, and stream its progress until it is recorded or has failed. */
 async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress, Backup, void> {
   const earlier = new Map(worker.failures)
   const known = new Set(worker.subject.backups.map(({ name }) => name))
@@ -114,7 +115,7 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
         throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule ` +
           'that has been in use')
       }
-      // Each new backup lets an older one expire.
+      // Each new backup lets an older one expire, so ordering many could destroy the history.
       if (subject.isAdminOnly && !context.caller.isAdmin) throw new Error(`only an admin may back up ${subject.name}`)
       const worker = await workerOf(holder, subject.name, context)
       if (!input.detach) return backUpWithCluster(holder, worker, context)

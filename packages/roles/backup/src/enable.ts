@@ -14,7 +14,7 @@ export const enableInput = z.strictObject({
   hypervisorKeys: repositoryAccess.shape.keys.optional(),
   recoveryKey: z.string().max(256),
   readOnly: z.boolean().default(false),
-  /** Apart from `yes`, so that a mistyped location does not cost a restored cluster its list. */
+  /** This is separate from `yes`, so that a mistyped location does not cost a restored cluster its list of backups. */
   forgetMissing: z.boolean().default(false),
   yes: z.boolean().default(false)
 })
@@ -32,7 +32,7 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
   const target = targetOf(input, before, context.view.lineage)
   const store = holder.openStore(clusterAccess(target, recoveryKey), context.signal)
   const found = await store.snapshots().catch(error => { if (readOnly || !isMissing(error)) throw error })
-  // Without a target, it may have been restored from a file that is older than the first `backup enable`.
+  // A cluster without a target may have been restored from a file that is older than the first `backup enable`.
   const isTakeover = before === null ? (found ?? []).length > 0 : before.writer !== target.writer
   if (isTakeover && !readOnly && !yes)
     throw new Error('this cluster may be a copy; if no other cluster writes to that repository any more, add --yes')
@@ -62,6 +62,7 @@ function targetOf (input: EnableInput, before: Target | null, lineage: string): 
   return { location, keys, hypervisorKeys, borrowsKeys, seed, writer: readOnly ? null : lineage, confirmedAt: 0 }
 }
 
+/** The recorded backups that a new target does not have. */
 async function lostBackups (
   { openStore }: Holder, target: Target, recoveryKey: string, { view, signal }: BackupContext
 ): Promise<readonly Backup[]> {

@@ -2,9 +2,9 @@
 import type { Step } from './steps.ts'
 import type { OpenStore } from './store.ts'
 import { TARGET_SECRET, type Target, target } from './target.ts'
-import { type BackupContext, type Tenure, Worker } from './worker.ts'
+import { type BackupContext, type Session, Worker } from './worker.ts'
 
-/** The holder is a voter, and each start of restic costs half a second of a core to derive its key. */
+/** The limit is low because the holder is a voter, and each start of restic uses half a second of CPU for its key. */
 const RUNNING_MAX = 3
 const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'end', 'expire']
 
@@ -23,8 +23,8 @@ export class Holder {
   readonly now: () => number
   readonly workers = new Map<string, Worker>()
   /** Null if there is no target; undefined while that is unknown. */
-  tenure: Tenure | null | undefined
-  /** Why it cannot work at all. */
+  session: Session | null | undefined
+  /** Why the holder cannot work at all; null if it can. */
   obstacle: string | null = null
   #stop = new AbortController()
   #turn: Promise<unknown> = Promise.resolve()
@@ -34,14 +34,14 @@ export class Holder {
     this.now = now
   }
 
-  /** Start the steps that are due. They go on after it has returned. */
+  /** Start the steps that are due, without waiting for their end. */
   async advance (context: BackupContext): Promise<void> {
-    if (this.tenure?.context.signal.aborted === true) await this.interrupt() // The role was granted anew.
+    if (this.session?.context.signal.aborted === true) await this.interrupt() // The role was granted anew.
     await this.#inTurn(async () => {
       if (context.signal.aborted) return
       try {
-        if (this.tenure === undefined) this.tenure = await this.#begin(context)
-        if (this.tenure !== null) this.#startSteps(this.tenure, (await context.backup.recoveryKeys()).at(-1) ?? '')
+        if (this.session === undefined) this.session = await this.#begin(context)
+        if (this.session !== null) this.#startSteps(this.session, (await context.backup.recoveryKeys()).at(-1) ?? '')
         this.obstacle = null
       } catch (error) { this.obstacle = (error as Error).message }
     })
@@ -53,7 +53,7 @@ export class Holder {
       this.#stop.abort()
       await Promise.all([...this.workers.values()].map(({ running }) => running?.ended))
       this.workers.clear()
-      this.tenure = undefined
+      this.session = undefined
       this.obstacle = null
       await change?.()
     })
@@ -65,7 +65,7 @@ export class Holder {
     await done
   }
 
-  async #begin (context: BackupContext): Promise<Tenure | null> {
+  async #begin (context: BackupContext): Promise<Session | null> {
     await context.refresh()
     const target = await readTarget(context)
     this.#stop = new AbortController()
@@ -73,16 +73,16 @@ export class Holder {
     return target && { context, target, signal, now: this.now, openStore: this.openStore }
   }
 
-  #startSteps (tenure: Tenure, recoveryKey: string): void {
+  #startSteps (session: Session, recoveryKey: string): void {
     const { workers } = this
-    const { subjects } = tenure.context.view
-    for (const name of Object.keys(subjects)) if (!workers.has(name)) workers.set(name, new Worker(name, tenure))
+    const { subjects } = session.context.view
+    for (const name of Object.keys(subjects)) if (!workers.has(name)) workers.set(name, new Worker(name, session))
     for (const [name, { running }] of workers) if (!(name in subjects) && running === null) workers.delete(name)
     for (const [name, worker] of [...workers]) {
       const step = worker.nextStep(recoveryKey)
       if (step === undefined || !this.#hasRoomFor(step)) continue
       worker.start(step)
-      // It goes to the end of the queue, so that subjects that keep failing do not starve the others.
+      // The worker goes to the end of the queue, so that subjects that keep failing do not starve the others.
       workers.delete(name)
       workers.set(name, worker)
     }

@@ -10,7 +10,7 @@ import { backupMetrics, problemsOf } from './problems.ts'
 import { resticStore } from './store.ts'
 import { READ_KINDS, READ_TOPICS, REPOSITORY, selectView } from './view.ts'
 
-/** With descriptions of their fields, for the reference. */
+/** The reference manual describes the fields of these kinds. */
 export const kinds = [BACKUP_JOB, BACKUP_RECORD, REPOSITORY]
 const names = kinds.map(({ name }) => name)
 

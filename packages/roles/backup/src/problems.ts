@@ -31,24 +31,24 @@ const FAILURES: Readonly<Record<Activity, Pick<Problem, 'type' | 'cause'>>> = {
   'prune': { type: 'backup-prune-failed', cause: 'has old backups that cannot be deleted' }
 }
 
-/** For each thing with a schedule, the time of its last backup. */
+/** The time of the last backup and the interval, for each source of a subject or for the cluster. */
 function schedulesOf ({ subject }: Worker, now: number): Array<{ at: number | undefined, intervalMs: number }> {
   return subject.name === CLUSTER
     ? [{ at: subject.backups[0]?.at, intervalMs: CLUSTER_INTERVAL_MS }]
     : subject.sources.map(({ name, intervalMs }) => ({ at: newestAt(subject, name, now), intervalMs }))
 }
 
-export function problemsOf ({ tenure, obstacle, workers, now }: Holder): Problem[] {
+export function problemsOf ({ session, obstacle, workers, now }: Holder): Problem[] {
   const stopped = (why: string, remedy: string): Problem[] =>
     [{ ...OF_ROLE, type: 'backups-stopped', cause: `no backups are made: ${why}`, remedy }]
   if (obstacle !== null)
     return stopped(obstacle, `The role needs a voter that can read secrets: hivemind role show ${BACKUP_ROLE}`)
-  if (tenure === null)
+  if (session === null)
     return stopped('there is no repository', `Choose one, with --keys-file for S3: ${enableCommand()}`)
-  const enable = enableCommand(tenure?.target.location)
+  const enable = enableCommand(session?.target.location)
   const ofSubjects = [...workers.values()].flatMap(worker => [...subjectProblems(worker, now(), enable)])
-  if (tenure === undefined || mayWrite(tenure)) return ofSubjects
-  return [readOnlyProblem(tenure.target.location), ...ofSubjects]
+  if (session === undefined || mayWrite(session)) return ofSubjects
+  return [readOnlyProblem(session.target.location), ...ofSubjects]
 }
 
 function * subjectProblems (worker: Worker, now: number, enable: string): Generator<Problem, void, void> {

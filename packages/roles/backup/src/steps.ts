@@ -1,10 +1,13 @@
-/** What a subject needs next. Pure. A run is the set of jobs, one for each node, that makes one backup. */
+/**
+ * Decides what a subject needs next, such as ordering a backup, recording it, or pruning. `worker.ts` performs the
+ * steps. A *run* is the set of jobs, one for each node, that together make one backup. Pure.
+ */
 import type { BackupJob, BackupPart } from '@hivemind/contracts'
 import type { Config } from './config.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Backup, type BackupView, CLUSTER, type Job, newestWith, type Subject } from './view.ts'
 
-/** Each fails and is tried again by itself. */
+/** Each activity has its own failures and its own backoff, so that one does not hold up the others. */
 export type Activity = 'backup' | 'save-images' | 'fetch-images' | 'prune'
 
 export type Order = { readonly node: string } & Partial<Pick<BackupJob, 'guests' | 'images' | 'restoreImages'>>
@@ -19,7 +22,8 @@ export type Step = { readonly activity: Activity } & (
 
 type Run = readonly [Job, ...Job[]]
 
-export interface Situation {
+/** All that the decision depends on: the log, the settings, the time, and what the subject's worker remembers. */
+export interface SubjectState {
   readonly subject: Subject
   readonly view: BackupView
   readonly config: Config
@@ -42,53 +46,54 @@ export const CLUSTER_INTERVAL_MS = HOUR_MS
 /** What happens within this time shares one backup of the cluster. */
 const COALESCE_MS = 30_000
 const STALLED_MINUTES = 15
-/** The first backup waits so long for the first release, since a database that is being created is of no use. */
+/** How long the first backup waits for the first release, since a half-created database is not worth saving. */
 const STARTING_MS = 10 * MINUTE_MS
-/** So that the report of a node fits into one fact. */
+/** The most images in one job, so that the node's report fits into one fact. */
 const IMAGES_MAX = 24
 
 const activityOf = ({ guests, images }: Job): Activity =>
   guests.length > 0 ? 'backup' : images.length > 0 ? 'save-images' : 'fetch-images'
 
 /** All steps that are possible now, the most urgent first. */
-export function * stepsFor (at: Situation): Generator<Step, void, void> {
-  const { subject, mayWrite } = at
+export function * stepsFor (state: SubjectState): Generator<Step, void, void> {
+  const { subject, mayWrite } = state
   const { name, sources, backups, jobs, images, repository } = subject
   if (name !== CLUSTER && repository === undefined && sources.length + backups.length + images.serving.length === 0)
     return
-  if (repository?.granted !== at.granted) return yield { type: 'grant', activity: 'backup' }
+  if (repository?.granted !== state.granted) return yield { type: 'grant', activity: 'backup' }
   for (const [first, ...others] of Map.groupBy(jobs, ({ run }) => run.name).values())
-    if (first !== undefined) yield * follow([first, ...others], at)
+    if (first !== undefined) yield * follow([first, ...others], state)
   const isIdle = (activity: Activity): boolean => !jobs.some(job => activityOf(job) === activity)
-  if (isIdle('fetch-images')) yield * fetchImages(at)
+  if (isIdle('fetch-images')) yield * fetchImages(state)
   if (!mayWrite) return
-  const expired = expiredBackups(subject, at.config)
+  const expired = expiredBackups(subject, state.config)
   if (expired.length > 0) yield { type: 'expire', activity: 'prune', backups: expired }
-  if (name === CLUSTER && isClusterDue(at)) yield { type: 'save-cluster', activity: 'backup' }
-  if (isIdle('backup')) yield * saveSources(at)
-  if (isIdle('save-images')) yield * saveImages(at)
-  if (isPruneDue(at)) yield { type: 'prune', activity: 'prune' }
+  if (name === CLUSTER && isClusterDue(state)) yield { type: 'save-cluster', activity: 'backup' }
+  if (isIdle('backup')) yield * saveSources(state)
+  if (isIdle('save-images')) yield * saveImages(state)
+  if (isPruneDue(state)) yield { type: 'prune', activity: 'prune' }
 }
 
-function * follow (jobs: Run, at: Situation): Generator<Step, void, void> {
+/** The next step for a run that was ordered: record it once all its jobs are done, or end it if one has failed. */
+function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> {
   const [{ run }] = jobs
   const activity = activityOf(jobs[0])
   const end = { type: 'end', activity, jobs } as const
   const isFetch = activity === 'fetch-images'
   // A holder has crashed while it created or removed these jobs, or they came with a restored log.
-  if (jobs.length < run.jobs || at.subject.backups.some(({ name }) => name === run.name)) return yield end
-  if (jobs.some(({ node }) => node === '') || !(at.mayWrite || isFetch)) return yield end
-  const [failure] = jobs.flatMap(job => failureOf(job, at) ?? [])
+  if (jobs.length < run.jobs || state.subject.backups.some(({ name }) => name === run.name)) return yield end
+  if (jobs.some(({ node }) => node === '') || !(state.mayWrite || isFetch)) return yield end
+  const [failure] = jobs.flatMap(job => failureOf(job, state) ?? [])
   if (failure !== undefined) return yield { ...end, failure }
   const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
   if (done.length < jobs.length) return
   if (isFetch) return yield end
-  // The clock of a node must not decide which backups expire.
-  const moment = Math.max(run.orderedAt, Math.min(at.now, ...done.map(fact => fact.at)))
-  yield { type: 'record', activity, run: jobs, at: moment, parts: done.flatMap(({ parts }) => parts) }
+  // The reported time is clamped, because a node's wrong clock must not decide which backups expire.
+  const at = Math.max(run.orderedAt, Math.min(state.now, ...done.map(fact => fact.at)))
+  yield { type: 'record', activity, run: jobs, at, parts: done.flatMap(({ parts }) => parts) }
 }
 
-function failureOf (job: Job, { subject, view, stalledMs }: Situation): string | null {
+function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): string | null {
   const { name: node = job.node, reachable = false } = view.nodes[job.node] ?? {}
   const { fact, guests, images } = job
   const sources = subject.sources.filter(({ id }) => guests.includes(id))
@@ -105,11 +110,11 @@ function failureOf (job: Job, { subject, view, stalledMs }: Situation): string |
   return isHung ? `${node} has made no progress for ${STALLED_MINUTES} minutes` : null
 }
 
-/** A time in the future comes from a clock that was wrong, and must not suspend the schedule. */
+/** When a part was last backed up. A time in the future comes from a wrong clock, and must not delay the schedule. */
 export const newestAt = (subject: Subject, part: string, now: number): number | undefined =>
   subject.backups.find(({ at, parts }) => at <= now + MINUTE_MS && parts.some(({ name }) => name === part))?.at
 
-function isDue ({ subject, now, requestedAt }: Situation, part: string, intervalMs: number): boolean {
+function isDue ({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
   const last = newestAt(subject, part, now)
   return last === undefined || last < requestedAt || now - last >= intervalMs
 }
@@ -118,29 +123,31 @@ function isDue ({ subject, now, requestedAt }: Situation, part: string, interval
 const savedIndex = ({ subjects }: BackupView): number =>
   Math.max(0, ...subjects[CLUSTER]?.backups.map(({ throughIndex = 0 }) => throughIndex) ?? [])
 
-const isClusterDue = (at: Situation): boolean =>
-  isDue(at, at.clusterFolder, savedIndex(at.view) < at.view.newsIndex ? COALESCE_MS : CLUSTER_INTERVAL_MS)
+function isClusterDue (state: SubjectState): boolean {
+  const hasChanged = savedIndex(state.view) < state.view.lastChangeIndex
+  return isDue(state, state.clusterFolder, hasChanged ? COALESCE_MS : CLUSTER_INTERVAL_MS)
+}
 
-function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, view, now }: Situation): boolean {
+function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, view, now }: SubjectState): boolean {
   if (jobs.length + restoring.length > 0 || now - (repository?.prunedAt ?? now) < DAY_MS) return false
-  // A restored cluster must find the backup that it takes for the newest.
+  // Wait until the cluster's own backup lists all records. A restored cluster could otherwise miss its newest one.
   const known = savedIndex(view)
   return name === CLUSTER || backups.every(({ changedIndex }) => changedIndex <= known)
 }
 
-/** Backups that take longer than their interval would never leave the repository to the pruner. */
-const makesWayForPrune = ({ subject: { repository }, now, recordedAt }: Situation): boolean =>
+/** Pause briefly when a prune is due. Backups that take longer than their interval would otherwise starve it. */
+const makesWayForPrune = ({ subject: { repository }, now, recordedAt }: SubjectState): boolean =>
   now - (repository?.prunedAt ?? now) >= DAY_MS && now - recordedAt < 2 * COALESCE_MS
 
-export const isSourceDue = (at: Situation): boolean =>
-  at.subject.sources.some(({ name, intervalMs }) => isDue(at, name, intervalMs))
+export const isSourceDue = (state: SubjectState): boolean =>
+  state.subject.sources.some(({ name, intervalMs }) => isDue(state, name, intervalMs))
 
 /** All volumes are saved when one is due, so that each backup restores the whole application. */
-function * saveSources (at: Situation): Generator<Step, void, void> {
-  const { subject: { sources, isStarting }, view: { nodes } } = at
-  if (isStarting && at.requestedAt === 0 && at.now - at.since < STARTING_MS) return
-  if (at.requestedAt === 0 && makesWayForPrune(at)) return
-  if (!isSourceDue(at)) return
+function * saveSources (state: SubjectState): Generator<Step, void, void> {
+  const { subject: { sources, isStarting }, view: { nodes } } = state
+  if (isStarting && state.requestedAt === 0 && state.now - state.since < STARTING_MS) return
+  if (state.requestedAt === 0 && makesWayForPrune(state)) return
+  if (!isSourceDue(state)) return
   const lost = sources.find(({ node }) => nodes[node]?.reachable !== true)
   if (lost !== undefined) {
     const failure = `the node of ${lost.type} ${lost.name} is ${lost.node === '' ? 'gone' : 'unreachable'}`
@@ -157,7 +164,7 @@ export const unsavedImages = (subject: Subject): string[] =>
 export const workingHosts = ({ hosts }: Subject, { nodes }: BackupView): string[] =>
   hosts.filter(id => nodes[id]?.reachable === true && nodes[id].images !== null)
 
-function * saveImages ({ subject, view }: Situation): Generator<Step, void, void> {
+function * saveImages ({ subject, view }: SubjectState): Generator<Step, void, void> {
   const hosts = workingHosts(subject, view)
   const [anyHost] = hosts
   const unsaved = unsavedImages(subject).slice(0, IMAGES_MAX)
@@ -166,8 +173,8 @@ function * saveImages ({ subject, view }: Situation): Generator<Step, void, void
   yield { type: 'order', activity: 'save-images', orders: [...byNode].map(([node, images]) => ({ node, images })) }
 }
 
-/** One node fetches them, and the others get them from that node. */
-function * fetchImages ({ subject, view }: Situation): Generator<Step, void, void> {
+/** Restore the images that no node has. One node fetches them, and the others get them from that node. */
+function * fetchImages ({ subject, view }: SubjectState): Generator<Step, void, void> {
   const [node] = workingHosts(subject, view)
   const restoreImages = [...new Set([...subject.images.serving, ...subject.images.wanted])]
     .filter(image => !Object.values(view.nodes).some(({ reachable, images }) => reachable && images?.includes(image)))

@@ -14,11 +14,11 @@ export interface ClusterContent {
 
 export interface Store {
   readonly create: () => Promise<unknown>
-  /** It writes nothing, not even a lock. */
+  /** Listing the snapshots writes nothing, not even a lock. */
   readonly snapshots: () => Promise<readonly Snapshot[]>
   /** Remove the locks of dead processes on this host, and those that nobody has renewed for 30 minutes. */
   readonly unlock: () => Promise<unknown>
-  /** Forget these, if any, and prune. It fails if the repository lacks data that another snapshot needs. */
+  /** Forget snapshots, and prune. This fails if the repository lacks data that a remaining snapshot needs. */
   readonly forget: (snapshots: readonly string[]) => Promise<unknown>
   readonly saveCluster: (content: ClusterContent) => Promise<Omit<BackupPart, 'type' | 'name'>>
 }
@@ -26,9 +26,9 @@ export interface Store {
 export type OpenStore = (access: RepositoryAccess, signal: AbortSignal) => Store
 
 const SHORT_MS = 5 * MINUTE_MS
-/** Backups wait while it prunes, so it leaves the rest for the next day. */
+/** Backups wait while restic prunes, so one prune repacks only this much, and leaves the rest for the next day. */
 const PRUNE = ['--max-repack-size', '4G', '--quiet']
-/** So many fit on a command line. */
+/** This many snapshot IDs fit on a command line. */
 const FORGET_MAX = 10_000
 
 /** @param directory - only this account can read it */
@@ -59,7 +59,7 @@ async function saveCluster (
   await mkdir(cwd, { mode: 0o700 })
   let summary: Readonly<Record<string, unknown>> = {}
   try {
-    // Not through a pipe: restic would take the end of a crashed writer for the end of the backup.
+    // The backup goes through a file. On a pipe, restic would take a crash of the writer for the end of the data.
     await write(join(cwd, CLUSTER_BACKUP_FILE))
     await writeFile(join(cwd, 'passwords.json'), `${JSON.stringify(passwords, null, 2)}\n`, { mode: 0o600 })
     await resticMessages(access, ['backup', '--force', '--tag', tag, '.'], message => {

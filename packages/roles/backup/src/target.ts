@@ -3,7 +3,7 @@ import { createHmac, hash } from 'node:crypto'
 import { BACKUP_ROLE, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
 import * as z from 'zod'
 
-/** All of it is one secret, so that `backup enable` changes it in one write. No resource names this secret. */
+/** The whole target is one secret, so that `backup enable` changes it in one write. No resource names this secret. */
 export const TARGET_SECRET = `${BACKUP_ROLE}.target`
 
 export const target = z.object({
@@ -16,7 +16,7 @@ export const target = z.object({
   seed: z.string(),
   /** The lineage of the log that an admin has allowed to write there. A restore begins another one. */
   writer: z.string().nullable(),
-  /** Since when. Snapshots from before then may be those of another cluster. */
+  /** When the admin allowed that. Earlier snapshots may be those of another cluster. */
   confirmedAt: z.number()
 })
 export type Target = z.output<typeof target>
@@ -28,7 +28,7 @@ export const digestOf = (text: string): string => hash('sha256', text, 'hex').sl
 export const accessTo = ({ location, keys, seed }: Target, subject: string): RepositoryAccess =>
   ({ repository: `${location}/${subject}`, password: derive(seed, subject), keys })
 
-/** The name of the secret that hypervisors get by placement. That of a subject would be too long for it. */
+/** The name of the secret with which hypervisors open a subject's repository. The subject's own name is too long. */
 export const secretOf = (subject: string): string => `${BACKUP_ROLE}.${digestOf(subject)}`
 
 /** The value of that secret. */

@@ -1,4 +1,7 @@
-/** What the role selects from the state: each subject with its sources, jobs and backups. Pure. */
+/**
+ * The view of the role, arranged by *subject*. A subject is what is backed up together, into one repository: an
+ * application, a single volume, a virtual machine, or the cluster itself. Pure.
+ */
 import {
   ADMIN_ONLY_TAG,
   APPLICATION_TAG,
@@ -80,15 +83,15 @@ export interface Subject {
   /** The newest first. */
   readonly backups: Backup[]
   readonly jobs: Job[]
-  /** Snapshots that a node is reading. */
+  /** The snapshots that a node is restoring at the moment. */
   readonly restoring: string[]
-  /** Nodes that run or restore it. No other node gets the password for the sake of an image. */
+  /** The nodes that run or restore the subject. Only they handle its images, so no other node needs its password. */
   readonly hosts: string[]
-  /** Those of the serving release, of the newest one, and of all to which it can be rolled back. */
+  /** The images of the serving release, of the newest release, and of all releases that are kept for rollbacks. */
   readonly images: Readonly<Record<'serving' | 'wanted' | 'kept', string[]>>
   repository?: DefinitionOf<typeof REPOSITORY> & Logged
   isAdminOnly: boolean
-  /** Whether no release of it has served yet. */
+  /** Whether the subject is an application of which no release has served yet. */
   isStarting: boolean
 }
 
@@ -101,7 +104,7 @@ export interface BackupView {
   readonly subjects: Readonly<Record<string, Subject>>
   readonly nodes: Readonly<Record<string, Node>>
   /** Log index of the last backup or release, which the backup of the cluster must include. */
-  readonly newsIndex: number
+  readonly lastChangeIndex: number
 }
 
 type SubjectNamed = (name: string) => Subject
@@ -141,7 +144,7 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
     [id, { name, reachable, images: offers.get(id)?.facts.node.images ?? null }]))
   const news = [...records.filter(one => one.subject !== CLUSTER), ...resources.filter(({ kind }) => kind === APP.name)]
   return {
-    lineage, subjects, nodes, newsIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
+    lineage, subjects, nodes, lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
     awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)
   }
 }
@@ -166,7 +169,7 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
       }
     }
   }
-  // The tag also stays for as long as a replica of an earlier release has such rights.
+  // An application is also admin-only while a replica of an earlier release has such rights, which this tag shows.
   for (const { tags: { [APPLICATION_TAG]: app = '', [ADMIN_ONLY_TAG]: closed } } of resources)
     if (closed !== undefined && apps.has(app)) subject(`app/${app}`).isAdminOnly = true
   return mounted
@@ -194,7 +197,7 @@ function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<stri
     const { sources, hosts, images } = subject(owner)
     sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup) })
     hosts.push(node)
-    // The backup of a disk has the image that the disk began with, but a kernel is on no disk.
+    // The backup of a disk contains the image that the disk began with. A kernel is on no disk, so it is saved too.
     const kernel = kernels.get(image ?? '')
     if (kernel !== undefined) for (const list of Object.values(images)) list.push(kernel)
   }

@@ -12,7 +12,7 @@ import { backoffMs } from '@hivemind/system'
 import { clusterAccess, clusterFolder, isDamaged, isMissing, type Snapshot } from '@hivemind/system/restic'
 import type { Config } from './config.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
-import { type Activity, isSourceDue, type Order, type Situation, type Step, stepsFor } from './steps.ts'
+import { type Activity, isSourceDue, type Order, type SubjectState, type Step, stepsFor } from './steps.ts'
 import type { OpenStore, Store } from './store.ts'
 import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
 import { type Backup, type BackupView, CLUSTER, emptySubject, type Job, REPOSITORY, type Subject } from './view.ts'
@@ -21,7 +21,7 @@ export type BackupContext = Pick<Context<Config, BackupView>,
   'view' | 'config' | 'signal' | 'resources' | 'refresh' | 'secret' | 'writeSecret' | 'removeSecret' | 'backup' | 'log'>
 
 /** What the workers of one holder share, until it loses the role or an admin changes the target. */
-export interface Tenure {
+export interface Session {
   readonly context: BackupContext
   readonly target: Target
   readonly signal: AbortSignal
@@ -37,7 +37,8 @@ const retryMsMax = (activity: Activity): number => activity === 'prune' ? 6 * HO
 
 const writerTag = ({ writer }: Target): string => `lineage=${writer}`
 
-export const mayWrite = ({ target, context }: Tenure): boolean => target.writer === context.view.lineage
+/** A restored copy of a cluster has another lineage, and only reads the repository until an admin confirms it. */
+export const mayWrite = ({ target, context }: Session): boolean => target.writer === context.view.lineage
 
 /** The backups of a subject that should be in its present repository. */
 export const backupsUnder = ({ name, backups }: Subject, recoveryKey: string): readonly Backup[] =>
@@ -50,17 +51,17 @@ export const isWhole = (
 
 export class Worker {
   readonly #name: string
-  readonly #tenure: Tenure
+  readonly #session: Session
   readonly failures = new Map<Activity, Failure>()
   /** Names of the backups that the repository lacked when it was last listed. */
   lost: readonly string[] = []
   running: { readonly step: Step, readonly stop: AbortController, readonly ended: Promise<void> } | null = null
-  /** Since when it has had its present sources. */
+  /** Since when the subject has had its present sources. */
   since: number
   #sources = ''
   readonly #notBefore = new Map<Activity, number>()
   #progress = new Map<string, { readonly doneBytes: number, readonly at: number }>()
-  /** Snapshots whose records it has removed. */
+  /** The snapshots whose records this worker has removed. */
   readonly #expired = new Set<string>()
   #requestedAt = 0
   #recordedAt = 0
@@ -69,44 +70,49 @@ export class Worker {
   #isOpen = false
   #recoveryKey = ''
 
-  constructor (name: string, tenure: Tenure) {
+  constructor (name: string, session: Session) {
     this.#name = name
-    this.#tenure = tenure
-    this.since = tenure.now()
+    this.#session = session
+    this.since = session.now()
   }
 
-  get subject (): Subject { return this.#tenure.context.view.subjects[this.#name] ?? emptySubject(this.#name) }
+  get subject (): Subject { return this.#session.context.view.subjects[this.#name] ?? emptySubject(this.#name) }
 
-  /** Make a backup as soon as possible. @returns the earliest moment that it may show */
+  /**
+   * Make a backup as soon as possible.
+   *
+   * @returns the time of the request; an older backup does not satisfy it
+   */
   request (): number {
     for (const activity of ['backup', 'save-images'] as const) this.#notBefore.delete(activity)
-    this.#requestedAt = this.#tenure.now()
+    this.#requestedAt = this.#session.now()
     return this.#requestedAt
   }
 
   /** @returns undefined while it is busy, or has nothing to do */
   nextStep (recoveryKey: string): Step | undefined {
     const { subject } = this
-    const { context: { view, config }, target } = this.#tenure
-    const now = this.#tenure.now()
+    const { context: { view, config }, target } = this.#session
+    const now = this.#session.now()
     this.#observe(now)
     if (this.running !== null) return undefined
     if (recoveryKey !== this.#recoveryKey) this.#isOpen = false
     this.#recoveryKey = recoveryKey
-    const situation: Situation = {
-      subject, view, config, now, mayWrite: mayWrite(this.#tenure), granted: digestOf(grantOf(target, this.#name)),
+    const state: SubjectState = {
+      subject, view, config, now, mayWrite: mayWrite(this.#session), granted: digestOf(grantOf(target, this.#name)),
       clusterFolder: clusterFolder(recoveryKey), requestedAt: this.#requestedAt, recordedAt: this.#recordedAt,
       since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
     }
-    const steps = [...stepsFor(situation)]
-    // A due backup may be put off, and a volume is no source for the moment in which its standby takes its place.
-    const isOwed = situation.mayWrite && (isSourceDue(situation) || now - this.since < MINUTE_MS)
+    const steps = [...stepsFor(state)]
+    // A backup can be owed although no step says so: it may be postponed, and a volume briefly stops being a source
+    // while its standby takes its place.
+    const isOwed = state.mayWrite && (isSourceDue(state) || now - this.since < MINUTE_MS)
     const needed = new Set<Activity>([
       'prune',
       ...steps.map(({ activity }) => activity),
       ...(isOwed ? ['backup' as const] : [])
     ])
-    // What is no longer needed has not failed.
+    // Forget the failures of activities that are no longer needed.
     for (const activity of subject.jobs.length > 0 ? [] : this.failures.keys())
       if (!needed.has(activity)) this.failures.delete(activity)
     return steps.find(({ activity }) => now >= (this.#notBefore.get(activity) ?? 0))
@@ -127,7 +133,7 @@ export class Worker {
 
   start (step: Step): void {
     const stop = new AbortController()
-    const signal = AbortSignal.any([this.#tenure.signal, stop.signal])
+    const signal = AbortSignal.any([this.#session.signal, stop.signal])
     const ended = this.#perform(step, signal).catch((error: unknown) => {
       this.#isOpen = false
       if (!signal.aborted) this.#fail(step.activity, error as Error)
@@ -139,12 +145,12 @@ export class Worker {
     const cause = error.message
     const tries = (this.failures.get(activity)?.tries ?? 0) + 1
     this.failures.set(activity, { cause, tries, isDamage: isDamaged(error) })
-    this.#notBefore.set(activity, this.#tenure.now() + backoffMs(tries, RETRY_MS, retryMsMax(activity)))
-    this.#tenure.context.log('warn', `${activity} has failed`, { subject: this.#name, cause })
+    this.#notBefore.set(activity, this.#session.now() + backoffMs(tries, RETRY_MS, retryMsMax(activity)))
+    this.#session.context.log('warn', `${activity} has failed`, { subject: this.#name, cause })
   }
 
   async #perform (step: Step, signal: AbortSignal): Promise<void> {
-    const { target, openStore, now } = this.#tenure
+    const { target, openStore, now } = this.#session
     const clusterStore = openStore(clusterAccess(target, this.#recoveryKey), signal)
     const store = this.#name === CLUSTER ? clusterStore : openStore(accessTo(target, this.#name), signal)
     switch (step.type) {
@@ -158,7 +164,7 @@ export class Worker {
         await this.#record(step.activity, step.run[0].run.name, { at: step.at, parts: [...step.parts] })
         return await this.#end(step.run)
       case 'end':
-        // The node needs a moment to announce these images, and of very many it announces only some.
+        // Back off even after a success: a node announces its images with a delay, and only some if it has very many.
         if (step.activity === 'fetch-images')
           this.#notBefore.set(step.activity, now() + backoffMs(++this.#fetches, MINUTE_MS, HOUR_MS))
         return await this.#end(step.jobs, step.failure)
@@ -169,7 +175,7 @@ export class Worker {
   }
 
   async #grant (): Promise<void> {
-    const { context, target } = this.#tenure
+    const { context, target } = this.#session
     const grant = grantOf(target, this.#name)
     // The digest is cleared first, since after a crash it would vouch for a value that the secret no longer has.
     await this.#note({ granted: '' })
@@ -178,7 +184,7 @@ export class Worker {
   }
 
   async #note (fields: { readonly granted?: string, readonly prunedAt?: number }): Promise<void> {
-    const { context: { resources }, now } = this.#tenure
+    const { context: { resources }, now } = this.#session
     const { name: subject, repository } = this.subject
     const { granted = '', prunedAt = now() } = { ...repository, ...fields }
     const definition = { subject, granted, prunedAt }
@@ -214,7 +220,7 @@ export class Worker {
   }
 
   async #order (activity: Activity, orders: readonly Order[]): Promise<void> {
-    const { context: { resources }, now } = this.#tenure
+    const { context: { resources }, now } = this.#session
     const orderedAt = now()
     const run = { name: this.#runName(activity, orderedAt), jobs: orders.length, orderedAt }
     const reason = activity === 'fetch-images' ? 'no node has these images' : 'a backup is due'
@@ -227,7 +233,7 @@ export class Worker {
   async #record (
     activity: Activity, name: string, content: Pick<BackupRecord, 'at' | 'parts' | 'throughIndex'>
   ): Promise<void> {
-    const { context: { resources }, now } = this.#tenure
+    const { context: { resources }, now } = this.#session
     const { name: subject, isAdminOnly } = this.subject
     const access = subject === CLUSTER ? { secret: '', isAdminOnly: true } : { secret: secretOf(subject), isAdminOnly }
     const definition = { subject, ...access, ...content }
@@ -239,19 +245,19 @@ export class Worker {
 
   async #end (jobs: readonly Job[], failure?: string): Promise<void> {
     const reason = failure === undefined ? 'it has ended' : 'it has failed'
-    for (const job of jobs) await this.#tenure.context.resources.remove(job, { reason })
+    for (const job of jobs) await this.#session.context.resources.remove(job, { reason })
     if (failure !== undefined) throw new Error(failure)
   }
 
   async #expire (backups: readonly Backup[]): Promise<void> {
     for (const backup of backups) {
-      await this.#tenure.context.resources.remove(backup, { reason: 'it has expired' })
+      await this.#session.context.resources.remove(backup, { reason: 'it has expired' })
       for (const { snapshot } of backup.parts) this.#expired.add(snapshot)
     }
   }
 
   async #saveCluster (store: Store): Promise<void> {
-    const { context, target, now } = this.#tenure
+    const { context, target, now } = this.#session
     const checkKey = async (): Promise<void> => {
       const keys = await context.backup.recoveryKeys()
       if (keys.join() !== this.#recoveryKey) throw new Error('hivemind secret rotate has not finished')
@@ -260,7 +266,7 @@ export class Worker {
     await this.#open(store)
     const at = now()
     await context.refresh()
-    const { subjects, newsIndex: throughIndex } = context.view
+    const { subjects, lastChangeIndex: throughIndex } = context.view
     const passwords = Object.fromEntries(Object.values(subjects)
       .filter(({ name, repository }) => name !== CLUSTER && repository !== undefined)
       .map(({ name }) => [name, accessTo(target, name).password]))
@@ -274,8 +280,8 @@ export class Worker {
   }
 
   async #prune (store: Store, clusterStore: Store): Promise<void> {
-    const { context, target, now } = this.#tenure
-    // Each of two clusters would take the snapshots of the other for leftovers.
+    const { context, target, now } = this.#session
+    // If two clusters wrote to one repository, each would prune the snapshots of the other as leftovers.
     const isRival = ({ at, tags }: Snapshot): boolean => at > target.confirmedAt && !tags.includes(writerTag(target))
     if ((await clusterStore.snapshots()).some(isRival))
       throw new Error('a copy of this cluster writes there too; stop it, and run hivemind backup enable again')
@@ -288,9 +294,10 @@ export class Worker {
     if (this.lost.length > 0) throw new Error('backups are missing, so the remaining snapshots may be needed')
     const recorded = new Set(backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot)))
     const unused = found.filter(({ id, at }) => !recorded.has(id) && (at > target.confirmedAt || this.#expired.has(id)))
-    // A day is enough for a rival to show itself.
+    // Unrecorded snapshots are kept for a day, which is enough for a second cluster to show itself.
     const old = unused.filter(({ at }) => now() - at >= DAY_MS).map(({ id }) => id)
-    // Also with none: a prune that failed has forgotten its snapshots already, and only pruning notices lost data.
+    // Prune even if the list is empty: a failed prune has forgotten its snapshots already, and only pruning notices
+    // lost data.
     await store.forget(old)
     for (const id of old) this.#expired.delete(id)
     this.failures.delete('prune')
@@ -299,9 +306,9 @@ export class Worker {
     await this.#retire()
   }
 
-  /** Nothing is left of the subject, and a cluster can have only so many secrets. */
+  /** Remove the secret of a subject of which nothing is left, because a cluster has room for only 1,000 secrets. */
   async #retire (): Promise<void> {
-    const { context } = this.#tenure
+    const { context } = this.#session
     await this.#note({ granted: '' })
     await context.removeSecret(secretOf(this.#name))
     const { repository } = this.subject

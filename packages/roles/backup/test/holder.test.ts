@@ -56,7 +56,7 @@ for (const [mood, cause] of [
   })
 }
 
-t.test('a failure stays a problem while a volume is no source for a moment, as in a promotion', async t => {
+t.test('a failed backup stays a problem while a promotion briefly takes its volume away', async t => {
   const world = await backedUp()
   world.moods['a'] = 'fails'
   await world.run(18, 5 * MINUTE_MS)
@@ -190,7 +190,7 @@ t.test('a volume that only has the tag of an application is no part of its backu
   t.match(world.view.subjects['volume/shop_dropped'], { isAdminOnly: true, sources: [{ node: 'c' }] })
 })
 
-t.test('of a year of hourly backups, the default keeps a day, and the last of days, weeks and months', async t => {
+t.test('the default retention keeps a day of hourly backups, and daily, weekly and monthly ones', async t => {
   const backups = Array.from({ length: 365 * 24 }, (_, age) => ({
     at: Date.UTC(2030, 5, 12, 23) - age * HOUR_MS, parts: [{ type: 'volume', name: 'data' }]
   }) as Backup)

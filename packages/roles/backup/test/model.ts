@@ -32,7 +32,7 @@ export class World {
   recoveryKey = 'first'
   /** Why the server refuses everything. */
   outage: string | null = null
-  /** For the next effects, one each. */
+  /** The faults for the next effects, one for each. */
   faults: Array<typeof FAULTS[number] | null> = []
   /** The node c runs nothing of the application. */
   readonly moods: Record<string, typeof NODE_MOODS[number]> = { a: 'works', b: 'works', c: 'works' }
@@ -49,7 +49,7 @@ export class World {
   #index = 0
   #view: BackupView | null = null
   #hadData = false
-  /** The holder would take an exception for a failure of its own. */
+  /** Violations are collected, because the holder would treat an exception as a failure of its own step. */
   readonly #violations: string[] = []
   #process = this.#start()
 

@@ -34,28 +34,24 @@ export const wildcardBases = (names: readonly string[]): readonly string[] =>
   names.filter(name => name.startsWith('*.')).map(name => name.slice(2))
 
 /**
- * Whether a route for a wildcard has brought it, and it was never issued. Many such routes do without: their DNS is
- * elsewhere, or the CA cannot see it.
+ * Whether a certificate was created for a wildcard route, and was never issued. That is no problem by itself: many such
+ * routes do without, because their DNS is elsewhere or the CA cannot see it.
  */
 export const isOptional = ({ automatic, names, fingerprint }: CertificateDefinition): boolean =>
   automatic && fingerprint === '' && wildcardBases(names).length > 0
 
-/** After so many refusals, nobody waits for a wildcard any more. */
+/** After this many refusals, the hosts below a wildcard stop waiting for it. */
 export const REFUSALS_MAX = 3
 
-/** How many of its failures in a row were refusals. It is a tag for the same reason as `ca`. */
+/** How many of the failures in a row were refusals. It is a tag, because release 0.1.1 accepts no new fields. */
 export const refusalsOf = ({ failures, tags }: Pick<Certificate, 'failures' | 'tags'>): number =>
   Math.min(failures, Number(tags['refusals']) || 0)
-
-/** 0.1.1 counted it as a failure each time that it declined to order a wildcard. */
-export const wasDeclined = ({ problem }: CertificateDefinition): boolean =>
-  problem.includes('for a wildcard by DNS-01; order it elsewhere')
 
 /** The problem of a wildcard while nobody can tell whether it can be ordered. */
 export const ZONES_UNKNOWN = 'the zones of the role dns are not known: it has not started yet, or the cluster was ' +
   'upgraded and needs: hivemind upgrade finish'
 
-/** Whether it has no next attempt until `certificate renew`. */
+/** Whether a certificate is not ordered again until somebody runs `certificate renew`. */
 export const isGivenUp = (one: CertificateDefinition): boolean =>
   isOptional(one) && one.failures >= REFUSALS_MAX && one.nextAt === ''
 
@@ -78,7 +74,11 @@ export function nameProblem (name: string): string | null {
   return `"${name.slice(0, 80)}": expected a name such as shop.example.com or *.example.com`
 }
 
-/** Parse a name as people type it. @throws {SyntaxError} */
+/**
+ * Parse a name as people type it.
+ *
+ * @throws {SyntaxError}
+ */
 export function parseHost (text: string): string {
   const [, wildcard = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(text.trim().replace(/\.$/, '')) ?? []
   const name = `${wildcard}${domainToASCII(rest) || rest}`
@@ -99,13 +99,13 @@ const digestOf = (text: string): string => createHash('sha256').update(text).dig
 export const shortened = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length - 9)}-${digestOf(text)}`
 
-/** No host name has a label that ends with an underscore and is a wildcard. */
+/** The name of a resource cannot contain `*`. The underscore keeps the substitute apart from usual host names. */
 const withoutStar = (host: string): string => host.replace(/^\*/, 'wildcard_')
 
 /** Name of the resource of a certificate. */
 export const certificateNameFor = (host: string): string => shortened(withoutStar(host), 127)
 
-/** For a host whose imported certificate, which has the name above, was not replaced in time. */
+/** The name for a certificate that is ordered because the imported one, which has the usual name, is running out. */
 export const replacementNameFor = (host: string): string => certificateNameFor(`ordered_.${withoutStar(host)}`)
 
 /** Secrets of the role: those of a certificate, and the key of the account at the CA. */

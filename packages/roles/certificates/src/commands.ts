@@ -130,7 +130,7 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   const name = certificateNameFor(first)
   const replaced = context.view.certificates.find(one => one.name === name)?.names ?? []
   const secret = keySecret(name)
-  await context.writeSecret(secret, pem, context.config.readers) // First: nobody sees a certificate without its key.
+  await context.writeSecret(secret, pem, context.config.readers) // The key must exist before its certificate.
   const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret } as const
   const grounds = { reason: 'it was imported' }
   const present = await context.resources.find(CERTIFICATE.name, name)

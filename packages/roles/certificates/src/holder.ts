@@ -1,15 +1,16 @@
-/** What the node does that holds the role: it keeps certificates in line with routes and settings, and orders them. */
+/** The holder of the role: it keeps the certificates in line with routes and settings, and starts their orders. */
 import type { Sleep } from '@hivemind/role'
-import { followAuthority } from './authority-change.ts'
-import { type Certificate, certificateNameFor, replacementNameFor, wasDeclined } from './certificate.ts'
+import { followAuthority } from './transitions.ts'
+import { certificateNameFor, replacementNameFor } from './certificate.ts'
+import { forgetRefusal } from './compat.ts'
 import type { Config } from './config.ts'
 import { Orders } from './orders.ts'
 import { certificateProblems } from './problems.ts'
 import { type Polls, Renewals } from './renewals.ts'
-import { type CertificatesContext, type Change, change, create, remove } from './store.ts'
+import { type CertificatesContext, change, create, remove } from './store.ts'
 import { isFor, uncovered, unneeded, type View } from './view.ts'
 
-/** Resources that are written at a time: each one changes the view, so the rest follows. */
+/** The most resources that one pass writes. Each write changes the view, so another pass follows for the rest. */
 const CHANGES_MAX = 10
 const RETRY_MS = 10_000
 
@@ -19,7 +20,7 @@ export class Holder {
   #work: Work | null = null
   #savedPolls: Polls = []
 
-  /** It stays awake with a problem, which may get worse with time. The CA has said when it may be asked again. */
+  /** The role sleeps until the CA is to be polled. It stays awake during a problem, which may get worse with time. */
   readonly sleep: Sleep<Config, View> = {
     until: context => {
       const { orders, renewals } = this.#workOf(context)
@@ -63,7 +64,7 @@ async function writeAll (writes: ReadonlyArray<Promise<unknown>>, { log, again }
   }
 }
 
-/** Routes bring certificates for their hosts, and take them away again. */
+/** Create certificates for the hosts of routes, and remove those that no route needs any more. */
 function matchRoutes (view: View, context: CertificatesContext): ReadonlyArray<Promise<unknown>> {
   const now = Date.now()
   const names = new Set([...view.certificates, ...view.invalid].map(({ name }) => name))
@@ -90,6 +91,3 @@ const reviseAll = (context: CertificatesContext): ReadonlyArray<Promise<unknown>
   .slice(0, CHANGES_MAX).map(async ({ one, revision }) =>
     await change(one, context, ({ fingerprint }) => fingerprint === one.fingerprint ? revision : {},
       { reason: 'it follows the settings and the version of the role' }))
-
-const forgetRefusal = (one: Certificate): Change | null =>
-  wasDeclined(one) ? { problem: '', failures: 0, nextAt: '' } : null

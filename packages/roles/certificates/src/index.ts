@@ -10,8 +10,7 @@ import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './cert
 import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
-import { certificateMetrics } from './metrics.ts'
-import { certificateProblems } from './problems.ts'
+import { certificateMetrics, certificateProblems } from './problems.ts'
 import { selectView } from './view.ts'
 
 const holder = new Holder()

@@ -1,10 +1,13 @@
-/** Orders and stores certificates, as the log says; several at a time, beside `reconcile`. */
+/**
+ * Orders the certificates that are due, several at a time and in the background. Each step of an order is in the log
+ * before the next one begins, so that another holder can continue it.
+ */
 
 import { CERTIFICATE } from '@hivemind/contracts'
 import type { Client } from 'acme-client'
 import { AuthorityError, newKey, openAccount, thumbprintOf, UNREACHABLE } from './acme/authority.ts'
 import { completeOrder, type OpenOrder, placeOrder } from './acme/order.ts'
-import { authorityTag } from './authority-change.ts'
+import { afterFailure, authorityTag, isAnswer } from './transitions.ts'
 import {
   ACCOUNT_SECRET,
   type Certificate,
@@ -16,7 +19,6 @@ import {
 } from './certificate.ts'
 import { findRecordNames, type RecordNames, sharedZones } from './challenges/delegation.ts'
 import { prepareAnswers } from './challenges/readiness.ts'
-import { afterFailure, isAnswer } from './failure.ts'
 import { readCertificateFile } from './pem.ts'
 import type { Renewals } from './renewals.ts'
 import {
@@ -30,9 +32,9 @@ import {
 } from './store.ts'
 import { orderPauseMs, renewalTime } from './timing.ts'
 
-/** Orders at a time. */
+/** The most orders that run at a time. */
 const ORDERS_MAX = 4
-/** If a holder fails before it knows its order, the next one orders again after this time. */
+/** If a holder fails before it has stored its order, the next holder orders again after this time. */
 const LOST_MS = 60_000
 /** How often DNS is asked whether the CNAME for a wildcard exists now. */
 const DELEGATION_MS = 60_000
@@ -42,7 +44,7 @@ interface Account { readonly client: Client, readonly thumbprint: string }
 export class Orders {
   readonly #renewals: Renewals
   readonly #running = new Set<string>()
-  /** Certificates that this process has worked on. It goes on with orders of an earlier holder at once. */
+  /** The certificates that this process has worked on. Any other open order is an earlier holder's, and resumes now. */
   readonly #known = new Set<string>()
   /** Wildcards that the CA could not check, by name: when to look again, unless our zones change. */
   readonly #postponed = new Map<string, { readonly until: number, readonly zones: string }>()
@@ -89,7 +91,7 @@ export class Orders {
         if (!context.signal.aborted) context.log('warn', `certificate ${name}: ${(error as Error).message}`)
       }).finally(() => {
         this.#running.delete(name)
-        context.again(Date.now()) // For those that had to wait.
+        context.again(Date.now()) // Other certificates may have waited for this slot.
       })
   }
 
@@ -107,7 +109,11 @@ export class Orders {
     if (await isStillOrdered(certificate, context)) await store(certificate, open.key + chain, context)
   }
 
-  /** @returns null when the CA could not check a wildcard. Then it is not asked, and the log gets the reason once */
+  /**
+   * Find where the TXT records for the wildcards of a certificate belong.
+   *
+   * @returns null if the CA could not check a wildcard. The order is postponed then, and the log gets the reason
+   */
   async #findRecordNames (certificate: Certificate, context: CertificatesContext): Promise<RecordNames | null> {
     const { nameServers } = context.view
     const zones = sharedZones(nameServers)
@@ -117,7 +123,7 @@ export class Orders {
     // With the manifest of 0.1.1, this role does not get what name servers publish.
     const isUnknown = nameServers.length > 0 && nameServers.every(one => one.zones === null)
     const problem = isUnknown ? ZONES_UNKNOWN : found.slice(0, 512)
-    // A problem without failures means that it needs DNS.
+    // A problem with no failures is shown as the state "needs DNS".
     if (await isStillOrdered(certificate, context))
       await change(certificate, context, { problem, failures: 0, challenges: undefined }, { reason: problem })
     return null
@@ -163,9 +169,9 @@ export class Orders {
     return await this.#account
   }
 
-  /** Write why, and when to try again. */
+  /** Record why an order has failed, and when to try again. */
   async #fail (certificate: Certificate, error: Error, context: CertificatesContext): Promise<void> {
-    this.#account = null // The CA may have forgotten it.
+    this.#account = null // The CA may have forgotten the account.
     if (context.signal.aborted) return
     if (!await isStillOrdered(certificate, context)) return
     context.log('warn', `certificate ${certificate.name}: ${error.message.slice(0, 512)}`)
@@ -181,7 +187,7 @@ async function store (certificate: Certificate, text: string, context: Certifica
   const { readers, directory } = context.config
   const { pem, issuer, issuedAt, expiresAt, fingerprint } = readCertificateFile(text, Date.now())
   const secret = keySecret(name)
-  await context.writeSecret(secret, pem, readers) // First: nobody sees a certificate without its key.
+  await context.writeSecret(secret, pem, readers) // The key must exist before its certificate.
   await change(certificate, context, {
     issuer, issuedAt, expiresAt, fingerprint, secret, nextAt: timeText(renewalTime({ name, issuedAt, expiresAt })),
     ordering: false, failures: 0, problem: '', challenges: undefined,
@@ -193,8 +199,7 @@ async function store (certificate: Certificate, text: string, context: Certifica
 
 /** An order takes a while, in which somebody may import another certificate in its place, or remove it. */
 async function isStillOrdered (
-  { id, name }: Certificate,
-  { resources, removeSecret }: CertificatesContext
+  { id, name }: Certificate, { resources, removeSecret }: CertificatesContext
 ): Promise<boolean> {
   const present = await resources.find(CERTIFICATE.name, name)
   if (present?.id === id && present.definition['source'] !== 'imported') return true

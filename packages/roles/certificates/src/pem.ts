@@ -78,7 +78,7 @@ const nameIn = (subject: string | undefined): string =>
 const titleOf = ({ subject, subjectAltName }: X509Certificate): string =>
   (subjectAltName ?? nameIn(subject)).slice(0, 100)
 
-/** From the certificate to that of the CA, without a root: clients have their own. */
+/** The chain from a certificate up to its CA. The root is left out, because clients have their own. */
 function chainOf (
   leaf: X509Certificate, found: readonly X509Certificate[]
 ): { readonly chain: readonly X509Certificate[], readonly missing: string | null } {

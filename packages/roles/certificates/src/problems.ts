@@ -1,5 +1,5 @@
-/** Certificates that are missing, expired, or will be. Pure. */
-import type { Problem } from '@hivemind/role'
+/** The problems and metrics of certificates: those that are missing, have expired, or soon will. Pure. */
+import { gauge, type Metric, type Problem } from '@hivemind/role'
 import { type Certificate, covers, isOptional, wildcardBases } from './certificate.ts'
 import { OVERDUE } from './timing.ts'
 import type { View } from './view.ts'
@@ -52,7 +52,7 @@ function findingOf (one: Certificate, agreed: boolean, now: number): Pick<Proble
   return hasFailed ? { type: 'renewal-failed', cause } : null
 }
 
-/** Whether other certificates that are in order have all its names, as when one was ordered for an imported one. */
+/** Whether healthy certificates cover all names of this one, as when one was ordered to follow an imported one. */
 function isReplaced ({ names }: Certificate, { certificates }: Known, agreed: boolean, now: number): boolean {
   return names.every(host => certificates.some(other => other.names.some(name => covers(name, host)) &&
     other.fingerprint !== '' && findingOf(other, agreed, now) === null))
@@ -67,3 +67,12 @@ function remedyOf ({ name, names, source }: Certificate, agreed: boolean): strin
     : 'Its names must lead to port 80 of the nodes with the role nginx'
   return `${needed}. Then: hivemind certificate renew ${name}`
 }
+
+/** When certificates expire, and how often their orders have failed. */
+export const certificateMetrics = (certificates: readonly Certificate[]): readonly Metric[] => [
+  gauge('expiry_timestamp_seconds', 'When a certificate expires.', certificates
+    .map(({ name, expiresAt }) => [{ certificate: name }, Date.parse(expiresAt) / 1_000] as const)
+    .filter(([, seconds]) => Number.isFinite(seconds)).sort(([, one], [, other]) => one - other)),
+  gauge('failures', 'Orders of a certificate that have failed in a row.',
+    certificates.map(({ name, failures }) => [{ certificate: name }, failures]))
+]

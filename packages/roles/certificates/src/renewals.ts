@@ -4,9 +4,8 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { AuthorityError } from './acme/authority.ts'
-import { certificateId } from './acme/certificate-id.ts'
-import { askRenewalInfo, renewalInfoUrl, type Suggestion } from './acme/renewal-info.ts'
-import { isFrom } from './authority-change.ts'
+import { askRenewalInfo, certificateId, renewalInfoUrl, type Suggestion } from './acme/renewal-info.ts'
+import { isFrom } from './transitions.ts'
 import type { Certificate } from './certificate.ts'
 import { type CertificatesContext, change, readOptional, timeText } from './store.ts'
 import { failedPollDelayMs, POLL_MS, pollDelayMs, suggestedTime } from './timing.ts'

@@ -45,9 +45,7 @@ export async function create (
 }
 
 export async function remove (
-  certificate: Certificate,
-  { resources, removeSecret }: CertificatesContext,
-  grounds?: WriteOptions
+  certificate: Certificate, { resources, removeSecret }: CertificatesContext, grounds?: WriteOptions
 ): Promise<void> {
   await resources.remove(certificate, grounds)
   await removeSecret(keySecret(certificate.name))

@@ -4,7 +4,7 @@ import { backoffMs } from '@hivemind/system'
 import type { Certificate } from './certificate.ts'
 
 const MINUTE_MS = 60_000
-/** A renewal begins when this part of the lifetime is left, or up to a quarter of that earlier: not all at once. */
+/** A renewal begins when this part of the lifetime is left, or up to a quarter of that earlier, to spread them. */
 const LEFT = 1 / 3
 const SPREAD = 1 / 4
 
@@ -21,14 +21,14 @@ const SUGGESTED_MS_MIN = 60 * MINUTE_MS
 const FAILED_MS = 2 * MINUTE_MS
 const FAILED_FACTOR = 3
 const FAILED_MS_MAX = 12 * 60 * MINUTE_MS
-/** A CA that does not answer counts nothing. */
+/** Attempts that do not reach the CA count against no rate limit, so they are repeated sooner. */
 const UNREACHABLE_MS = 10_000
 const UNREACHABLE_MS_MAX = 10 * MINUTE_MS
 
 /** New orders in an hour; Let's Encrypt allows 300 in three hours. */
 const ORDERS_MAX = 100
 
-/** Between 0 and 1, the same for a name on every node. */
+/** A jitter between 0 and 1, which is the same for a name on every node. */
 const shareOf = (name: string): number => createHash('sha256').update(name).digest().readUInt32BE(0) / 2 ** 32
 
 /** When a certificate must be renewed, in milliseconds since 1970. */
@@ -46,7 +46,7 @@ export const overdueTime = ({ issuedAt, expiresAt }: Pick<Certificate, 'issuedAt
 /** In milliseconds since 1970. */
 export interface RenewalWindow { readonly start: number, readonly end: number }
 
-/** When to renew by the window of the CA. A time that is in it stays, so that polls write nothing. */
+/** A time of renewal within the CA's window. A planned time that is in the window stays, so polls write nothing. */
 export function suggestedTime (
   certificate: Pick<Certificate, 'name' | 'issuedAt' | 'expiresAt' | 'orderedAt' | 'nextAt'>,
   { start, end }: RenewalWindow
@@ -66,7 +66,12 @@ export const pollDelayMs = (waitMs: number): number =>
 export const failedPollDelayMs = (failures: number, isTemporary: boolean, waitMs: number): number =>
   pollDelayMs(Math.max(waitMs, isTemporary ? backoffMs(failures, MINUTE_MS, POLL_MS) : POLL_MS))
 
-/** @param failures - in a row, from 1 @param isReached - whether the CA has answered */
+/**
+ * The backoff after a failed order.
+ *
+ * @param failures - how many orders in a row have failed, from 1
+ * @param isReached - whether the CA has answered
+ */
 export function retryDelayMs (failures: number, isReached: boolean): number {
   return isReached
     ? Math.min(FAILED_MS_MAX, FAILED_MS * FAILED_FACTOR ** (failures - 1))

@@ -12,17 +12,10 @@ import {
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import {
-  type Certificate,
-  covers,
-  isPrivate,
-  nameProblem,
-  REFUSALS_MAX,
-  readCertificate,
-  refusalsOf,
-  wasDeclined,
-  wildcardBases,
+  type Certificate, covers, isPrivate, nameProblem, readCertificate, REFUSALS_MAX, refusalsOf, wildcardBases,
   ZONES_UNKNOWN
 } from './certificate.ts'
+import { wasDeclined } from './compat.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'
 import { overdueTime, renewalTime } from './timing.ts'
 
@@ -36,7 +29,7 @@ export interface Balancer {
 
 export interface NameServer {
   readonly name: string
-  /** Those that the CA may know. Null while it starts, and for one of 0.1.1. */
+  /** Its zones that the CA may know. Null while the server starts, and for a server of release 0.1.1. */
   readonly zones: readonly string[] | null
   /** By the id of the certificate. */
   readonly challenges: Readonly<Record<string, ChallengeReport>>
@@ -101,8 +94,8 @@ const TEMPORARY_FAILURES_MAX = 7
 const WAIT_MS_MAX = 3_600_000
 
 /**
- * Whether it has a wildcard that cannot be ordered, and no time to wait for that. A temporary error is not enough: an
- * order for each host below it may use up what the CA allows in a week.
+ * Whether a wildcard cannot be ordered, and its hosts cannot wait any longer. A temporary error is not enough, because
+ * an order for each of those hosts may use up what the CA allows in a week.
  */
 function isStuck (one: Certificate, now: number): boolean {
   const { names, problem, failures, nextAt } = one
@@ -127,9 +120,9 @@ export function uncovered ({ hosts, certificates }: Rows, now: number): readonly
 }
 
 /**
- * Certificates of routes that are gone. They are kept until they would be renewed: the route may return, and a CA gives
- * only a few certificates a week for the same name. So are those of hosts that have got a wildcard since. A
- * wildcard that was issued stays while it covers a host, unless it has expired and is stuck.
+ * The automatic certificates that can be removed, because their route is gone or a wildcard covers their host. They are
+ * kept until they would be renewed: the route may return, and a CA gives only a few certificates a week for the same
+ * name. A wildcard that was issued stays while it covers a host, unless it has expired and is stuck.
  */
 export function unneeded ({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
   const wildcards = certificates.filter(one => one.source === 'acme' && one.problem === '' && renewalTime(one) > now &&

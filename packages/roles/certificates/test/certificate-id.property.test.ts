@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { certificateId } from '../src/acme/certificate-id.ts'
+import { certificateId } from '../src/acme/renewal-info.ts'
 
 const skip = spawnSync('openssl', ['version']).status !== 0 && 'needs openssl'
 

@@ -2,7 +2,7 @@
 import type { RoleState } from '@hivemind/role'
 import t from 'tap'
 import { AuthorityError, UNREACHABLE } from '../src/acme/authority.ts'
-import { followAuthority } from '../src/authority-change.ts'
+import { afterFailure, followAuthority } from '../src/transitions.ts'
 import {
   type Certificate,
   certificateNameFor,
@@ -14,7 +14,6 @@ import {
   replacementNameFor
 } from '../src/certificate.ts'
 import { config, LETS_ENCRYPT } from '../src/config.ts'
-import { afterFailure } from '../src/failure.ts'
 import {
   failedPollDelayMs,
   orderPauseMs,
@@ -136,7 +135,7 @@ t.test('a renewal moves into the window of the CA, within limits', async t => {
   t.equal(failedPollDelayMs(1, false, 0) / 60_000, 360)
 })
 
-t.test('a change of the CA replaces what it has issued', async t => {
+t.test('changing the CA replaces the certificates of the previous CA', async t => {
   const staging = 'https://acme-staging-v02.api.letsencrypt.org/directory'
   const follow = (more: Partial<Certificate>, directory = LETS_ENCRYPT) =>
     followAuthority({ ...ISSUED, ...more }, directory)
@@ -175,7 +174,7 @@ t.test('certificates are renewed when a third of their lifetime is left, not all
   t.ok(new Set(times.map(time => Math.floor(time / DAY_MS))).size >= 7)
 })
 
-t.test('failures are repeated ever less often, and orders have a limit', async t => {
+t.test('failed orders are retried with a growing backoff, and new orders have a rate limit', async t => {
   t.same([1, 2, 3, 4, 9].map(count => retryDelayMs(count, true) / 60_000), [2, 6, 18, 54, 720])
   t.same([1, 2, 9].map(count => retryDelayMs(count, false) / 1_000), [10, 20, 600])
   const orders = (count: number) => Array.from({ length: count }, () => ({ orderedAt: at(0) }))

@@ -64,7 +64,7 @@ t.test('a certificate is ordered in time for a host whose imported one was not r
   ])
 })
 
-t.test('a certificate follows from its route, and a failed order is a measurement', async t => {
+t.test('the cause of a certificate is its route, and a failed order names no cause', async t => {
   const cluster = await start({ ...route, changedIndex: 42 })
   while (cluster.written.length < 2) await new Promise(setImmediate)
   t.match(cluster.written, [
@@ -89,7 +89,7 @@ t.test('hosts below a wildcard of 0.1.1 get no orders while the zones are not kn
   t.match(await list(), { length: 1, 0: { problem: /hivemind upgrade finish/ } })
 })
 
-t.test('writes can be tried, and certificates are read without a holder', async t => {
+t.test('commands that write have a dry run, and certificates can be read without a holder', async t => {
   const imported = { ...NEW, names: ['old.test'], source: 'imported' }
   const cluster = await start(resource('certificate', 'old.test', imported))
   const dryRun = { dryRun: true }

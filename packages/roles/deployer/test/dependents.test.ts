@@ -4,7 +4,7 @@ import { changesIn, Deployer, type Services } from './deployer.ts'
 
 const db = { volumes: [{ name: 'data', path: '/data' }] }
 
-t.test('a service is restarted with one that it depends on if it says so, and is named otherwise', async t => {
+t.test('a dependent with "restart: true" is restarted with its dependency; others get a note', async t => {
   const after = (service: string, terms = {}) => ({ dependsOn: [{ service, condition: 'started', ...terms }] })
   const restart = { restart: true }
   const services = { edge: after('front', restart), front: after('web', restart), worker: after('web'), web: {} }
@@ -16,7 +16,7 @@ t.test('a service is restarted with one that it depends on if it says so, and is
   t.match(plan.notes, [/"restart: true" in depends_on: worker$/])
 })
 
-t.test('a plan says that an unchanged job runs before what changes', async t => {
+t.test('a plan says that an unchanged job runs again if a changed service depends on it', async t => {
   const before = { migrate: { job: true }, web: { dependsOn: [{ service: 'migrate', condition: 'completed' }] }, db }
   const deployer = new Deployer()
   await deployer.deploy(before)

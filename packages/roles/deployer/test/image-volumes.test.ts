@@ -1,4 +1,4 @@
-/** Goal: nobody learns from an update that the data of a database was in no volume. */
+/** Goal: an update never deletes data at a `VOLUME` of an image without the plan saying so. */
 import t from 'tap'
 import { REVISION } from '../src/kinds.ts'
 import { Deployer, imageOf } from './deployer.ts'

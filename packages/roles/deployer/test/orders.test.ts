@@ -45,7 +45,7 @@ t.test('a plan names what differs', async t => {
   t.same(plan.notes, ['these volumes are no longer used, and keep their data: data'])
 })
 
-t.test('a plan refuses files in the place of a volume, until a release has had neither', async t => {
+t.test('files cannot replace a volume until one release has mounted nothing at that path', async t => {
   const deployer = await serving()
   const copy = { files: [{ source: 'mount-1', path: '/data' }], filesImage: imageOf('v1') }
   for (const services of [{ web, db: copy }, { web, renamed: copy }])
@@ -85,7 +85,7 @@ t.test('an unchanged service keeps its revision, and an unchanged environment it
   t.equal(deployer.role.secrets.length, 2)
 })
 
-t.test('applying twice changes nothing, also with the version of the first time', async t => {
+t.test('a repeated apply changes nothing and succeeds, even with an outdated version', async t => {
   const deployer = new Deployer()
   await deployer.apply(SHOP)
   const { length } = deployer.role.written
@@ -93,7 +93,7 @@ t.test('applying twice changes nothing, also with the version of the first time'
   t.equal(deployer.role.written.length, length)
 })
 
-t.test('of two orders with the same plan behind them, the second is refused', async t => {
+t.test('of two orders that were planned against the same version, the second is refused', async t => {
   const deployer = await serving()
   const results = await Promise.allSettled(['v2', 'v3'].map(async content =>
     await deployer.apply(withWeb({ content }), { version: 1 })))
@@ -171,7 +171,7 @@ t.test('a restart gives new revisions to the services that it names, and none to
   t.same(changesIn(await deployer.order('restart')), ['web change: restart', 'db change: restart', 'migrate keep'])
 })
 
-t.test('a scale lasts until the file has another number', async t => {
+t.test('the number of app scale lasts until the file names another number', async t => {
   const deployer = await serving()
   t.match(await deployer.order('scale', { replicas: { web: 7 } }), { changed: true, release: 1 })
   t.match(await deployer.apply(SHOP), { changed: false })
@@ -184,7 +184,7 @@ t.test('a scale lasts until the file has another number', async t => {
   t.same(deployer.app().scale, {})
 })
 
-t.test('a scale does not start a second database on one volume', async t => {
+t.test('app scale does not start a second database on one volume', async t => {
   const deployer = await serving()
   await t.rejects(deployer.order('scale', { replicas: { db: 2 } }), /would write to the same volume/)
   for (const db of [0, 1]) t.match(await deployer.order('scale', { replicas: { db } }), { changed: true })
@@ -195,7 +195,7 @@ function replicasIn ({ role }: Deployer, release: number): Record<string, number
   return Object.fromEntries(services.map(({ name, replicas }) => [name, replicas]))
 }
 
-t.test('a scale ends when its service gets a volume', async t => {
+t.test('the number of app scale is dropped when its service gets a volume', async t => {
   const deployer = new Deployer()
   await deployer.deploy({ db: {} })
   await deployer.order('scale', { replicas: { db: 5 } })
@@ -203,7 +203,7 @@ t.test('a scale ends when its service gets a volume', async t => {
   t.same(replicasIn(deployer, 2), { db: 1 })
 })
 
-t.test('a scale during a rollout gives no second database to the release before', async t => {
+t.test('app scale during a rollout starts no second database in the previous release', async t => {
   const deployer = await serving()
   await deployer.apply({ web, db: {} })
   await deployer.order('scale', { replicas: { db: 3 } })

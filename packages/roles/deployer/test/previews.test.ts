@@ -8,7 +8,7 @@ const HOUR = { expiresSeconds: 3_600 }
 const MINUTE_MS = 60_000
 const FILE = { web: {} }
 
-t.test('each apply starts the time again, and the preview is removed when it is over', async t => {
+t.test('each apply renews the lifetime of a preview, which is removed when that has expired', async t => {
   const deployer = new Deployer().finishUpgrade()
   const wait = async (ms: number): Promise<void> => {
     deployer.nowMs += ms
@@ -28,7 +28,7 @@ t.test('each apply starts the time again, and the preview is removed when it is 
   await t.rejects(deployer.apply(FILE, HOUR), /is being removed/)
 })
 
-t.test('an application that exists never becomes a preview, and none does before the upgrade is finished', async t => {
+t.test('--expires is refused for an existing application, and before the upgrade is finished', async t => {
   const deployer = new Deployer()
   await t.rejects(deployer.apply(FILE, HOUR), /upgrade finish/)
   await deployer.finishUpgrade().deploy(FILE)

@@ -58,7 +58,7 @@ t.test('nothing of an application is pruned while one of its resources cannot be
   await t.rejects(deployer.apply(version(3)), /cannot be read/)
 })
 
-t.test('an image that no order has followed stays for an hour', async t => {
+t.test('an uploaded image that no release uses is kept for an hour', async t => {
   const deployer = new Deployer()
   deployer.upload(imageOf('v1'))
   await deployer.prune(UPLOAD_GRACE_MS - 1)
@@ -67,7 +67,7 @@ t.test('an image that no order has followed stays for an hour', async t => {
   t.equal(deployer.rows('image').length, 0)
 })
 
-t.test('a history that would use up the secrets of the cluster is shorter', async t => {
+t.test('fewer releases are kept if they would use up the secrets of the cluster', async t => {
   const deployer = new Deployer()
   const value = 'x'.repeat(60_000)
   for (const release of [1, 2, 3]) {
@@ -108,7 +108,7 @@ function fused (fuse: { left: number }): Deployer {
   })
 }
 
-t.test('a holder that dies before any write of an order leaves nothing behind', async t => {
+t.test('an order that is interrupted at any write leaves nothing behind after pruning', async t => {
   for (const [releases, wanted] of [[0, [0, 0, 0, 0]], [1, [1, 2, 1, 2]]] as const) {
     for (let writes = 0; ; writes++) {
       const fuse = { left: Infinity }
@@ -125,7 +125,7 @@ t.test('a holder that dies before any write of an order leaves nothing behind', 
   }
 })
 
-t.test('the next order does not wait for what a dead one has left, and that is in no history', async t => {
+t.test('the leftovers of an interrupted order neither block the next order nor enter the history', async t => {
   const fuse = { left: Infinity }
   const deployer = await after(1, fused(fuse))
   fuse.left = 3
@@ -137,7 +137,7 @@ t.test('the next order does not wait for what a dead one has left, and that is i
   t.same(counts(deployer), [2, 3, 2, 3])
 })
 
-t.test('a holder that dies before any write of its pruning leaves the rest to the next', async t => {
+t.test('pruning that is interrupted at any write is finished by the next holder', async t => {
   for (let writes = 0; writes < 6; writes++) {
     const fuse = { left: Infinity }
     const deployer = await after(2, fused(fuse))

@@ -136,7 +136,7 @@ t.test('a copy has no routes, schedules or way out until a file is applied to it
   await t.rejects(deployer.plan(shop('hourly', { copy: spec.copy })), /only a restore sets/)
 })
 
-t.test('what is admin-only, or was at its backup, stays so', async t => {
+t.test('a restore keeps data admin-only if its application is so, or was at the time of the backup', async t => {
   const [now, then] = [await deployed(shop('hourly', { runtime: { unconfined: true } })), await deployed()]
   record(then, 'new', 1, true)
   for (const deployer of [now, then]) {

@@ -20,7 +20,7 @@ t.test('each right over a node needs an admin, and the plan says so', async t =>
   }
 })
 
-t.test('an operator gives no order for an application that has such a right', async t => {
+t.test('an operator cannot change an application that has rights over its node', async t => {
   const deployer = new Deployer()
   await deployer.deploy({ web: {} })
   await deployer.deploy(PRIVILEGED, ADMIN)
@@ -37,7 +37,7 @@ t.test('an operator gives no order for an application that has such a right', as
   await t.rejects(deployer.order('promote'), ONLY_ADMIN)
 })
 
-t.test('an operator takes over when the last replica with such a right is gone, and cannot bring it back', async t => {
+t.test('an operator gets control once no privileged replica is left, and cannot bring one back', async t => {
   const deployer = new Deployer()
   await deployer.deploy(PRIVILEGED, ADMIN)
   await deployer.deploy({ web: {} }, ADMIN)
@@ -54,7 +54,7 @@ t.test('root on a voter is an admin, and root on another node is not', async t =
   await t.resolves(deployer.apply(PRIVILEGED, {}, { asker: { permission: 'operator', isLocal: true, isVoter: true } }))
 })
 
-t.test('an application has no image of another one', async t => {
+t.test('an application cannot use the image of another application', async t => {
   const deployer = new Deployer()
   await deployer.deploy({ web: {} }, OPERATOR, 'bank')
   for (const field of ['image', 'filesImage'])
@@ -79,7 +79,7 @@ t.test('an order is refused if an image was replaced after its upload', async t 
   await t.resolves(deployer.apply(PRIVILEGED, { hashes }, ADMIN))
 })
 
-t.test('an order can name no secret', async t => {
+t.test('an order cannot choose the secret that its replicas read', async t => {
   const { role } = new Deployer()
   const {
     name,

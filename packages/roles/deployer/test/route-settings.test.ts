@@ -9,7 +9,7 @@ import { ROUTE, rollOut, routeOf, serving, uploads } from './rollout/shop.ts'
 const having = (settings?: ApplicationSettings, isPublic = true): Drafts =>
   ({ web: { routes: [{ ...ROUTE, public: isPublic, ...settings && { settings } }] } })
 
-t.test('what was set by hand returns when the file no longer names it', async t => {
+t.test('a setting that was made by hand returns when the file no longer overrides it', async t => {
   const model = await serving(having())
   const settings = (): readonly unknown[] => ['allow', 'bodyMiB', 'rate'].map(name => routeOf(model)?.[name])
   for (const row of model.log.ofKind('route')) model.log.change(row, { allow: ['10.0.0.1'], rate: '5/s' })

@@ -27,7 +27,7 @@ t.test('a token lists and changes only its own applications', async t => {
   await t.rejects(deployer.apply(web({ volumes: [{ ...MOUNT, external: true }] }), {}, CI), /only an admin/)
 })
 
-t.test('a token takes no requests from others', async t => {
+t.test('a token cannot take over the requests of other applications', async t => {
   const deployer = start()
   for (const host of ['bank.test', '*', '*.test', 'pr.test'])
     await t.rejects(deployer.apply(routed(host), {}, CI), /is not among those of this token/, host)
@@ -69,7 +69,7 @@ t.test('the quota holds for all applications of a token together, and for scale'
   t.match(await deployer.order('scale', { replicas: { web: 4 } }, CI), { changed: true }, 'less is always possible')
 })
 
-t.test('a release that may fail does not free the replicas that scale has held back', async t => {
+t.test('the quota counts the replicas that would return if a release ends app scale and fails', async t => {
   const deployer = start()
   await deployer.deploy(sized(512, 2), CI)
   await deployer.order('scale', { replicas: { web: 0 } }, CI)

@@ -32,7 +32,7 @@ t.test('a shadow is refused without a release that serves, without a route, and 
   t.equal(deployer.app().wanted, 2)
 })
 
-t.test('the same order follows a shadow, and any other replaces it', async t => {
+t.test('repeating the order of a shadow changes nothing, and any other order replaces it', async t => {
   const deployer = await serving()
   await deployer.apply(web('v2'), { shadow: {} })
   t.match(await deployer.apply(web('v2'), { shadow: {} }), { changed: false, release: 2 })
@@ -43,7 +43,7 @@ t.test('the same order follows a shadow, and any other replaces it', async t => 
   t.equal(deployer.app().shadow, undefined)
 })
 
-t.test('a canary that is added to the order of a shadow, or left out, counts', async t => {
+t.test('adding or dropping --canary makes the order of a shadow a different order', async t => {
   const deployer = await serving()
   for (const canaryPercent of [undefined, 10, undefined]) {
     await deployer.apply(web('v2'), { shadow: { promote: true }, canaryPercent })
@@ -58,7 +58,7 @@ t.test('the release that serves keeps its scale during a shadow', async t => {
   t.match(deployer.app(), { scale: { web: 5 }, shadow: { unscaled: ['web'] } })
 })
 
-t.test('the history keeps a verdict, and the same files are then a change', async t => {
+t.test('the history keeps the verdict of a shadow, and the same files then make a new release', async t => {
   const deployer = await serving()
   await deployer.apply(web('v2'), { shadow: {} })
   const shadow = { verdict: 'different', reason: 'the price differs', replica: '' }

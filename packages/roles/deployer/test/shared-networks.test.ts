@@ -1,4 +1,4 @@
-/** Goal: an application joins only a network that its owner has named, and never one behind a wall. */
+/** Goal: an application joins only a network that its owner has named, and gains no rights by joining it. */
 import t from 'tap'
 import { REVISION } from '../src/kinds.ts'
 import { cloneSpec } from '../src/rollout/shadows/clone.ts'
@@ -46,7 +46,7 @@ t.test('nobody joins a network without a name, or that of a preview', async t =>
   await t.rejects(deployer.apply(visitor({}, { resource: 'data.back.internal' })), /no other application has it/)
 })
 
-t.test('a second network of the same name takes nobody from the first', async t => {
+t.test('an application stays in its network when a second network gets the same name', async t => {
   const deployer = await withOwner()
   await deployer.deploy(visitor())
   await deployer.deploy(owner(), OPERATOR, 'staging')
@@ -72,7 +72,7 @@ t.test('a token must cover every application in a network', async t => {
   await t.rejects(deployer.apply(visitor(), { app: 'blog' }, token('blog', 'data')), /outside those of this/)
 })
 
-t.test('an admin-only application shares a network only with its like', async t => {
+t.test('an admin-only application shares a network only with other admin-only ones', async t => {
   const closed = await withOwner(PRIVILEGED)
   await t.rejects(closed.apply(visitor(), {}, ADMIN), /data is admin-only and shop is not/)
   await closed.deploy(visitor(PRIVILEGED), ADMIN)

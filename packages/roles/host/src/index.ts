@@ -6,8 +6,7 @@ import { defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
 import { LoopbackCheck } from './loopback-check.ts'
-import { serviceMetrics } from './metrics.ts'
-import { serviceProblems } from './problems.ts'
+import { serviceMetrics, serviceProblems } from './problems.ts'
 import { RegistryHolder } from './service-registry.ts'
 
 const holder = new RegistryHolder()

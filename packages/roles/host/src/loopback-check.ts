@@ -1,7 +1,7 @@
 /** Finds services that listen on 127.0.0.1 only: their checks pass, and no other node can connect. */
 import { ipFamily } from '@hivemind/role'
 import { ConnectProbes, type Endpoint } from '@hivemind/system'
-import type { ServiceSituation } from './problems.ts'
+import type { ServiceStatus } from './problems.ts'
 import type { Health, Service } from './service.ts'
 
 const LOOPBACK = '127.0.0.1'
@@ -10,10 +10,10 @@ export class LoopbackCheck {
   readonly #outside = new ConnectProbes()
   readonly #inside = new ConnectProbes()
 
-  /** @param addresses - of this node */
+  /** @param addresses - the IP addresses of this node */
   async examine (
     services: ReadonlyArray<{ readonly service: Service, readonly health: Health }>, addresses: readonly string[]
-  ): Promise<readonly ServiceSituation[]> {
+  ): Promise<readonly ServiceStatus[]> {
     const own = addresses.find(one => ipFamily(one) === 4) ?? addresses[0]
     const rows = services.map(row => {
       const { service: { address: host = own, port, protocol }, health: { state } } = row

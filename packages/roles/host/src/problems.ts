@@ -1,21 +1,21 @@
-/** Services of this node that fail their check, or pass it and cannot be reached. Pure. */
-import type { Problem } from '@hivemind/role'
+/** The problems and metrics of this node's services: a failing check, or a service that others cannot reach. Pure. */
+import { gauge, type Metric, type Problem } from '@hivemind/role'
 import type { Health, Service } from './service.ts'
 
-export interface ServiceSituation {
+export interface ServiceStatus {
   readonly service: Pick<Service, 'name' | 'port' | 'check'>
   readonly health: Health
-  /** The address at which others look for it, if it refuses connections there and takes them on 127.0.0.1. */
+  /** Set if the service accepts connections on 127.0.0.1, but refuses them at this address, which others use. */
   readonly refusedAt: string | null
 }
 
-export const serviceProblems = (services: readonly ServiceSituation[], node: string): readonly Problem[] =>
+export const serviceProblems = (services: readonly ServiceStatus[], node: string): readonly Problem[] =>
   services.flatMap(({ service: { name, port, check }, health: { state, reason, since }, refusedAt }): Problem[] => {
     const about = { object: `service/${name}`, severity: 'warning' } as const
     if (state === 'failing') {
       // What a script prints may contain a secret, and problems are sent by mail.
       const why = check?.type === 'script' ? reason.split(': ')[0] : reason
-      // The reason quotes a header that may help.
+      // In this form, the reason quotes a header of the answer that hints at what the request lacks.
       const needsHeader = check?.type === 'http' && /^HTTP \d+; /.test(reason)
       return [{
         ...about, type: 'check-fails', since, cause: `service ${name} on ${node} fails its check: ${why}`,
@@ -30,3 +30,8 @@ export const serviceProblems = (services: readonly ServiceSituation[], node: str
       remedy: `Make the application listen on ${refusedAt} or on all addresses.`
     }]
   })
+
+export const serviceMetrics = (services: ReadonlyArray<Omit<ServiceStatus, 'refusedAt'>>): readonly Metric[] => [
+  gauge('service_passing', '1 if a service of this node passes its check, otherwise 0.',
+    services.map(({ service: { name }, health: { state } }) => [{ service: name }, Number(state === 'passing')]))
+]

@@ -9,18 +9,18 @@ import { readServices, writeServices } from './services-file.ts'
 
 interface RegisteredService { readonly service: Service, health: Health, readonly cancel: AbortController }
 
-type RegistryNeeds = Pick<Context<unknown>, 'publish' | 'report' | 'signal' | 'log'>
+type RegistryContext = Pick<Context<unknown>, 'publish' | 'report' | 'signal' | 'log'>
 
-export class ServiceRegistry {
+class ServiceRegistry {
   readonly #services = new Map<string, RegisteredService>()
-  readonly #context: RegistryNeeds
+  readonly #context: RegistryContext
   /** The last write of the file; each one waits for the one before. */
   #writing: Promise<void> = Promise.resolve()
 
-  private constructor (context: RegistryNeeds) { this.#context = context }
+  private constructor (context: RegistryContext) { this.#context = context }
 
   /** Load the services, and check them until the signal of the context is aborted. */
-  static async start (context: RegistryNeeds): Promise<ServiceRegistry> {
+  static async start (context: RegistryContext): Promise<ServiceRegistry> {
     const registry = new ServiceRegistry(context)
     const services = await readServices()
     context.signal.throwIfAborted() // The role was revoked in the meantime.
@@ -35,7 +35,11 @@ export class ServiceRegistry {
     return [...this.#services.values()].map(({ service, health }) => ({ service, health }))
   }
 
-  /** Register a service, or replace it. @returns the registration that it replaces */
+  /**
+   * Register a service, or replace it.
+   *
+   * @returns the registration that it replaces
+   */
   async register (service: Service): Promise<Service | undefined> {
     const before = this.#services.get(service.name)?.service
     if (before === undefined && this.#services.size >= SERVICES_MAX)
@@ -101,20 +105,20 @@ export class ServiceRegistry {
   #stop (): void { for (const { cancel } of this.#services.values()) cancel.abort() }
 }
 
-/** Has the registry while this node holds the role. */
+/** Keeps the registry for as long as this node holds the role. */
 export class RegistryHolder {
   #registry: ServiceRegistry | null = null
 
-  async start (context: RegistryNeeds): Promise<void> {
+  async start (context: RegistryContext): Promise<void> {
     if (this.#registry !== null) return
     this.#registry = await ServiceRegistry.start(context)
     context.signal.addEventListener('abort', () => { this.#registry = null }, { once: true })
   }
 
-  /** None while they are not loaded. */
+  /** The list is empty until the services are loaded. */
   get services (): ReturnType<ServiceRegistry['list']> { return this.#registry?.list() ?? [] }
 
-  /** @throws while it is not loaded */
+  /** @throws until the services are loaded */
   get registry (): ServiceRegistry {
     if (this.#registry === null) throw new Error('the services of this node are being loaded; try again in a moment')
     return this.#registry

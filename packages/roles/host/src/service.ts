@@ -7,7 +7,7 @@ import { ipFamily, NAMES, parseSelector, selects } from '@hivemind/role'
 import { parseProbeHeaders } from '@hivemind/system'
 import * as z from 'zod'
 
-/** Services of one node. Their facts must fit into the limits of one topic. */
+/** The most services on one node. Their facts must fit into the limits of one topic. */
 export const SERVICES_MAX = 100
 
 const label = z.string().regex(NAMES.label.pattern, `expected ${NAMES.label.expected}`)

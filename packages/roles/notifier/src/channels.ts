@@ -4,12 +4,17 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import type { Context } from '@hivemind/role'
 import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
 import { type Channel, type Config, SECRETS } from './config.ts'
-import type { Message } from './message.ts'
+import type { Message } from './notices.ts'
 
-/** @returns the recipients that were refused, if others were not */
+/** @returns the recipients that the server has refused, if it has accepted at least one other */
 export type Send = (message: Message) => Promise<readonly string[]>
 
-/** @returns null when the channel is not set up. @throws when it is set up by half, or its secret cannot be read */
+/**
+ * Read the secret of a channel, and return its sender.
+ *
+ * @returns null if the channel is not set up
+ * @throws if its setup is incomplete, or its secret cannot be read
+ */
 export async function openChannel (channel: Channel, context: Context<Config>): Promise<Send | null> {
   const { secret, config: { mail, caFile }, signal } = context
   const url = await urlIn(secret, SECRETS[channel])
@@ -24,7 +29,7 @@ export async function openChannel (channel: Channel, context: Context<Config>): 
   return async ({ id, subject, text }) => await sendMail(url, { ...mail, id, subject, text }, true)
 }
 
-/** The process of the role makes no other connections. */
+/** Set the trusted CAs for the whole process, which is safe because the role makes no other connections. */
 function trust (caFile: string | undefined): void {
   const own =
     caFile === undefined
@@ -34,5 +39,5 @@ function trust (caFile: string | undefined): void {
   setDefaultCACertificates([...getCACertificates('bundled'), ...getCACertificates('system'), ...own])
 }
 
-/** Chat services read `<!channel>` and `@all` as a call to everybody, and `<URL|text>` as a link. */
+/** Defuse a text for chat services, which read `<!channel>` and `@all` as mentions, and `<URL|text>` as a link. */
 const inert = (text: string): string => text.replace(/<(?=\S)|@(?=(all|channel|everyone|here)\b)/gi, '$& ')

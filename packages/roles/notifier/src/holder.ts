@@ -7,8 +7,7 @@ import type { Context, Problem } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
 import { openChannel, type Send } from './channels.ts'
 import { CHANNELS, type Channel, type Config } from './config.ts'
-import { Delay, keyOf, type Notice, type Situation, unsent } from './due.ts'
-import { digestOf, messageOf } from './message.ts'
+import { type ClusterHealth, Delay, digestOf, keyOf, messageOf, type Notice, unsent } from './notices.ts'
 import { channelProblems } from './problems.ts'
 import { NOTICE, type NotifierView, type Sent } from './view.ts'
 
@@ -17,6 +16,7 @@ export type NotifierContext = Context<Config, NotifierView>
 const RETRY_MS = 5_000
 const RETRY_MS_MAX = 60_000
 
+/** The state of one channel: what it has sent, and whether it works. */
 class Outbox {
   readonly sent: Map<string, Sent>
   readonly delay = new Delay()
@@ -34,12 +34,12 @@ export class NotifierHolder {
   readonly #now: () => number
   #held: { readonly fence: number, readonly outboxes: ReadonlyMap<Channel, Outbox> } | null = null
 
-  /** @param now - a steady clock */
+  /** @param now - a monotonic clock */
   constructor (now: () => number = () => performance.now()) { this.#now = now }
 
-  /** A secret may have changed: read them again, and try a channel that has failed at once. */
+  /** A secret may have changed. Read the secrets again, and retry a failed channel at once. */
   reconcile ({ degraded }: NotifierContext): void {
-    if (degraded) return // None has changed, and perhaps no voter is there to tell them.
+    if (degraded) return // No secret can have changed, and there may be no voter to read them from.
     for (const outbox of this.#held?.outboxes.values() ?? []) {
       outbox.mustReadSecret = true
       outbox.failure &&= { ...outbox.failure, retryAtMs: 0 }
@@ -50,13 +50,13 @@ export class NotifierHolder {
     const outboxes = await this.#outboxes(context)
     const { problems, complete } = await context.problems()
     const { degraded, view: { down } } = context
-    const situation = { problems: complete || degraded ? problems : null, down, degraded }
+    const health = { problems: complete || degraded ? problems : null, down, degraded }
     await Promise.all([...outboxes].map(async ([channel, outbox]) =>
-      await this.#deliver(channel, outbox, situation, context)))
+      await this.#deliver(channel, outbox, health, context)))
     if (!degraded) await record([...outboxes.values()].flatMap(({ sent }) => [...sent.values()]), context)
   }
 
-  /** A new holder first reads all that the one before has recorded. */
+  /** A new holder first reads what the previous holder has recorded. */
   async #outboxes (context: NotifierContext): Promise<ReadonlyMap<Channel, Outbox>> {
     const { fence, degraded } = context
     if (this.#held?.fence === fence) return this.#held.outboxes
@@ -69,9 +69,9 @@ export class NotifierHolder {
     return outboxes
   }
 
-  async #deliver (channel: Channel, outbox: Outbox, situation: Situation, context: NotifierContext): Promise<void> {
+  async #deliver (channel: Channel, outbox: Outbox, health: ClusterHealth, context: NotifierContext): Promise<void> {
     const { config, cluster, signal } = context
-    const due = outbox.delay.lasting(unsent(situation, outbox.sent, config), this.#now(), config.afterSeconds * 1_000)
+    const due = outbox.delay.lasting(unsent(health, outbox.sent, config), this.#now(), config.afterSeconds * 1_000)
     if (this.#now() < (outbox.failure?.retryAtMs ?? 0)) return
     try {
       if (outbox.mustReadSecret || outbox.send === undefined) {
@@ -79,7 +79,7 @@ export class NotifierHolder {
         outbox.send = await openChannel(channel, context)
       }
       const { send } = outbox
-      // The end of what was only worth knowing is not.
+      // The end of a problem with the severity `info` is not worth a message.
       const told = due.filter(({ state, problem }) => state === 'began' || problem.severity !== 'info')
       if (send === null) outbox.sent.clear()
       else if (told.length > 0) outbox.refused = await send(messageOf(cluster, told))

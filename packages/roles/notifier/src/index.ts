@@ -9,7 +9,7 @@ import { config, SECRETS } from './config.ts'
 import { NotifierHolder } from './holder.ts'
 import { NOTICE, selectView } from './view.ts'
 
-/** Tests give it a holder with their own clock. */
+/** Tests pass a holder that has their own clock. */
 export const notifierRole = (holder: NotifierHolder) => defineRole({
   name: 'hivemind-notifier',
   version: '1.0.0',

@@ -77,7 +77,7 @@ t.test('the next holder sends the end of a problem, and not its beginning again'
   t.same(await next.during(600, []), ['ended no-instance'])
 })
 
-t.test('no end is sent while it is unknown', async t => {
+t.test('a problem is not reported as resolved while its node or role cannot report', async t => {
   const { node, during } = await start(t)
   await during(90, [ROUTE])
   t.same(await during(600, [], false), [], 'no voter answers')
@@ -90,7 +90,7 @@ t.test('no end is sent while it is unknown', async t => {
     ['began more-problems', 'ended no-instance', 'ended more-problems'], 'other nodes do not matter')
 })
 
-t.test('without a quorum only that is sent, and recorded later', async t => {
+t.test('without a quorum only the loss of the quorum is sent, and it is recorded later', async t => {
   const { node, during } = await start(t)
   await during(5, [])
   await node.degrade(true)
@@ -99,7 +99,7 @@ t.test('without a quorum only that is sent, and recorded later', async t => {
   t.same(await during(600, []), ['ended no-quorum'])
 })
 
-t.test('info is sent without its end, unless the setting leaves it out', async t => {
+t.test('a problem of the severity info is sent if the setting allows it, but its end is not', async t => {
   const budget = { ...ROUTE, type: 'budget-50', severity: 'info' } as const
   const { node, during } = await start(t)
   t.same([...await during(600, [budget]), ...await during(600, [])], ['began budget-50'])
@@ -150,7 +150,7 @@ async function mailServer (t: Test, tls?: object) {
 }
 const mailTo = (...names: string[]) => ({ from: 'hive@example.org', to: names.map(name => `${name}@example.org`) })
 
-t.test('many problems are one mail, and their text calls nobody in a chat', async t => {
+t.test('many problems are sent as one mail, and their text triggers no mention in a chat', async t => {
   const { mails, port } = await mailServer(t)
   const { node, hook, during } = await start(t, {
     config: { mail: mailTo('ops', 'gone') }, secrets: { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }

@@ -7,8 +7,8 @@ import type { Client } from 'acme-client'
 import type { Config } from '../config.ts'
 
 /**
- * Loading it blocks the process, on a busy machine for seconds. So it begins with the process, before that has a lease
- * that could end.
+ * Loading the library blocks the process, on a busy machine for seconds. So it is loaded at the start of the process,
+ * which has no lease yet that could expire meanwhile.
  */
 export const loaded = import('acme-client')
 
@@ -21,9 +21,9 @@ export const UNREACHABLE = 'unreachable'
 /** The CA refuses something, with the type of RFC 8555 6.7. */
 export class AuthorityError extends Error {
   readonly type: string
-  /** How long it asks to wait; 0 for nothing. */
+  /** How long the CA asks us to wait; 0 if it does not say. */
   readonly waitMs: number
-  /** Of its answer; 0 for none. */
+  /** The HTTP status of the CA's answer; 0 if there was none. */
   readonly status: number
 
   constructor (type: string, message: string, { waitMs = 0, status = 0 } = {}) {
@@ -55,7 +55,11 @@ export function thumbprintOf (key: string): string {
   return createHash('sha256').update(JSON.stringify({ crv, kty, x, y })).digest('base64url')
 }
 
-/** Open the account of a key at the CA; it is created if there is none. @throws {AuthorityError} */
+/**
+ * Open the account of a key at the CA; it is created if there is none.
+ *
+ * @throws {AuthorityError}
+ */
 export async function openAccount (config: Config, accountKey: string, hmacKey: string | null): Promise<Client> {
   const { directory, contact, externalAccount } = config
   const { default: acme } = await loaded
@@ -63,7 +67,7 @@ export async function openAccount (config: Config, accountKey: string, hmacKey: 
   const external = externalAccount === undefined || hmacKey === null
     ? {} : { externalAccountBinding: { kid: externalAccount, hmacKey: hmacKey.trim() } }
   const client = new acme.Client({ directoryUrl: directory, accountKey, ...external })
-  // An account that exists is updated with this, and some CAs refuse an update without a list of contacts.
+  // This call also updates an existing account, and some CAs refuse an update without a list of contacts.
   await client.createAccount({
     termsOfServiceAgreed: true,
     contact: contact === undefined ? [] : [`mailto:${contact}`]
@@ -84,17 +88,24 @@ export async function openHttp ({ caFile }: Pick<Config, 'caFile'>): Promise<Pic
   return axios
 }
 
-/** The header has seconds or a date (RFC 9110 10.2.3). @returns 0 if it is missing or invalid */
+/**
+ * The header has seconds or a date (RFC 9110 10.2.3).
+ *
+ * @returns 0 if it is missing or invalid
+ */
 export function retryAfterMs (headers: Readonly<Record<string, unknown>>): number {
   const text = String(headers['retry-after'] ?? '')
   return Math.max(0, /^\d{1,9}$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now() || 0)
 }
 
-/** The client retries by itself, and reduces errors to their text. The role retries, and needs their type. */
+/**
+ * Replace the library's interceptor, which retries by itself and reduces errors to their text. The role has its own
+ * backoff, and needs the type of each error.
+ */
 function reportProblems (http: Http): void {
   http.interceptors.response.clear()
   http.interceptors.response.use(null, ({ response, message, code }: Failure) => {
-    // The client has all answers rejected.
+    // The library configures axios to reject every answer, so good answers arrive here too.
     if (response === undefined) throw new AuthorityError(UNREACHABLE, `the CA cannot be reached: ${message || code}`)
     const { type = '', detail = '' } = Object(response.data) as Problem
     if (response.status < 400 || type.endsWith(':badNonce')) return response

@@ -1,6 +1,6 @@
 /**
- * One order at the CA (RFC 8555 7.4), from any state that it is in: what a holder of the role has begun, the next one
- * goes on with.
+ * Drives one order at the CA (RFC 8555 7.4). It starts from whatever state the order is in, so a new holder of the role
+ * can continue an order that the previous holder has begun.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client, Order } from 'acme-client'
@@ -23,7 +23,7 @@ export interface Answers {
   readonly texts: ReadonlyArray<{ readonly host: string, readonly value: string }>
 }
 
-export interface OrderNeeds {
+export interface OrderContext {
   readonly client: Client
   readonly signal: AbortSignal
   /** Makes sure that this node still holds the role. */
@@ -35,32 +35,32 @@ export interface OrderNeeds {
 const POLL_MS = 100
 const POLL_MS_MAX = 5_000
 /** A CA needs seconds. After this time the order is left open, and continued later. */
-const PATIENCE_MS = 90_000
+const ORDER_TIMEOUT_MS = 90_000
 
 /**
  * @param replaces - the certificate that it renews (RFC 9773 5), for which a CA may waive its limits
  * @returns the URL of the order
  */
 export async function placeOrder (
-  names: readonly string[], replaces: string | null, needs: Pick<OrderNeeds, 'client' | 'confirm'>
+  names: readonly string[], replaces: string | null, context: Pick<OrderContext, 'client' | 'confirm'>
 ): Promise<string> {
   const identifiers = names.map(value => ({ type: 'dns', value }))
-  await needs.confirm()
+  await context.confirm()
   try {
-    return (await needs.client.createOrder({ identifiers, ...replaces === null ? {} : { replaces } })).url
+    return (await context.client.createOrder({ identifiers, ...replaces === null ? {} : { replaces } })).url
   } catch (error) {
-    // `alreadyReplaced` after an order that was lost; other errors for another account, or from a CA with faults.
+    // Try again without `replaces`, which a CA refuses after a lost order, for another account, or by a fault.
     const isRefused = error instanceof AuthorityError && error.status !== 0 && error.waitMs === 0 &&
       error.type !== 'rateLimited'
     if (replaces === null || !isRefused) throw error
-    return await placeOrder(names, null, needs)
+    return await placeOrder(names, null, context)
   }
 }
 
 /** @returns the certificate chain in PEM, or null when the CA needs more time */
-export async function completeOrder ({ url, names, key }: OpenOrder, needs: OrderNeeds): Promise<string | null> {
-  const { client, signal, confirm } = needs
-  let endMs = performance.now() + PATIENCE_MS
+export async function completeOrder ({ url, names, key }: OpenOrder, context: OrderContext): Promise<string | null> {
+  const { client, signal, confirm } = context
+  let endMs = performance.now() + ORDER_TIMEOUT_MS
   let isChallenged = false
   for (let pollMs = POLL_MS; performance.now() < endMs; pollMs = Math.min(POLL_MS_MAX, pollMs * 1.5)) {
     signal.throwIfAborted()
@@ -68,8 +68,8 @@ export async function completeOrder ({ url, names, key }: OpenOrder, needs: Orde
     if (order.status === 'valid') return await client.getCertificate(order)
     if (order.status === 'invalid') throw await failureOf(order, client)
     if (order.status === 'pending' && !isChallenged) {
-      await answerChallenges(order, wildcardBases(names), needs)
-      endMs = performance.now() + PATIENCE_MS
+      await answerChallenges(order, wildcardBases(names), context)
+      endMs = performance.now() + ORDER_TIMEOUT_MS
       isChallenged = true
     }
     if (order.status === 'ready') {
@@ -88,7 +88,7 @@ export async function completeOrder ({ url, names, key }: OpenOrder, needs: Orde
  * @param byDns - base names of wildcards. They are checked by DNS too, so that they need not lead to a balancer
  */
 async function answerChallenges (
-  order: Order, byDns: readonly string[], { client, prepare, confirm }: OrderNeeds
+  order: Order, byDns: readonly string[], { client, prepare, confirm }: OrderContext
 ): Promise<void> {
   const open = (await client.getAuthorizations(order)).filter(({ status }) => status === 'pending')
   if (open.length === 0) return
@@ -107,7 +107,7 @@ async function answerChallenges (
     .map(async ({ challenge }) => await client.completeChallenge(challenge)))
 }
 
-/** What the CA has found, by name. */
+/** Why an order is invalid, with the CA's finding for each name. */
 async function failureOf (order: Order, client: Client): Promise<AuthorityError> {
   const problems = (await client.getAuthorizations(order)).flatMap(({ identifier, challenges }) =>
     challenges.flatMap(({ error }) => {

@@ -14,15 +14,13 @@ export type RecordNames = ReadonlyMap<string, string>
 const isWithin = (name: string, zones: readonly string[]): boolean =>
   zones.some(zone => name === zone || name.endsWith(`.${zone}`))
 
-/** The zones that all name servers have; one that is only starting has no say. */
+/** The zones that all name servers have. A server that is still starting is ignored. */
 export function sharedZones (servers: readonly NameServer[]): readonly string[] {
   const [first = [], ...others] = servers.flatMap(({ zones }) => zones === null ? [] : [zones])
   return first.filter(zone => others.every(zones => zones.includes(zone)))
 }
 
-/**
- * The record that leads the CA to us, as in a zone file. Its target is in a zone that a public CA can see, if any is.
- */
+/** The CNAME that delegates a challenge to our name servers. It prefers a zone that a public CA can see. */
 function aliasRecord (base: string, zones: readonly string[]): string {
   const zone = zones.find(one => !isPrivate(`.${one}`)) ?? zones[0]
   const target = `${base}.${CHALLENGE_LABEL}.${zone}`

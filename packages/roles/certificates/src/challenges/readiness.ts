@@ -1,4 +1,4 @@
-/** Has balancers and name servers answer the challenges of an order, and waits until all of them do. */
+/** Makes the balancers and name servers answer the challenges of an order, and waits until all of them do. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChallengeRecord } from '@hivemind/contracts'
 import { AuthorityError, UNREACHABLE } from '../acme/authority.ts'
@@ -7,7 +7,7 @@ import type { Certificate } from '../certificate.ts'
 import { type CertificatesContext, change, nextStep, timeText } from '../store.ts'
 import type { RecordNames } from './delegation.ts'
 
-/** Time for all balancers to be ready for the CA. One that does not answer must not stop all others for ever. */
+/** How long to wait for all balancers. One that does not report must not block all orders for ever. */
 const BALANCERS_MS = 10_000
 /** Time for the records to reach all name servers and their secondaries. */
 const NAME_SERVERS_MS = 120_000

@@ -14,7 +14,7 @@ function causesIn (model: Model): ReadonlyMap<string | undefined, WriteOptions['
   return causes
 }
 
-t.test('a replica of a pool follows from its machine, and from the release if the machine is older', async t => {
+t.test('the cause of a replica in a pool is its machine, or the release if that is newer', async t => {
   const model = new Model()
   model.log.create('pool', 'web', { service: '', scaleBy: 'none', minimum: 1 })
   await rollOut(model, { web: { routes: [ROUTE], pool: 'web' } })
@@ -41,7 +41,7 @@ t.test('a replica of a pool follows from its machine, and from the release if th
   t.same([causes.get('release 2: starting'), causes.get('it is for the machine m1')], [applied, applied + 1])
 })
 
-t.test('the silence of a node, and the failure of a release, are measurements', async t => {
+t.test('writes for a silent node or a failed release name no log entry as their cause', async t => {
   const model = await serving({ web: {} })
   const causes = causesIn(model)
   model.node('a').cutPower(model.now)
@@ -52,7 +52,7 @@ t.test('the silence of a node, and the failure of a release, are measurements', 
   t.match(measured, /^release 2: returning: /m)
 })
 
-t.test('the withdrawal of a replica that restarts have not helped follows from its last restart', async t => {
+t.test('the cause of withdrawing an incurable replica is its last restart', async t => {
   const model = await serving({ web: { replicas: 1, runtime: {}, container: { healthCheck: { command: ['check'] } } } })
   const causes = causesIn(model)
   model.node('a').failsChecks = true
@@ -63,7 +63,7 @@ t.test('the withdrawal of a replica that restarts have not helped follows from i
   t.equal(causes.get('it is withdrawn, since it fails its health check'), restarted)
 })
 
-t.test('the removal of a replica follows from its stop, and not from a later order', async t => {
+t.test('the cause of removing a replica is its stop, and not a later order', async t => {
   const model = await serving({ web: {} })
   const follows: boolean[] = []
   model.fault = ({ reason, cause }: RoleFact & WriteOptions) => {

@@ -6,7 +6,7 @@ import { ROUTE, rollOut, serving, version } from './shop.ts'
 const WEB: Draft = { runtime: { global: true }, routes: [ROUTE] }
 const on = (nodes: string, revision = 1): string[] => [...nodes].map(node => `shop.web.${revision} on ${node}`)
 
-t.test('its replicas follow the nodes that join, drain, fail and leave', async t => {
+t.test('the replicas of a global service follow the nodes that join, drain, fail and leave', async t => {
   const model = await serving({ web: WEB })
   const settle = async (): Promise<readonly string[]> => await model.wait(60_000).then(() => model.running)
   t.same(model.running, on('abc'))
@@ -21,7 +21,7 @@ t.test('its replicas follow the nodes that join, drain, fail and leave', async t
   t.same([await settle(), model.replicas.length], [on('abc'), 3])
 })
 
-t.test('its last replica stays on a drained node', async t => {
+t.test('the last replica of a global service stays on a drained node', async t => {
   const model = await serving({ web: WEB })
   for (const node of model.nodes) node.isDraining = true
   await model.wait(60_000)
@@ -39,7 +39,7 @@ t.test('a service becomes global, is updated and becomes replicated again, and n
   }
 })
 
-t.test('in the network of its nodes, it stops before it starts again', async t => {
+t.test('a global service with the host network stops before its new revision starts', async t => {
   const web: Draft = { runtime: { global: true, hostNetwork: true }, networks: [] }
   const model = await serving({ web }, 0)
   await rollOut(model, { web: { ...web, ...version(2) } })

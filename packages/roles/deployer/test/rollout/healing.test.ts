@@ -72,7 +72,7 @@ t.test('the problem still names the failed health check while a successor starts
   t.match(model.problems, [{ type: 'replicas-missing', cause: /shop.web.1.1 fails its health check; shop.web.1.2/ }])
 })
 
-t.test('ten healthy minutes let a replica begin afresh', async t => {
+t.test('the restarts of a replica are forgotten after ten healthy minutes', async t => {
   const model = await serving({ web: { ...WEB, replicas: 1 } }, 0)
   await hang(model, first(model))
   await model.wait(605_000)

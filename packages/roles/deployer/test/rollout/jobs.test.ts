@@ -30,7 +30,7 @@ t.test('a schedule follows its time zone', async t => {
   t.same(statesOf(model), ['2 succeeded'])
 })
 
-t.test('a time is missed while the run before it goes on, until the timeout ends that', async t => {
+t.test('a scheduled run is missed while the previous run goes on, until that times out', async t => {
   const model = await scheduled({ image: 'endless', timeoutSeconds: 100 })
   await waitUntil(model, 3.5)
   t.same([statesOf(model), problemsOf(model)], [['1 failed', '2 missed', '3 running'], ['job-failed', 'job-missed']])
@@ -114,7 +114,7 @@ t.test('a migration that exceeds its timeout is stopped, and fails its release',
   t.same(model.running, [])
 })
 
-t.test('each time runs exactly once while holders and leaders are killed at any write', async t => {
+t.test('each scheduled time runs exactly once while holders and leaders are killed at any write', async t => {
   for (let seed = 1; seed <= 20; seed++) {
     const model = new Model(seed)
     await rollOut(model, { report: job() })

@@ -20,7 +20,7 @@ export class ModelBalancer {
   requestMs = 300
   /** Requests by revision. */
   readonly served = new Map<string, number>()
-  /** Those that found no instance and could not wait, or were open when their instance got its signal. */
+  /** The requests that found no instance and could not wait, or were still open when their instance was stopped. */
   failed = 0
   /** Nodes whose instances get neither a test nor requests. */
   readonly spares = new Set<string>()

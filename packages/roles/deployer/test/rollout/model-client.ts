@@ -13,7 +13,7 @@ export type Drafts = Readonly<Record<string, Draft>>
 interface Terms {
   readonly canaryPercent?: number | undefined
   readonly shadow?: z.input<typeof shadowOrder> | undefined
-  /** Before its last write. */
+  /** Whether the order is interrupted before its last write. */
   readonly isKilled?: boolean
 }
 

@@ -26,7 +26,7 @@ export class ModelLog {
     if (type === 'resource-created') {
       const isTaken = this.find(body.kind, body.name) !== undefined ||
         body.keys.some(key => this.rows.some(({ keys }) => keys.includes(key)))
-      // Its own ids, so that a run can be repeated.
+      // The model assigns the IDs itself, so that a seed always gives the same run.
       return isTaken ? 'HIVE_KEY_TAKEN' : this.#put({ ...body, id: `R${this.index}`, version: 1 })
     }
     if (type !== 'resource-changed' && type !== 'resource-removed') throw new Error(`unexpected ${type}`)

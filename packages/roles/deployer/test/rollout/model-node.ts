@@ -89,7 +89,7 @@ export class ModelNode {
     string,
     { readonly install: number, readonly problem: string, readonly copiedAt?: number }
   >()
-  /** Why it makes none; empty if it does. */
+  /** Why the node cannot copy volumes; empty if it can. */
   copyProblem = ''
   /** Whether the health checks of its containers fail, as when their database is off. */
   failsChecks = false

@@ -29,8 +29,8 @@ export function randomFrom (seed: number): () => number {
 }
 
 /**
- * What happens at a write. `holder`: it is killed before it. `leader`: it is killed, so that the holder does not learn
- * whether the write arrives, which it may do many seconds later.
+ * A fault at a write. `holder`: the holder is killed before the write. `leader`: the leader is killed, so the holder
+ * does not learn whether the write arrives, which it may do many seconds later.
  */
 export type WriteFault = 'holder' | 'leader' | null
 
@@ -62,7 +62,7 @@ export class Model {
   fault: (fact: RoleFact) => WriteFault = () => null
   /** `start NAME` and `end NAME` of each program. */
   readonly events: string[] = []
-  /** What must never happen, and has. */
+  /** The invariants that were violated. */
   readonly violations: string[] = []
   /** What the holder has written, and why. */
   readonly trace: string[] = []
@@ -127,7 +127,7 @@ export class Model {
     this.events.push(`start ${name}`)
   }
 
-  /** What is gone already counts as apart. */
+  /** Whether a container of a clone uses only copied volumes and sealed networks. Removed ones do not count. */
   #isApart ({ row, volumes }: Container): boolean {
     const parts = [
       ...volumes.map(name => this.log.find('vm', `volume.${name}`)),

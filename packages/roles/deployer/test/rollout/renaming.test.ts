@@ -5,7 +5,7 @@ import { ROUTE, revisionsOf, rollOut, routeOf, serving, version } from './shop.t
 const DISK = { volumes: [{ name: 'data', path: '/data' }] }
 const API = { ...ROUTE, path: '/api' }
 
-t.test('a renamed database starts when the old one has stopped, and not if it cannot', async t => {
+t.test('a renamed database starts after the old one stops, which stays if the new cannot start', async t => {
   const model = await serving({ db: DISK })
   await rollOut(model, { postgres: { ...DISK, image: 'huge' } })
   t.same(model.events, [])
@@ -19,7 +19,7 @@ t.test('a renamed database that fails has stopped before the old one starts agai
   t.same(model.events, ['end shop.db.1.1', 'start shop.postgres.2.1', 'end shop.postgres.2.1', 'start shop.db.1.1'])
 })
 
-t.test('a volume goes to a service that its former one waits for', async t => {
+t.test('a volume can pass to a service on which its previous owner depends', async t => {
   const model = await serving({ web: DISK })
   await rollOut(model, { db: DISK, web: { dependsOn: [{ service: 'db', condition: 'healthy' }] } })
   t.same(model.events, ['end shop.web.1.1', 'start shop.db.2.1', 'start shop.web.2.1'])

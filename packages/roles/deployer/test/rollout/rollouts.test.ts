@@ -28,7 +28,7 @@ t.test('an update runs the migration once, fails no request, and leaves the othe
   t.same([revisionsOf(model), model.balancer.failed], [['shop.db.1', 'shop.web.2', 'shop.worker.1'], 0])
 })
 
-t.test('a migration does not run for a change that it does not precede, nor for a rollback', async t => {
+t.test('a migration runs neither for a service that does not depend on it, nor for a rollback', async t => {
   const model = await serving()
   await rollOut(model, shop({ worker: version(2) }))
   await rollOut(model, shop({ worker: version(2), web: version(3) }))
@@ -88,7 +88,7 @@ for (const [image, load] of [['errors', 2], ['errors', 200], ['slow', 20]] as co
   })
 }
 
-t.test('a version that answers nothing during the shortest watch is not taken for one without requests', async t => {
+t.test('a version whose requests all hang is not mistaken for one that gets no requests', async t => {
   const model = await serving()
   model.client.apply(shop({ web: { image: 'very-slow' } }))
   t.ok(await model.reach('returning') < 60_000)
@@ -121,7 +121,7 @@ t.test('a release that is ordered during a migration lets that end before it beg
   t.same(revisionsOf(model), ['shop.db.1', 'shop.web.3', 'shop.worker.1'])
 })
 
-t.test('a service with a volume stops before its successor starts, and not if that cannot', async t => {
+t.test('a service with a volume stops first, but keeps running if its successor cannot start', async t => {
   const model = await serving()
   await rollOut(model, shop({ db: { image: 'huge' } }))
   t.same(model.events, [])
@@ -213,7 +213,7 @@ t.test('an application whose revision is missing is left as it is', async t => {
   t.match([model.running, model.problems], [FIRST, [{ type: 'app-unreadable' }]])
 })
 
-t.test('what others own is named before a rollout, and never taken over', async t => {
+t.test('resources of other owners are reported before a rollout, and are never taken over', async t => {
   const model = new Model()
   model.log.create('vm', 'volume.shop_data', { driver: 'hivemind-volume' })
   model.log.create('route', ROUTE.host, {}, { keys: [`route-${ROUTE.host}/`] })
@@ -230,7 +230,7 @@ t.test('what others own is named before a rollout, and never taken over', async 
   t.same([model.events, routeOf(model)], [[], {}])
 })
 
-t.test('a step for ten times the services reads about ten times as much', async t => {
+t.test('planning ten times as many services reads about ten times as much', async t => {
   const [few = 0, many = 0] = await Promise.all([20, 200].map(async count => {
     const model = new Model()
     model.client.apply(Object.fromEntries(Array.from({ length: count }, (_, at) => [`s${at}`, {

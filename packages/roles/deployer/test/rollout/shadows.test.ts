@@ -81,7 +81,7 @@ t.test('a clone has no port and no way out, copies external volumes, and runs on
   t.same([leftOf(model).filter(name => name.includes('seed')), model.violations], [[], []])
 })
 
-t.test('of a clone whose migration fails, only the output stays, until the next release', async t => {
+t.test('a clone whose migration fails leaves only its output, until the next release', async t => {
   const model = await serving()
   model.client.apply(shop({ migrate: { image: 'crashes' } }), PROMOTE)
   await model.reach('done')

@@ -79,7 +79,7 @@ t.test('a service that has done its work is not run again when its node is drain
   t.same(startsOf(model), [])
 })
 
-t.test('old replicas run until those that are restarted with them have handed over', async t => {
+t.test('old replicas keep running until their dependents with "restart: true" are replaced', async t => {
   const front: Draft = { routes: [ROUTE], dependsOn: [{ service: 'web', condition: 'started', restart: true }] }
   const model = await serving({ web: {}, front })
   model.client.apply({ web: version(2), front: { ...front, ...version(2) } })
