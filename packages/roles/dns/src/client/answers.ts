@@ -1,67 +1,15 @@
 /** The answers of the name server to the command line, and their records as text. Pure. */
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { paint, renderTable, type Style } from '@hivemind/command/output'
+import type { checkServers, exportZones, listRecords, listZones, RecordRow, runQuery } from '../inspection.ts'
 
-export interface DnsZone {
-  readonly name: string
-  readonly serial: number
-  readonly names: number
-  readonly records: number
-  readonly changesKept: number
-}
-export interface DnsZones {
-  readonly zones: readonly DnsZone[]
-  readonly port: number
-  /** Threads that receive datagrams in batches; 0 when batches are not available. */
-  readonly workers: number
-  readonly degraded: boolean
-}
-export interface RecordRow {
-  readonly name: string
-  readonly ttl: number
-  readonly type: string
-  readonly value: string
-}
-export interface DnsRecords { readonly records: readonly RecordRow[], readonly total: number }
-export interface DnsAnswer {
-  readonly name: string
-  readonly type: string
-  readonly rcode: string
-  readonly authoritative: boolean
-  readonly answers: readonly RecordRow[]
-  readonly authority: readonly RecordRow[]
-  readonly additional: readonly RecordRow[]
-  readonly degraded: boolean
-}
-export interface DnsHost {
-  readonly host: string
-  readonly reachable: boolean
-  readonly boot: number
-  readonly seq: number
-  readonly lag: number
-  readonly at: number | null
-  readonly services: number
-  readonly passing: number
-}
-export interface DnsCheck {
-  readonly hosts: readonly DnsHost[]
-  readonly servers: ReadonlyArray<{ readonly name: string, readonly answers: boolean }>
-  readonly problems: readonly string[]
-  readonly zones: readonly DnsZone[]
-  readonly degraded: boolean
-  /** The zone of another server that is kept in sync, or null. */
-  readonly driver: DnsDriver | null
-}
-export interface DnsDriver {
-  readonly server: string
-  readonly zone: string
-  readonly state: 'elsewhere' | 'behind' | 'equal'
-  readonly serial: number | null
-  readonly problem: string | null
-}
-export interface DnsExport {
-  readonly zones: ReadonlyArray<{ readonly name: string, readonly serial: number, readonly text: string }>
-}
+export type DnsZones = ReturnType<typeof listZones>
+export type DnsRecords = ReturnType<typeof listRecords>
+export type DnsAnswer = ReturnType<typeof runQuery>
+export type DnsExport = ReturnType<typeof exportZones>
+export type DnsCheck = Awaited<ReturnType<typeof checkServers>>
+/** The zone of an external server that the role keeps in sync. */
+export type DnsDriver = NonNullable<DnsCheck['driver']>
 
 export const recordTable = (rows: readonly RecordRow[], style: Style, empty = 'no records'): string => renderTable({
   columns: [{ title: 'NAME' }, { title: 'TTL', right: true }, { title: 'TYPE' }, { title: 'VALUE', cut: true }],

@@ -7,24 +7,14 @@ import { selectorOption } from '@hivemind/command/input'
 import { ageText, emptyText, type Paint, renderTable, showOrWatch, showReply } from '@hivemind/command/output'
 import { askRole } from '@hivemind/command/roles'
 import { parseProbe, parseProbeHeaders } from '@hivemind/system'
+import type { Health, Service } from '../service.ts'
 
+/** A health check as the user gives it, before the role adds its defaults. */
 type CheckDefinition =
   | { readonly type: 'http', readonly url: string, readonly headers?: readonly string[] | undefined }
   | { readonly type: 'tcp', readonly host?: string, readonly port: number }
   | { readonly type: 'script', readonly argv: readonly string[] }
-interface Service {
-  readonly name: string
-  readonly port: number
-  readonly address?: string
-  readonly protocol: string
-  readonly tags: readonly string[]
-  readonly check: CheckDefinition | null
-}
-interface Health {
-  readonly state: 'unknown' | 'passing' | 'failing'
-  readonly reason: string
-  readonly since: number
-}
+
 /** Reply of `host list`. */
 interface ServiceList {
   readonly services: ReadonlyArray<{ readonly service: Service, readonly health: Health }>

@@ -12,6 +12,7 @@ import type { RoleReply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, temporaryDirectory, usageError } from '@hivemind/command'
 import { type SendOptions, sendCommand } from '@hivemind/command/roles'
+import { needsWholeArchive } from './compat.ts'
 
 interface LocalImage {
   readonly name: string
@@ -31,7 +32,6 @@ const UPLOAD = {
   name: 'image import', ask: 'image-upload', reads: false, fields: [],
   next: { role: 'placement', ask: 'image-add', reads: false }
 } as const
-const SHOW = { name: 'image show', ask: 'image-show', reads: true, fields: [] } as const
 const TAR_HEADER_BYTES = 512
 
 /** This machine has no room for the decompressed archive, or the archive is damaged. */
@@ -83,23 +83,9 @@ export async function importByUpload (
   const canBeWhole = isOnNode(context) && found !== 'layout' && image.tag === undefined
   try { return await uploadImage(context, image, options) } catch (error) {
     if (!(error instanceof HivemindError) || !canBeWhole) throw error
-    // Until an upgrade from 0.1.1 is finished, a node keeps an archive as one file.
-    if (['HIVE_UPGRADE_PENDING', 'HIVE_ROLE_ASK'].includes(error.code)) return null
-    if (error instanceof DecompressionError) return null
-    if (error.code === 'HIVE_ROLE_DECLINED' && await isUsedWhole(context, image.name)) return null
+    if (error instanceof DecompressionError || await needsWholeArchive(context, image.name, error)) return null
     throw error
   }
-}
-
-/**
- * Whether guests use an image of that name that is stored as one file, as release 0.1.1 stored archives. Split into
- * layers, the same archive would get another hash, and an image that is in use cannot be replaced.
- */
-async function isUsedWhole (context: Context, name: string): Promise<boolean> {
-  const reply = await sendCommand(context, 'placement', SHOW, { name }, { on: undefined }).catch(() => null)
-  if (reply?.type !== 'reply') return false
-  const { layers = [], guests = [] } = reply.reply.item.answer as Partial<Record<string, readonly string[]>>
-  return layers.length === 0 && guests.length > 0
 }
 
 async function contentOf ({ file, initrd = '', parameters = '' }: LocalImage): Promise<Content> {

@@ -7,6 +7,7 @@ import {
 } from '@hivemind/command/configuration'
 import { defaultGateway, freeVxlan, GUEST_KINDS } from '@hivemind/contracts'
 import * as z from 'zod'
+import { NETWORK_DEFAULTS } from '../network-defaults.ts'
 
 const ROLE = 'placement'
 const KIND = GUEST_KINDS.network
@@ -21,6 +22,8 @@ const schema = z.strictObject({
   encrypted: z.boolean()
 }).partial().required({ subnet: true })
 const FIELDS = Object.keys(schema.shape)
+/** A spec keeps even the default number of a VXLAN, because in a file a missing number means any free one. */
+const { vxlan: DEFAULT_VXLAN, ...DEFAULTS } = NETWORK_DEFAULTS
 
 function boundsOf ({ subnet }: Spec): readonly [first: number, last: number] {
   const [address = '', prefix] = String(subnet).split('/')
@@ -34,10 +37,12 @@ const gatewayOf = (fields: Spec): string => defaultGateway(String(fields['subnet
 
 const specOf = (fields: Spec): Spec => pickFields(
   fields, FIELDS.filter(name => name !== 'vxlan' || !isBridged(fields)),
-  { gateway: gatewayOf(fields), nameServers: [], range: '', bridge: '', encrypted: false })
+  { ...DEFAULTS, gateway: gatewayOf(fields), encrypted: false })
 
-const list: Section['list'] = cluster => shippedRows(cluster, KIND).map(row =>
-  presentOf(row, row.name, specOf({ vxlan: 1, ...row.definition, gateway: row.definition['gateway'] || 'none' })))
+const list: Section['list'] = cluster => shippedRows(cluster, KIND).map(row => {
+  const fields = { vxlan: DEFAULT_VXLAN, ...row.definition, gateway: row.definition['gateway'] || 'none' }
+  return presentOf(row, row.name, specOf(fields))
+})
 
 export const section: RoleSection = {
   order: 10,

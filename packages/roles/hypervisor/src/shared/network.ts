@@ -5,6 +5,7 @@
 import { GUEST_KINDS } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { NETWORK_DEFAULTS } from '../network-defaults.ts'
 import { addressOf, numberOf, parseSubnet, type Subnet } from './subnet.ts'
 import type { NetworkCard, Vm } from './vm.ts'
 
@@ -22,20 +23,22 @@ const fields = z.object({
     context.addIssue('expected the first address of an IPv4 network and its prefix of 8 to 30, such as 10.20.0.0/16')
     return z.NEVER
   }).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
-  vxlan: z.int().min(1).max(16_777_215).default(1).describe('Number of the VXLAN between the hypervisors.'),
-  bridge: z.string().regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge').default('')
+  vxlan: z.int().min(1).max(16_777_215).default(NETWORK_DEFAULTS.vxlan)
+    .describe('Number of the VXLAN between the hypervisors.'),
+  bridge: z.string().regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge')
+    .default(NETWORK_DEFAULTS.bridge)
     .describe('An existing bridge of each node that is used instead of a VXLAN; empty for none.'),
   gateway: address.or(z.literal('')).default('')
     .describe('Address of its gateway; empty for none. In a VXLAN, each hypervisor has it, for its own guests.'),
   nameServers: z
     .array(address)
     .max(4)
-    .default([])
+    .default(NETWORK_DEFAULTS.nameServers)
     .describe('Name servers for names outside of it; by default those of each node.'),
   encrypted: z.boolean().optional().describe('Whether its VXLAN goes through WireGuard.'),
   isolated: z.boolean().optional().describe('Of an application: it is kept apart, also without encryption.'),
   sealed: z.boolean().optional().describe('Of a clone: its guests reach no program of a node but their resolver.'),
-  range: z.string().default('')
+  range: z.string().default(NETWORK_DEFAULTS.range)
     .describe('Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all.')
 })
 
