@@ -1,7 +1,7 @@
 /** The model of rollouts, with real steps of `placement` whose writes are lost or arrive late. */
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact, RoleState } from '@hivemind/role'
-import { Model } from '../../packages/roles/deployer/test/rollout/model.ts'
+import { Model } from '../../packages/roles/deployer/test/model/model.ts'
 import { type PlacementView, trackPlacement } from '../../packages/roles/hypervisor/src/placement/view.ts'
 import { NETWORKS_FEATURE } from '../../packages/roles/hypervisor/src/shared/exposure.ts'
 import { RUN_OPTIONS } from '../../packages/roles/hypervisor/src/shared/run-options.ts'

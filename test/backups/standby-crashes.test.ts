@@ -9,7 +9,7 @@ import { followsField, type Received, type RouteGroup, replacementSets } from '@
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
 import { RELEASE } from '../../packages/roles/deployer/src/kinds.ts'
-import type { Container, ModelNode } from '../../packages/roles/deployer/test/rollout/model-node.ts'
+import type { Container, ModelNode } from '../../packages/roles/deployer/test/model/node.ts'
 import { stepReplacements } from '../../packages/roles/hypervisor/src/placement/replacements/step.ts'
 import { promotionOrder, promotionsFrom } from '../../packages/roles/hypervisor/src/placement/standbys/promotion.ts'
 import { StandbyUpkeep } from '../../packages/roles/hypervisor/src/placement/standbys/upkeep.ts'

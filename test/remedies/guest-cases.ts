@@ -2,9 +2,9 @@
 import { findProgram } from '@hivemind/system'
 import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
 import { problemsOf } from '../../packages/roles/deployer/src/rollout/problems.ts'
-import { Model } from '../../packages/roles/deployer/test/rollout/model.ts'
-import { ModelClient } from '../../packages/roles/deployer/test/rollout/model-client.ts'
-import { serving, shop } from '../../packages/roles/deployer/test/rollout/shop.ts'
+import { Model } from '../../packages/roles/deployer/test/model/model.ts'
+import { ModelClient } from '../../packages/roles/deployer/test/model/client.ts'
+import { serving, shop } from '../../packages/roles/deployer/test/model/shop.ts'
 import {
   conversionProblem, forwardingProblem, fullStorageProblems, growthProblem, hypervisorProblems, memoryKillProblem,
   networkProblem, refusedPortProblem, sharedMemoryProblem, unusableRuncProblem

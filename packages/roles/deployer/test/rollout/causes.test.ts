@@ -1,8 +1,8 @@
 /** What the writes of the deployer name as their cause, in the model of a cluster. */
 import type { RoleFact, WriteOptions } from '@hivemind/role'
 import t from 'tap'
-import { Model } from './model.ts'
-import { ROUTE, rollOut, serving, version } from './shop.ts'
+import { Model } from '../model/model.ts'
+import { ROUTE, rollOut, serving, version } from '../model/shop.ts'
 
 /** From now on, the cause of the first write with each reason. */
 function causesIn (model: Model): ReadonlyMap<string | undefined, WriteOptions['cause']> {

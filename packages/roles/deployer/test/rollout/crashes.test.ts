@@ -12,10 +12,10 @@ import t from 'tap'
 import { REVISION } from '../../src/kinds.ts'
 import { listOf } from '../../src/state/snapshot.ts'
 import { TAGS } from '../../src/state/names.ts'
-import { Model } from './model.ts'
-import type { Draft, Drafts } from './model-client.ts'
-import type { Behaviour } from './model-node.ts'
-import { shop, uploads, version } from './shop.ts'
+import { Model } from '../model/model.ts'
+import type { Draft, Drafts } from '../model/client.ts'
+import type { Behaviour } from '../model/node.ts'
+import { shop, uploads, version } from '../model/shop.ts'
 
 const SEEDS = Number(process.env['ROLLOUT_SEEDS'] ?? 12)
 const FIRST = Number(process.env['ROLLOUT_FIRST'] ?? 1)

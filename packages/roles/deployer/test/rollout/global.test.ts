@@ -1,7 +1,7 @@
 /** Goal: a global service has one replica on each eligible node, whatever the nodes and the releases do. */
 import t from 'tap'
-import type { Draft } from './model-client.ts'
-import { ROUTE, rollOut, serving, version } from './shop.ts'
+import type { Draft } from '../model/client.ts'
+import { ROUTE, rollOut, serving, version } from '../model/shop.ts'
 
 const WEB: Draft = { runtime: { global: true }, routes: [ROUTE] }
 const on = (nodes: string, revision = 1): string[] => [...nodes].map(node => `shop.web.${revision} on ${node}`)

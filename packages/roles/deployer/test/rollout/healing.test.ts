@@ -2,10 +2,10 @@
 import t from 'tap'
 import { progressOf } from '../../src/rollout/progress.ts'
 import { TAGS } from '../../src/state/names.ts'
-import type { Model } from './model.ts'
-import type { Draft } from './model-client.ts'
-import type { Container } from './model-node.ts'
-import { ROUTE, rollOut, serving, startsOf } from './shop.ts'
+import type { Model } from '../model/model.ts'
+import type { Draft } from '../model/client.ts'
+import type { Container } from '../model/node.ts'
+import { ROUTE, rollOut, serving, startsOf } from '../model/shop.ts'
 
 const healthCheck = { command: ['check'] }
 const WEB: Draft = { replicas: 3, routes: [ROUTE], runtime: {}, container: { healthCheck } }

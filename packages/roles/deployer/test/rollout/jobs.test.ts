@@ -2,9 +2,9 @@
 import t from 'tap'
 import { RUNS_KEPT } from '../../src/rollout/runs/history.ts'
 import { RUN, type Run } from '../../src/kinds.ts'
-import { Model } from './model.ts'
-import type { Draft } from './model-client.ts'
-import { rollOut, serving, startsOf, version } from './shop.ts'
+import { Model } from '../model/model.ts'
+import type { Draft } from '../model/client.ts'
+import { rollOut, serving, startsOf, version } from '../model/shop.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE

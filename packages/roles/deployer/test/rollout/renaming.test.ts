@@ -1,6 +1,6 @@
 /** Volumes and routes that go to another service, in the model of a cluster. */
 import t from 'tap'
-import { ROUTE, revisionsOf, rollOut, routeOf, serving, version } from './shop.ts'
+import { ROUTE, revisionsOf, rollOut, routeOf, serving, version } from '../model/shop.ts'
 
 const DISK = { volumes: [{ name: 'data', path: '/data' }] }
 const API = { ...ROUTE, path: '/api' }

@@ -5,9 +5,9 @@ import t from 'tap'
 import { listOf } from '../../src/state/snapshot.ts'
 import { clashesOf } from '../../src/releases/clashes.ts'
 import { progressOf } from '../../src/rollout/progress.ts'
-import { Model } from './model.ts'
-import { ModelClient } from './model-client.ts'
-import { FIRST, ROUTE, revisionsOf, rollOut, routeOf, serving, shop, startsOf, version } from './shop.ts'
+import { Model } from '../model/model.ts'
+import { ModelClient } from '../model/client.ts'
+import { FIRST, ROUTE, revisionsOf, rollOut, routeOf, serving, shop, startsOf, version } from '../model/shop.ts'
 
 t.test('a first release starts its services in the order of their dependencies, and spreads the replicas', async t => {
   const model = new Model()

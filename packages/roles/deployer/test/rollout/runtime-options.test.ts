@@ -1,6 +1,6 @@
 /** What the runtime options of a service mean for its rollout, in the model of a cluster. */
 import t from 'tap'
-import { ROUTE, revisionsOf, rollOut, serving, version } from './shop.ts'
+import { ROUTE, revisionsOf, rollOut, serving, version } from '../model/shop.ts'
 
 t.test('the defaults of Docker come with the next revision, and a size ends the growth of a volume', async t => {
   const volume = { name: 'data', path: '/data' }

@@ -3,8 +3,8 @@ import { SHADOW, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { listOf } from '../../src/state/snapshot.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
-import type { Model } from './model.ts'
-import { FIRST, ROUTE, revisionsOf, serving, shop, version } from './shop.ts'
+import type { Model } from '../model/model.ts'
+import { FIRST, ROUTE, revisionsOf, serving, shop, version } from '../model/shop.ts'
 
 const PROMOTE = { shadow: { promote: true } }
 const leftOf = ({ log }: Model): readonly string[] =>

@@ -2,9 +2,9 @@
 import t from 'tap'
 import { progressOf } from '../../src/rollout/progress.ts'
 import { TAGS } from '../../src/state/names.ts'
-import { Model } from './model.ts'
-import type { Draft } from './model-client.ts'
-import { FIRST, ROUTE, rollOut, serving, shop, startsOf, version } from './shop.ts'
+import { Model } from '../model/model.ts'
+import type { Draft } from '../model/client.ts'
+import { FIRST, ROUTE, rollOut, serving, shop, startsOf, version } from '../model/shop.ts'
 
 const DISK = { volumes: [{ name: 'data', path: '/data' }] }
 

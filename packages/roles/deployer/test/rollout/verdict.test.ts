@@ -2,7 +2,7 @@
 import type { GroupFigures } from '@hivemind/contracts'
 import t from 'tap'
 import { judge } from '../../src/rollout/verdict.ts'
-import { randomFrom } from './model.ts'
+import { randomFrom } from '../model/model.ts'
 
 const figures = (requests: number, errors = 0, ms = 20): GroupFigures => ({ requests, errors, medianMs: ms, p90Ms: ms })
 

@@ -2,9 +2,9 @@
 import { APPLICATION_TAG, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { Deployer } from '../deployer.ts'
-import type { Model } from './model.ts'
-import type { Draft } from './model-client.ts'
-import { ROUTE, revisionsOf, rollOut, routeOf, serving, uploads, version } from './shop.ts'
+import type { Model } from '../model/model.ts'
+import type { Draft } from '../model/client.ts'
+import { ROUTE, revisionsOf, rollOut, routeOf, serving, uploads, version } from '../model/shop.ts'
 
 const alone = (number: number): Draft => ({ routes: [ROUTE], ...uploads(false), ...version(number) })
 const concurrent = (number: number): Draft => ({ ...alone(number), ...uploads(true) })

@@ -1,8 +1,8 @@
 /** Goal: schedules restart nothing, a restore takes the right backup, and it gives nobody more rights. */
 import { BACKUP_RECORD, type RestorePlan, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { RELEASE, REVISION } from '../src/kinds.ts'
-import { ADMIN, changesIn, Deployer, type Services } from './deployer.ts'
+import { RELEASE, REVISION } from '../../src/kinds.ts'
+import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
 
 const HOUR_MS = 3_600_000
 const OWNED = { 'hivemind-app': 'shop' }

@@ -9,11 +9,11 @@ import { Reconciler } from '../../src/rollout/reconciler.ts'
 import { TAGS } from '../../src/state/names.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import type { View } from '../../src/view.ts'
-import { ModelBalancer } from './model-balancer.ts'
-import { ModelClient } from './model-client.ts'
-import { ModelLog } from './model-log.ts'
-import { type Container, ModelNode } from './model-node.ts'
-import { ModelShadows } from './model-shadows.ts'
+import { ModelBalancer } from './balancer.ts'
+import { ModelClient } from './client.ts'
+import { ModelLog } from './log.ts'
+import { type Container, ModelNode } from './node.ts'
+import { ModelShadows } from './shadows.ts'
 
 const TICK_MS = 250
 

@@ -1,8 +1,8 @@
 /** Goal: schedules and runs are checked when they are ordered, and a refused one writes nothing. */
 import { type OrderedRun, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import t from 'tap'
-import { RUN } from '../src/kinds.ts'
-import { ADMIN, Deployer, OPERATOR, type Services } from './deployer.ts'
+import { RUN } from '../../src/kinds.ts'
+import { ADMIN, Deployer, OPERATOR, type Services } from '../deployer.ts'
 
 type Terms = Parameters<Deployer['order']>[2]
 

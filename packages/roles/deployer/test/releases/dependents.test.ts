@@ -1,6 +1,6 @@
 /** Goal: a plan says what a change does to the services and jobs that stay as they are. */
 import t from 'tap'
-import { changesIn, Deployer, type Services } from './deployer.ts'
+import { changesIn, Deployer, type Services } from '../deployer.ts'
 
 const db = { volumes: [{ name: 'data', path: '/data' }] }
 

@@ -1,6 +1,6 @@
 /** Goal: the behaviour of Docker comes with a service's next revision, and its dangerous options need an admin. */
 import t from 'tap'
-import { ADMIN, changesIn, Deployer } from './deployer.ts'
+import { ADMIN, changesIn, Deployer } from '../deployer.ts'
 
 t.test('runtime options are refused until the upgrade is finished', async t => {
   t.match((await new Deployer().plan({ web: { runtime: {} } })).refusals, [/hivemind upgrade finish/])

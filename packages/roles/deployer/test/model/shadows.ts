@@ -3,7 +3,7 @@ import { SHADOW, SHADOW_COUNTS, type ShadowCounts, type ShadowTally, shadowFactN
 import type { ResourceRow } from '@hivemind/role'
 import { readRow } from '../../src/state/applications.ts'
 import { listOf } from '../../src/state/snapshot.ts'
-import type { Container } from './model-node.ts'
+import type { Container } from './node.ts'
 
 const NOTHING = Object.fromEntries(SHADOW_COUNTS.map(name => [name, 0])) as ShadowCounts
 

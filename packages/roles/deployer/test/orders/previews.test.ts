@@ -1,8 +1,8 @@
 /** Goal: a preview ends at its time, and takes along the volumes that it has created and no others. */
 import t from 'tap'
-import { nextExpiry } from '../src/orders/previews.ts'
-import { ADMIN, Deployer } from './deployer.ts'
-import { Model } from './rollout/model.ts'
+import { nextExpiry } from '../../src/orders/previews.ts'
+import { ADMIN, Deployer } from '../deployer.ts'
+import { Model } from '../model/model.ts'
 
 const HOUR = { expiresSeconds: 3_600 }
 const MINUTE_MS = 60_000

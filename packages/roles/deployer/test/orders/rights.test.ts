@@ -1,6 +1,6 @@
 /** Goal: an operator deploys, and gains nothing on a node by any order. */
 import t from 'tap'
-import { ADMIN, compiled, Deployer, imageOf, OPERATOR } from './deployer.ts'
+import { ADMIN, compiled, Deployer, imageOf, OPERATOR } from '../deployer.ts'
 
 const PRIVILEGED = { web: {}, agent: { rights: { privileged: true } } }
 const ONLY_ADMIN = /only an admin may change shop: agent has all privileges/

@@ -1,8 +1,8 @@
 /** Goal: an application joins only a network that its owner has named, and gains no rights by joining it. */
 import t from 'tap'
-import { REVISION } from '../src/kinds.ts'
-import { cloneSpec } from '../src/rollout/shadows/clone.ts'
-import { ADMIN, Deployer, OPERATOR } from './deployer.ts'
+import { REVISION } from '../../src/kinds.ts'
+import { cloneSpec } from '../../src/rollout/shadows/clone.ts'
+import { ADMIN, Deployer, OPERATOR } from '../deployer.ts'
 
 const PRIVILEGED = { rights: { privileged: true } }
 const owner = (fields = {}) =>

@@ -1,7 +1,7 @@
 /** Goal: a token with the permission `deployer` orders only what is within its hosts, grants and quota. */
 import type { TokenScope } from '@hivemind/role'
 import t from 'tap'
-import { ADMIN, changesIn, Deployer, imageOf, OPERATOR } from './deployer.ts'
+import { ADMIN, changesIn, Deployer, imageOf, OPERATOR } from '../deployer.ts'
 
 function token (fields: Partial<TokenScope> = {}) {
   const scope = { apps: ['shop*'], hosts: ['*.pr.test'], grants: [], memoryMiB: 1_024, diskMiB: 8_192, ...fields }

@@ -1,6 +1,6 @@
 /** When a rollout empties the cache of a route. */
 import t from 'tap'
-import { withPurge } from '../src/rollout/resources/routes.ts'
+import { withPurge } from '../../src/rollout/resources/routes.ts'
 
 const purges = [{ path: '/img', number: 4 }]
 const route = (old: number, next: number, cache = '1m') =>

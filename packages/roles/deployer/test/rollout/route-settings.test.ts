@@ -1,10 +1,10 @@
 /** Goal: a route follows the settings of its file, and gets back what they have replaced. */
 import { APPLICATION_TAG, type ApplicationSettings, PRIVATE_NETWORKS, routeKey } from '@hivemind/contracts'
 import t from 'tap'
-import { sha256 } from '../src/state/names.ts'
-import { Deployer } from './deployer.ts'
-import type { Drafts } from './rollout/model-client.ts'
-import { ROUTE, rollOut, routeOf, serving, uploads } from './rollout/shop.ts'
+import { sha256 } from '../../src/state/names.ts'
+import { Deployer } from '../deployer.ts'
+import type { Drafts } from '../model/client.ts'
+import { ROUTE, rollOut, routeOf, serving, uploads } from '../model/shop.ts'
 
 const having = (settings?: ApplicationSettings, isPublic = true): Drafts =>
   ({ web: { routes: [{ ...ROUTE, public: isPublic, ...settings && { settings } }] } })

@@ -1,8 +1,8 @@
 /** Goal: an order says what it changes, changes only that, and does so once. */
 import { REPLICAS_FEATURE, UNKNOWN_IMAGE, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { readApplications, servicesOf } from '../src/state/applications.ts'
-import { ADMIN, changesIn, compiled, Deployer, imageOf, OPERATOR, type Services } from './deployer.ts'
+import { readApplications, servicesOf } from '../../src/state/applications.ts'
+import { ADMIN, changesIn, compiled, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
 const db = { environment: { PASSWORD: 'hunter2' }, volumes: [{ name: 'data', path: '/data' }] }
 const web = { environment: { DEBUG: 'off', URL: 'db://hunter2' }, replicas: 3 }

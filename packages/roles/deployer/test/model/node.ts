@@ -4,7 +4,7 @@ import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { listOf } from '../../src/state/snapshot.ts'
 import { TAGS } from '../../src/state/names.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
-import type { ModelLog } from './model-log.ts'
+import type { ModelLog } from './log.ts'
 
 export type Behaviour =
   'good' | 'crashes' | 'unhealthy' | 'fails-test' | 'errors' | 'slow' | 'very-slow' | 'huge' | 'unstartable' |

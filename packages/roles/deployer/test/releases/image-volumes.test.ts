@@ -1,7 +1,7 @@
 /** Goal: an update never deletes data at a `VOLUME` of an image without the plan saying so. */
 import t from 'tap'
-import { REVISION } from '../src/kinds.ts'
-import { Deployer, imageOf } from './deployer.ts'
+import { REVISION } from '../../src/kinds.ts'
+import { Deployer, imageOf } from '../deployer.ts'
 
 t.test('a plan names each VOLUME of an image that has no volume', async t => {
   const deployer = new Deployer()

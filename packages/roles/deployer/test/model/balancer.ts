@@ -2,7 +2,7 @@
 import { type GroupFigures, groupsFacts, type InstanceReport, type RouteGroup } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { listOf } from '../../src/state/snapshot.ts'
-import type { Container } from './model-node.ts'
+import type { Container } from './node.ts'
 
 const groupsOf = ({ definition }: ResourceRow): readonly RouteGroup[] => listOf(definition['groups'])
 const nameOf = ({ row }: Container): string => row.id.toLowerCase()

@@ -4,8 +4,8 @@ import { serviceSpec, shadowOrder } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type * as z from 'zod'
 import { APP, type App, RELEASE, REVISION, type Release, releaseName, revisionName } from '../../src/kinds.ts'
-import type { ModelLog } from './model-log.ts'
-import type { Behaviour } from './model-node.ts'
+import type { ModelLog } from './log.ts'
+import type { Behaviour } from './node.ts'
 
 export type Draft = Partial<z.input<typeof serviceSpec>> & { readonly image?: Behaviour }
 export type Drafts = Readonly<Record<string, Draft>>

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto'
 import { type ReleaseStatus, routeKey } from '@hivemind/contracts'
 import t from 'tap'
-import { APP } from '../src/kinds.ts'
-import { changesIn, Deployer } from './deployer.ts'
+import { APP } from '../../src/kinds.ts'
+import { changesIn, Deployer } from '../deployer.ts'
 
 const routes = [{ host: 'shop.example.com', port: 80 }]
 const web = (content: string, more = {}) => ({ web: { routes, content, ...more } })
