@@ -2,9 +2,12 @@
  * What the agent does only for nodes, clients and logs of earlier releases. Each item names the release that needs it.
  * This file is loaded at startup, so it imports little.
  */
-import { isOlder, type NodeId } from '@hivemind/base'
+import { HivemindError, isOlder, type NodeId } from '@hivemind/base'
 import { OLD_WORDS, shippedRoleAt, shippedRoleOf } from '@hivemind/catalogue'
-import { type Control, everyoneRuns, type Role, type RoleSpec, type SecretKey } from '@hivemind/control'
+import {
+  type Control, errorOf as controlErrorOf, everyoneRuns, type Role, type RoleSpec, type SecretKey
+} from '@hivemind/control'
+import type { MemberView } from '@hivemind/kernel'
 import type { Entry, History } from './history/history.ts'
 
 type Members = Pick<Control, 'members'>
@@ -91,4 +94,21 @@ function wasAway (founder: string, entries: readonly Entry[]): boolean {
   const own = entries.filter(({ body }) => 'member' in body && body.member === founder).map(({ type }) => type)
   return own.some(type => ['voter-unwanted', 'voter-replaced', 'member-left', 'member-removed'].includes(type)) ||
     own.find(type => type === 'member-failed' || type === 'member-returned') === 'member-failed'
+}
+
+/** Whether no member runs 0.1.0, which does not understand a role that stores a selector for its nodes. */
+export const supportsRoleSelectors = (control: Members): boolean => everyoneRuns(control, '0.1.1')
+
+/**
+ * A voter of 0.1.2 or earlier would store a mute, and go on reporting the problem.
+ *
+ * @throws {HivemindError} HIVE_UPGRADE_PENDING while such a voter exists
+ */
+export function requireMuteSupport (members: readonly MemberView[]): void {
+  const release = '0.1.3'
+  const behind = members.filter(({ raft, version }) => raft === 'voter' && isOlder(version, release))
+    .map(({ name }) => name).join(', ')
+  if (behind === '') return
+  const message = `muting needs release ${release} on all voters, and an older one runs on ${behind}`
+  throw new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', message))
 }

@@ -16,7 +16,7 @@ import { ChangeWatcher } from './streams/change-watcher.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
 import { HANDLERS } from './handlers/index.ts'
 import type { HttpsPort } from './listeners/https-port.ts'
-import { limitStrangers } from './auth/remote-callers.ts'
+import { guardRemoteCallers } from './auth/remote-callers.ts'
 import { LOAD_LIMITS, type Load, limitLoad } from './routing/load-limits.ts'
 import { LogPages } from './streams/log-pages.ts'
 import { RpcServer } from './routing/ndjson-rpc.ts'
@@ -24,7 +24,7 @@ import { auditError, detailsOf } from './routing/failed-calls.ts'
 import { problemOf } from '../status/problem-details.ts'
 import { ReadIndexBatcher } from './read-index-batching.ts'
 import { addRoutes, carryOut, parseDeadline } from './routing/router.ts'
-import type { HttpChoices } from './server.ts'
+import type { HttpOptions } from './server.ts'
 import type { Log } from '../os/logging.ts'
 import type { Service } from './call/call.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
@@ -36,7 +36,7 @@ export interface Application {
   route (request: IncomingMessage, response: ServerResponse): void
   /** Switch a connection to NDJSON RPC. */
   upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void
-  /** Carry out what another node may not, if the token permits it. */
+  /** Carry out a call that another node has delegated to this voter, if the caller's token permits it. */
   answerDelegated (call: DelegatedCall, from: NodeId): Promise<unknown>
   /** Close all NDJSON RPC connections, even with calls in progress. */
   cut (): void
@@ -50,7 +50,7 @@ export interface Listeners {
 }
 
 export async function openApplication (
-  { node, tcp, log, peers, audit, limits = LOAD_LIMITS }: HttpChoices,
+  { node, tcp, log, peers, audit, limits = LOAD_LIMITS }: HttpOptions,
   { https, transportOf }: Listeners,
   stopping: AbortSignal
 ): Promise<Application> {
@@ -72,7 +72,7 @@ export async function openApplication (
   }
   authenticate(app, authentication)
   const callerOf = callerResolver(authentication)
-  limitStrangers(app, { https, transportOf, callerOf })
+  guardRemoteCallers(app, { https, transportOf, callerOf })
   const load = limitLoad(app, limits, stopping)
   authorise(app)
   addRoutes(app, service, HANDLERS, load, limits)
@@ -90,12 +90,12 @@ export async function openApplication (
 
 const NO_VOTER = new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered'))
 
-/** Requests are checked against the API's own schemas (routing.ts), so fastify's validators are not needed. */
+/** Requests are checked against the API's own schemas in router.ts, so fastify's validators are not needed. */
 const noSchemas = (): never => {
   throw new Error('a route has a fastify schema; requests are checked against the schemas of @hivemind/api')
 }
 
-function application (log: Log, audit: HttpChoices['audit']): FastifyInstance {
+function application (log: Log, audit: HttpOptions['audit']): FastifyInstance {
   const sendError = (error: unknown, request: FastifyRequest, reply: FastifyReply): void => {
     const details = detailsOf(error)
     if (details.code === 'HIVE_API_INTERNAL') log.error({ req: request.id, err: error }, 'api call failed')
@@ -131,7 +131,7 @@ function application (log: Log, audit: HttpChoices['audit']): FastifyInstance {
   return app
 }
 
-/** Read JSON bodies without changing them silently. */
+/** Parse JSON bodies strictly. Invalid UTF-8, duplicate keys and numbers that would lose digits are errors. */
 function parseJsonBodies (app: FastifyInstance): void {
   const parseChecked = app.getDefaultJsonParser('error', 'error') // Rejects keys that would change a prototype.
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, (request, body: Buffer, done) => {
@@ -146,6 +146,8 @@ function parseJsonBodies (app: FastifyInstance): void {
 }
 
 /**
+ * Authenticate and carry out a delegated call. The caller gets no token here, so the call is not delegated again.
+ *
  * @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN, HIVE_API_NO_ROUTE, or the error of the route
  */
 async function answerDelegated (
@@ -155,7 +157,7 @@ async function answerDelegated (
   if (!Object.hasOwn(PATHS, route) || TEXT_ROUTES.has(route) || STREAM_ROUTES.has(route))
     throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `"${String(route).slice(0, 60)}" has no single answer`))
   const control = service.node.control()
-  // A token that is bound to networks counts as used on that node, which may say anything about its callers.
+  // The other node could lie about its caller's address, so a token's networks are compared with the node's own.
   const holder = tokenHolder(String(token), control, service.node.now(), hostOf(control.members.get(from)))
   if (holder.permission !== null) uses.note(String(token), holder.actor)
   const caller = { ...holder, token: '' }

@@ -23,7 +23,7 @@ import type { Transport } from './auth/authentication.ts'
 import { serveConsole } from './listeners/console-files.ts'
 import { problemOf } from '../status/problem-details.ts'
 
-export interface HttpChoices {
+export interface HttpOptions {
   readonly node: LocalNode
   /** In the data directory by default. */
   readonly socketPath?: string
@@ -32,9 +32,9 @@ export interface HttpChoices {
   /** Loopback only. Callers must send the token. For port 0 the system chooses a port. */
   readonly tcp?: { readonly host: string, readonly port: number, readonly token: string }
   readonly log: Log
-  /** For refused calls; absent in tests without one. */
+  /** The audit log, which records refused calls. Tests may omit it. */
   readonly audit?: Pick<AuditLog, 'record'>
-  /** Other agents; absent in tests without any. */
+  /** Reaches the voters, which carry out the writes that this node may not make. Tests of a single node omit it. */
   readonly peers?: VoterAccess
   readonly limits?: LoadLimits
 }
@@ -55,12 +55,12 @@ export interface HttpServer {
  *
  * @throws {HivemindError} HIVE_API_LISTEN when a listener cannot be opened; then none stays open
  */
-export async function startHttp (choices: HttpChoices): Promise<HttpServer> {
-  const { directory, socketPath = directory.file('agent.sock'), tcp } = choices
+export async function startHttp (options: HttpOptions): Promise<HttpServer> {
+  const { directory, socketPath = directory.file('agent.sock'), tcp } = options
   const stopping = new AbortController()
-  const application = new ApplicationLoader(choices, stopping.signal)
+  const application = new ApplicationLoader(options, stopping.signal)
   const { https } = application
-  answerDelegated(choices.peers, async (call, from) =>
+  answerDelegated(options.peers, async (call, from) =>
     await (await application.load()).answerDelegated(call, from))
   const unix = application.serve('unix')
   await listenUnix(unix, socketPath)
@@ -121,33 +121,34 @@ const TIMEOUTS = {
   keepAliveTimeout: 60_000, headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000
 } as const
 
-export class ApplicationLoader {
+/** Creates the servers of all listeners, and loads the application when the first of them gets a call. */
+class ApplicationLoader {
   readonly https: HttpsPort
-  readonly #choices: HttpChoices
+  readonly #options: HttpOptions
   readonly #stopping: AbortSignal
   readonly #transports = new WeakMap<IncomingMessage, Transport>()
   #loading: Promise<Application> | null = null
   /** Null before the first call. */
   loaded: Application | null = null
 
-  constructor (choices: HttpChoices, stopping: AbortSignal) {
-    this.#choices = choices
+  constructor (options: HttpOptions, stopping: AbortSignal) {
+    this.#options = options
     this.#stopping = stopping
-    const { directory, log } = choices
-    this.https = new HttpsPort({ directory, log, serve: options => this.serve('https', options) })
+    const { directory, log } = options
+    this.https = new HttpsPort({ directory, log, serve: tls => this.serve('https', tls) })
   }
 
   load (): Promise<Application> {
     const transportOf = (request: IncomingMessage): Transport => this.#transports.get(request) ?? 'https'
     this.#loading ??= import('./application.ts')
-      .then(one => one.openApplication(this.#choices, { https: this.https, transportOf }, this.#stopping))
+      .then(one => one.openApplication(this.#options, { https: this.https, transportOf }, this.#stopping))
       .then(opened => this.loaded = opened)
     return this.#loading
   }
 
   /** A server that answers with the application, and does not listen yet. */
   serve (transport: Transport, tls?: ServerOptions): Server {
-    const { log } = this.#choices
+    const { log } = this.#options
     return server((request, response) => {
       if (serveConsole(request, response, { keepsConnection: transport !== 'https', log })) return
       this.#transports.set(request, transport)

@@ -8,7 +8,7 @@ import { errorOf, newAccessToken } from '@hivemind/api'
 import { HivemindError, type NodeId, nodeId } from '@hivemind/base'
 import t from 'tap'
 import { delegate } from '../../src/http/call/delegation.ts'
-import { Strangers } from '../../src/http/listeners/anonymous-connections.ts'
+import { AnonymousConnections } from '../../src/http/listeners/anonymous-connections.ts'
 import { isWithin, networksOf } from '../../src/http/listeners/https-settings.ts'
 import { raw, startServer } from './fixtures/server.ts'
 
@@ -37,9 +37,9 @@ t.test('an unknown token and a wrong one get the same answer after the same time
 })
 
 t.test('the oldest connection without a token makes room, and one with a token stays', async t => {
-  const strangers = new Strangers({ connections: 2, ms: 60_000 })
+  const anonymous = new AnonymousConnections({ connections: 2, ms: 60_000 })
   const accepted: Socket[] = []
-  const listener = createServer(socket => { accepted.push(socket); strangers.add(socket) }).listen(0, '127.0.0.1')
+  const listener = createServer(socket => { accepted.push(socket); anonymous.add(socket) }).listen(0, '127.0.0.1')
   await once(listener, 'listening')
   const { port } = listener.address() as { port: number }
   const open = async (localAddress = '127.0.0.1'): Promise<Socket> => {
@@ -49,7 +49,7 @@ t.test('the oldest connection without a token makes room, and one with a token s
   }
   const [known, first] = [await open(), await open()]
   t.teardown(() => { for (const socket of accepted) socket.destroy(); listener.close() })
-  if (accepted[0] !== undefined) strangers.recognise(accepted[0])
+  if (accepted[0] !== undefined) anonymous.recognise(accepted[0])
   const ended = once(first, 'close')
   first.resume()
   for (const socket of [await open(), await open()]) t.equal(socket.destroyed, false)

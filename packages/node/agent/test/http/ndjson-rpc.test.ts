@@ -120,7 +120,7 @@ t.test('a line without a valid id closes the connection', async t => {
   t.same(run.node.asked, [])
 })
 
-t.test('a call that would be read as another one is refused, as over HTTP', async t => {
+t.test('a call that parsing would change silently is refused, as over HTTP', async t => {
   const run = await startServer(t)
   const socket = await openRpc(run)
   for (const [payload, message] of [

@@ -1,9 +1,8 @@
 /**
  * The client side of NDJSON RPC: many calls over one connection, one JSON object a line, answered in any order.
  *
- * A client that calls often opens such a connection by upgrading `GET /v1/calls`. Until it is open, for streams and
- * text, and with agents that do not know it, calls use HTTP. packages/node/agent/src/http/routing/ndjson-rpc.ts shows the
- * protocol.
+ * A client that calls often opens such a connection by upgrading `GET /v1/calls`. Calls use HTTP until it is open, and
+ * also for streams, for text, and if the agent declines the upgrade. The agent's `ndjson-rpc.ts` shows the protocol.
  */
 import type { Socket } from 'node:net'
 import { HivemindError } from '@hivemind/base'

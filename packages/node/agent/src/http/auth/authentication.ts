@@ -1,11 +1,9 @@
 /**
- * Authentication: callers open the unix socket, or show a token.
+ * Authentication: finds out who makes a call. A caller either opens the Unix socket or sends a token.
  *
- * The owner, the group and the mode 0660 of the socket decide who can open it.
- *
- * A token on the socket does not reduce the rights of the account. The log names the owner of an admin's token. It
- * names the owner of an operator's token for calls that operators may make, even if their content needed the rights of
- * the account. Otherwise it names the account.
+ * The owner, the group and the mode 0660 of the socket decide who can open it, and such a caller is an admin on this
+ * node. A token that is sent over the socket never reduces these rights. It decides who the log names as the actor: the
+ * token's owner if the token permits the route, and otherwise the account of the agent.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -22,21 +20,21 @@ export type Transport = 'unix' | 'tcp' | 'https'
 export interface Caller {
   /** For the access log: `unix`, `tcp`, `nobody`, or who owns the access token. */
   readonly name: string
-  /** Who is named in the log for what it writes. */
+  /** The actor that is recorded in the log entries of this call. */
   readonly actor: string
   /** Null for a caller without a valid token. */
   readonly permission: TokenPermission | null
-  /** Set for a deployer. It stays when the caller is reduced to a viewer, who would otherwise read more. */
+  /** The limits of a deployer's token. They stay when the caller is reduced to a viewer, who could read more. */
   readonly scope?: TokenScope | undefined
-  /** An access token with which a voter may do what this node may not; empty for none. */
+  /** The access token to send along if the call is delegated to a voter; empty for none. */
   readonly token: string
-  /** Set for a caller whom an access token permits: what is needed to check it again. */
+  /** Set if an access token has authenticated the caller, so that the token can be checked again later. */
   readonly shown?: { readonly token: string, readonly address: string | undefined }
-  /** Set for a caller who showed a token that is not valid: `token:NAME` if its secret is right, or else `nobody`. */
+  /** Set if the token was not valid. The audit log names `token:NAME` if its secret was right, and else `nobody`. */
   readonly rejected?: string
   /** Set for a caller on this machine who has the rights of the agent's account. */
   readonly isLocal?: true
-  /** Set for a caller who gave up all rights beyond those of a viewer, and with them the token. */
+  /** Set if the caller has sent the read-only header, which reduces it to a viewer without a token. */
   readonly readsOnly?: true
   /** Set for a caller whose token would permit more than reading, if this node had contact with a quorum. */
   readonly isCutOff?: true
@@ -52,7 +50,7 @@ export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: 
 const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
 const BEARER: Caller = { name: 'tcp', actor: 'token:tcp', permission: 'admin', token: '', isLocal: true }
 
-export interface AuthenticationNeeds {
+export interface AuthenticationOptions {
   /** Which listener a request came from. */
   readonly transportOf: (request: IncomingMessage) => Transport
   /** The token of the local TCP listener; null when there is none. */
@@ -66,8 +64,8 @@ export interface AuthenticationNeeds {
 }
 
 /** Set the caller of every request. */
-export function authenticate (app: FastifyInstance, needs: AuthenticationNeeds): void {
-  const callerOf = callerResolver(needs)
+export function authenticate (app: FastifyInstance, options: AuthenticationOptions): void {
+  const callerOf = callerResolver(options)
   app.decorateRequest('caller')
   app.addHook('onRequest', async (request, reply) => {
     request.caller = callerOf(request.raw)
@@ -77,7 +75,7 @@ export function authenticate (app: FastifyInstance, needs: AuthenticationNeeds):
 
 /** Find the caller by the listener and the token. */
 export function callerResolver (
-  { transportOf, token, isMonitor, uses, control, now }: AuthenticationNeeds
+  { transportOf, token, isMonitor, uses, control, now }: AuthenticationOptions
 ): (request: IncomingMessage) => Caller {
   const expected = token === null ? null : digest(token)
   const callerOf = (request: IncomingMessage): Caller => {
@@ -94,19 +92,19 @@ export function callerResolver (
   return request => wantsReadOnly(request) ? asViewer(callerOf(request)) : callerOf(request)
 }
 
-/** A read-only console sends it. Even root on the socket is then a viewer, and so cannot download a backup. */
+/** A read-only console sends this header. Even root on the socket is then a viewer, and cannot download a backup. */
 const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
 
-/** Neither the rights of root on this node are left, nor a token with which a voter would do more. */
+/** Reduce a caller to a viewer. Its local rights go, and so does its token, with which a voter would do more. */
 function asViewer (caller: Caller): Caller {
   const { name, actor, permission, scope } = caller
   return permission === null ? caller : { name, actor, permission: 'viewer', scope, token: '', readsOnly: true }
 }
 
 /**
- * The caller who shows an access token; nobody if it is not valid.
+ * The owner of an access token, or the anonymous caller if the token is not valid.
  *
- * @param address - of the caller; undefined when it is unknown, for which no token is valid that is bound to networks
+ * @param address - the caller's IP address; if it is undefined, a token that is limited to networks is not valid
  */
 export function tokenHolder (
   shown: string, control: Pick<Control, 'resources' | 'keys'>, now: number, address: string | undefined
@@ -123,19 +121,19 @@ export function tokenHolder (
 }
 
 /** The owner of a token that is shown on the socket of this node. */
-export function holderHere (node: LocalNode, token: string): Caller {
+export function localTokenHolder (node: LocalNode, token: string): Caller {
   const control = node.control()
   return tokenHolder(token, control, node.now(), hostOf(control.members.get(node.view().self)))
 }
 
-/** The address of a node, at which a token counts as used there. */
+/** The address of a node. A token that is used on that node must be valid from this address. */
 export const hostOf = (member: Pick<Member, 'addresses'> | undefined): string | undefined =>
   member?.addresses[0] === undefined ? undefined : parsePeerAddress(member.addresses[0], 0).host
 
 function isFrom (networks: readonly string[], address: string | undefined): boolean {
   try {
     return isWithin(networksOf(networks), address)
-  } catch { return false } // Somebody wrote the token by hand.
+  } catch { return false } // The token's resource was edited by hand, and has an invalid network.
 }
 
 const bearerOf = (header: string | undefined): string => /^Bearer ([\x21-\x7e]{1,512})$/i.exec(header ?? '')?.[1] ?? ''

@@ -1,12 +1,13 @@
 /**
- * Authorisation: each route needs a permission, some entries need more, and other paths need as much as a read.
+ * Authorisation: decides whether a caller may make a call. The definition of each route names the permission that it
+ * needs. Some log entries need a higher permission than their route, and an unknown path needs that of a viewer.
  */
 import { errorOf, isOpenToDeployers, permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
-import { type Caller, holderHere } from './authentication.ts'
+import { type Caller, localTokenHolder } from './authentication.ts'
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 import { MONITOR_ROUTES } from '../../generated/routes.ts'
 
@@ -14,18 +15,20 @@ declare module 'fastify' {
   interface FastifyContextConfig { route?: RouteName }
 }
 
-/** What browsers say of a request from another origin (Fetch Metadata Request Headers, 2.3). */
+/** The values of `Sec-Fetch-Site` for a request from another origin (Fetch Metadata Request Headers, 2.3). */
 const OTHER_SITES: ReadonlySet<string> = new Set(['cross-site', 'same-site'])
 export const CUT_OFF = 'without a quorum, a token only reads what a viewer may'
-const DEPLOYERS_MAY = 'A deployer can use plan, apply and the app commands. Its scope: hivemind auth whoami.'
-const OPEN_IT = 'Open the console at the address of the agent.'
+const DEPLOYER_HINT = 'A deployer can use plan, apply and the app commands. Its scope: hivemind auth whoami.'
+const OTHER_SITE_HINT = 'Open the console at the address of the agent.'
 
 export function authorise (app: FastifyInstance): void {
   app.addHook('onRequest', async ({ caller, routeOptions, method, headers }) => {
     checkAccess(caller, routeOptions.config.route)
-    // Another site has no token, but it could have the browsers of its visitors begin to sign in.
-    if (method !== 'GET' && OTHER_SITES.has(String(headers['sec-fetch-site'])))
-      throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', 'a page of another site sent this call', { hint: OPEN_IT }))
+    // Another site has no token, but it could make its visitors' browsers call the sign-in routes, which need none.
+    if (method !== 'GET' && OTHER_SITES.has(String(headers['sec-fetch-site']))) {
+      const message = 'a page of another site sent this call'
+      throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: OTHER_SITE_HINT }))
+    }
   })
 }
 
@@ -39,26 +42,34 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
   if (needed === 'none') return
   if (caller.scope !== undefined && (route === undefined || !isOpenToDeployers(route))) {
     const message = `${caller.actor} has the permission deployer, and ${route ?? 'this path'} needs ${needed}`
-    throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: DEPLOYERS_MAY }))
+    throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: DEPLOYER_HINT }))
   }
   if (caller.permission === 'deployer') return
-  // Only the holder of a role knows what an ask needs, and a viewer's never gets there.
+  // Only the role knows the exact permission of an ask. A viewer is refused before that, so the error says "or more".
   const what = route === 'role-ask' ? 'each command of a role that changes something' : route ?? 'this path'
   requirePermission(caller, needed, what, route === 'role-ask' ? `${needed} or more` : needed)
 }
 
-/** Operators write resources and tasks, but not those for admins. @throws {HivemindError} HIVE_API_FORBIDDEN */
+/**
+ * Check the content of an entry. Operators may write resources and tasks, except those that are reserved for admins.
+ *
+ *
+ * @throws {HivemindError} HIVE_API_FORBIDDEN
+ */
 export function checkDraft (caller: Caller, control: Applied, draft: Draft): void {
   const part = caller.permission === 'admin' ? null : adminsPartOf(control, draft)
   if (part !== null) requirePermission(caller, 'admin', part)
 }
 
-/** The rights of a caller for roles. Root on a node that does not vote has those of its token, or else of a viewer. */
+/**
+ * The caller as a role sees it in an ask. Root on a node that does not vote is not an admin of the whole cluster, so it
+ * gets the permission of its token, or that of a viewer if it has no token.
+ */
 export function askerOf ({ caller, node }: { readonly caller: Caller, readonly node: LocalNode }): Asker {
   if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer', scope: caller.scope }
   const isVoter = checkVoterOnly(node.control(), node.view().self, '') === null
-  const { permission } = isVoter ? caller : holderHere(node, caller.token)
-  // What only a deployer's token permits is refused here, and then carried out by a voter.
+  const { permission } = isVoter ? caller : localTokenHolder(node, caller.token)
+  // A deployer counts as a viewer here. Its writes are then refused and delegated to a voter, which applies the scope.
   return {
     permission: permission === null || permission === 'deployer' ? 'viewer' : permission,
     isLocal: true,

@@ -1,9 +1,9 @@
 /**
- * Checks of callers over the network. An answer that takes long, such as a stream, ends when its caller loses the
- * permission with which it began.
+ * Extra rules for callers that connect over the network:
  *
- * Answers to callers over the network who show no valid token: each one ends the connection, and the error comes after
- * the same time whatever is wrong with the token.
+ * - A long response, such as a stream, is cut off when its token is revoked, expires or loses rights.
+ * - Over HTTPS, a caller without a valid token gets only one response on each connection.
+ * - Over HTTPS, every 401 takes the same time, so that the timing does not reveal what is wrong with a token.
  */
 import type { IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,19 +13,19 @@ import type { FastifyInstance } from 'fastify'
 import type { Caller, Transport } from './authentication.ts'
 import type { HttpsPort } from '../listeners/https-port.ts'
 
-/** Longer than any check of a token takes. */
+/** The fixed duration of a 401, which is longer than any check of a token takes. */
 const ERROR_MS = 50
 /** How often the token of a caller is checked again. */
 const RECHECK_MS = 2_000
 
-export interface StrangerNeeds {
+export interface RemoteCallerOptions {
   readonly callerOf: (request: IncomingMessage) => Caller
   readonly https: Pick<HttpsPort, 'recognise'>
   readonly transportOf: (request: IncomingMessage) => Transport
 }
 
-/** Call it after callers are authenticated, and before they are refused. */
-export function limitStrangers (app: FastifyInstance, { https, transportOf, callerOf }: StrangerNeeds): void {
+/** Add the hooks. They must run after authentication and before authorisation. */
+export function guardRemoteCallers (app: FastifyInstance, { https, transportOf, callerOf }: RemoteCallerOptions): void {
   app.addHook('onRequest', async ({ raw, caller }, reply) => {
     const [transport, { permission: had, isLocal }] = [transportOf(raw), caller]
     if (transport === 'https' && had === null) reply.header('connection', 'close')

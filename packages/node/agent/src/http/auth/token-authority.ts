@@ -1,23 +1,25 @@
 /**
- * What an access token counts for in a call. A node that is cut off does not learn of revocations, so a token permits
- * more than reading only while a quorum has recently confirmed that this node is up to date.
+ * Limits access tokens on a node whose state may be out of date.
+ *
+ * A node that is cut off from the leader does not learn that a token was revoked. So a token permits more than reading
+ * only if a quorum has recently confirmed, through a read index, that this node is up to date.
  */
 import { permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
-import { type Caller, holderHere, tokenHolder } from './authentication.ts'
+import { type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
 import { CUT_OFF, checkAccess } from './authorisation.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
 
-/** For so long a revoked token may still work on a node that was cut off. */
+/** How long a confirmation is valid, and thus how long a revoked token may still write on a node that is cut off. */
 const CONFIRMED_MS = 2_000
 const ASKS: ReadonlySet<RouteName> = new Set(['role-ask', 'role-look'])
 
 export class TokenAuthority {
   readonly #node: LocalNode
   readonly #readIndex: ReadIndexBatcher
-  /** When the last confirmation was requested that came. */
+  /** The time at which the latest successful confirmation was requested. */
   #confirmedAt = -Infinity
   #requestedAt = -Infinity
 
@@ -27,9 +29,9 @@ export class TokenAuthority {
   }
 
   /**
-   * The caller as the route must see it.
+   * The caller with the rights that its token has for this call.
    *
-   * @param caller - one who showed a token
+   * @param caller - a caller who has sent a token
    * @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT; the errors of `checkAccess` if the token has changed
    */
   async callerOf (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
@@ -47,27 +49,24 @@ export class TokenAuthority {
     return confirmed
   }
 
-  /** The socket permits the call. The log names the owner of the token if that permits the route too. */
+  /** On the socket, a call needs no token. The token's owner becomes the actor if the token permits the route too. */
   async #onSocket (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
-    // Roles on a node that does not vote go by the token. Without a quorum, the rights of the node are left.
+    // On a node that does not vote, the token decides what an ask may do. If no quorum confirms it, it is ignored.
     const isDecisive = ASKS.has(route) && !this.#node.control().voters.includes(this.#node.view().self)
-    if (
-      isDecisive &&
-      !(await this.#confirm(deadlineMs / 2).then(
-        () => true,
-        () => false
-      ))
-    )
+    if (isDecisive && !await this.#confirm(deadlineMs / 2).then(() => true, () => false))
       return { ...caller, token: '' }
     const needed = permissionOf(route)
     if (needed === 'viewer' || needed === 'none') return caller
-    const { actor, permission } = holderHere(this.#node, caller.token)
+    const { actor, permission } = localTokenHolder(this.#node, caller.token)
     return permission !== null && includesPermission(permission, needed) ? { ...caller, actor } : caller
   }
 
   #hasLeader (): boolean { return this.#node.clusterStatus().leader !== null }
 
-  /** A series of writes does not wait: the confirmation is renewed beside them when half of its time is over. */
+  /**
+   * Wait until a quorum has confirmed that this node is up to date. A confirmation is renewed in the background after
+   * half of its time, so that a series of writes does not wait.
+   */
   async #confirm (deadlineMs: number): Promise<void> {
     const now = performance.now()
     const isConfirmed = now - this.#confirmedAt < CONFIRMED_MS && this.#hasLeader()
@@ -80,7 +79,7 @@ export class TokenAuthority {
   }
 }
 
-/** The call itself was not begun, even if the confirmation timed out. */
+/** Rethrow the error of a confirmation. The handler has not run, so nothing has changed, even after a timeout. */
 function unconfirmed (cause: unknown): never {
   if (!(cause instanceof HivemindError)) throw cause
   const message = `${CUT_OFF}: ${cause.message}`

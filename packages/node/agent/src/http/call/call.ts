@@ -1,5 +1,4 @@
-/** What handlers work with: the node, the checked call, and the envelope of the answer. */
-
+/** What a handler works with: the validated call, the services of the agent, and the envelope of its response. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { API_VERSION, type Checked, type Meta, type Reply, type RouteName } from '@hivemind/api'
 import { type HivemindError, TIMES } from '@hivemind/base'
@@ -16,7 +15,7 @@ import type { TokenAuthority } from '../auth/token-authority.ts'
 import type { Log } from '../../os/logging.ts'
 import { metaOf } from '../../status/status.ts'
 
-/** What all calls share. */
+/** The node, and the objects that live as long as the server and that all calls share. */
 export interface Service {
   readonly node: LocalNode
   readonly log: Log

@@ -40,7 +40,7 @@ export function answerDelegated (
 /**
  * Have a voter carry out a call: the leader, or another one if that cannot be reached.
  *
- * @param denied - why this node may not do it
+ * @param denied - the error with which this node has refused the call
  * @throws {HivemindError} the error of the voter; `denied` when none can be reached; HIVE_TIMEOUT
  */
 export async function delegate (
@@ -58,7 +58,7 @@ export async function delegate (
   } finally { clearTimeout(timer) }
 }
 
-/** One answer, or a stream that goes on until its reader leaves. */
+/** Read the voter's answer, which is either a single response or a stream that lasts until the client disconnects. */
 async function answerIn (values: AsyncGenerator<unknown, void, void>, ended: AbortController): Promise<unknown> {
   const { value: first, done } = await values.next()
   if (done === true)

@@ -1,7 +1,4 @@
-/**
- * Write commands: turns the body of a call into a draft entry, sends it to the leader, and returns its position in the
- * log.
- */
+/** Finds the members and resources that a call names, for the handlers of several nouns. */
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Control, nameKey, type Resource } from '@hivemind/control'
@@ -23,13 +20,14 @@ export async function memberNamed (call: AnyCall, name: string): Promise<MemberV
   throw unknownMember(call, name)
 }
 
-/** By name, in any case, or by id. */
+/** Find a member in the local state, by its ID or by its name in upper or lower case. */
 export function findMember ({ node }: Pick<AnyCall, 'node'>, name: string): MemberView | undefined {
   const { members } = node.view()
   return members.find(member => member.name === name) ?? members.find(member => member.id === name) ??
     members.find(member => member.name === name.toLowerCase())
 }
 
+/** The error for an unknown member. It mentions a former member of that name. */
 export function unknownMember ({ node }: Pick<AnyCall, 'node'>, name: string): HivemindError {
   const gone = node.view().tombstones.findLast(tombstone => tombstone.name === name || tombstone.id === name)
   const history =
@@ -43,7 +41,7 @@ export function unknownMember ({ node }: Pick<AnyCall, 'node'>, name: string): H
   )
 }
 
-/** A resource holds a unique key for its name. */
+/** Find a resource without a scan, through the unique key that each resource holds for its kind and name. */
 export const resourceNamed = (
   { resources, keys }: Pick<Control, 'resources' | 'keys'>, kind: string, name: string
 ): Resource | undefined => resources.get(keys.get(nameKey(kind, name))?.resource ?? '')

@@ -1,7 +1,7 @@
 /**
- * Records the day on which an access token was last used, in the definition of the token: one entry a day for each.
+ * Records in the resource of each access token the day on which it was last used, with at most one log entry a day.
  *
- * Nothing waits for it, and a day that is not recorded, for lack of a quorum, is lost.
+ * No call waits for this write. If it fails, for example without a quorum, this agent tries again on the next day.
  */
 import { readAccessToken } from '@hivemind/api'
 import { TOKEN_KIND } from '@hivemind/control'
@@ -12,22 +12,26 @@ import { draft } from './write-commands.ts'
 
 const DEADLINE_MS = 10_000
 
-export interface TokenUseNeeds {
+export interface TokenUseOptions {
   readonly node: LocalNode
-  /** Has a voter authenticate the token, which records it. */
+  /** Sends a call with the token to a voter, which then records the use. Only voters may write tokens. */
   readonly tellVoter: (call: DelegatedCall) => Promise<unknown>
 }
 
 export class TokenUses {
-  readonly #needs: TokenUseNeeds
+  readonly #options: TokenUseOptions
   /** The day that was recorded for each token. */
   readonly #days = new Map<string, string>()
 
-  constructor (needs: TokenUseNeeds) { this.#needs = needs }
+  constructor (options: TokenUseOptions) { this.#options = options }
 
-  /** @param actor - whose valid token it is */
+  /**
+   * Note that a valid token was used.
+   *
+   * @param actor - the owner of the token
+   */
   note (token: string, actor: string): void {
-    const { node } = this.#needs
+    const { node } = this.#options
     const name = readAccessToken(token)?.name ?? ''
     const day = new Date(node.now()).toISOString().slice(0, 10)
     if (this.#days.get(name) === day) return
@@ -36,7 +40,7 @@ export class TokenUses {
   }
 
   async #record (name: string, token: string, actor: string, day: string): Promise<void> {
-    const { node, tellVoter } = this.#needs
+    const { node, tellVoter } = this.#options
     const control = node.control()
     const found = resourceNamed(control, TOKEN_KIND, name)
     if (found === undefined || found.definition['usedOn'] === day) return

@@ -1,6 +1,6 @@
 /**
- * Write commands: turns the body of a call into a draft entry, sends it to the leader, and returns its position in the
- * log.
+ * How handlers write to the log: `draft` makes an entry, and `propose` sends it to the leader and returns its position.
+ * `catchUp` and `waitForApplied` wait until this node's state is recent enough to be read.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { errorOf, type Written } from '@hivemind/api'
@@ -15,6 +15,8 @@ import type { AnyCall } from './call.ts'
 type NodeRequest = Pick<AnyCall, 'node' | 'deadlineMs' | 'stopping'>
 /** Version of the payloads that this release writes. */
 const ENTRY_VERSION = 1
+/** How long a response waits until this node has applied the caller's write. */
+const APPLIED_MS_MAX = 1_000
 
 /** Metadata of an entry. */
 export interface DraftOptions {
@@ -49,6 +51,8 @@ export function draft<Type extends EntryType> (
     body: withUsualKeys(call.node.control(), type, body)
   }
 }
+
+export const newResourceId = (): string => `R${randomBytes(8).toString('hex')}`
 
 /** Digits of a transaction id: a prefix of the session's hash, then the sequence number. */
 const SESSION_DIGITS = 18
@@ -104,7 +108,7 @@ export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
  * Send one draft. When it is refused because an earlier entry had the same effect, answer with that entry, so that a
  * command can be repeated.
  *
- * @param code - of the error that says so
+ * @param code - the code of the error with which the leader refuses a repetition
  * @param earlier - the index of that entry, read after this node has caught up; null when what exists differs
  * @throws {HivemindError} when it is refused
  */
@@ -146,13 +150,17 @@ export async function requestAnswer<Type extends Answer['type']> (
 
 interface Waiting { readonly rejects: Set<(error: Error) => void>, readonly onStop: () => void }
 
-/** The calls of a server that wait for its node. They share one listener: adding one looks at all that are there. */
+/**
+ * The calls of each server that wait for the node. They share one abort listener, because `addEventListener` scans all
+ * existing listeners, which is slow with thousands of calls.
+ */
 const WAITING = new WeakMap<AbortSignal, Waiting>()
 
 /**
- * A node that was fenced never answers, so a call is rejected when the server stops. Any other node still answers.
+ * Reject a waiting call when the server stops because the node was fenced, since a fenced node never answers. In any
+ * other shutdown the node still answers.
  *
- * @returns what to call when the answer has come
+ * @returns a function to call when the answer has arrived
  */
 function rejectIfFenced ({ node, stopping }: NodeRequest, reject: (error: Error) => void): () => void {
   if (!WAITING.has(stopping)) WAITING.set(stopping, noneWaiting(node))
@@ -187,4 +195,3 @@ export async function readIndexOnce (round: NodeRequest): Promise<Index> {
 export async function waitForApplied ({ node }: Pick<AnyCall, 'node'>, index: number): Promise<void> {
   await node.waitForApplied(index as Parameters<typeof node.waitForApplied>[0], APPLIED_MS_MAX).catch(() => {})
 }
-const APPLIED_MS_MAX = 1_000

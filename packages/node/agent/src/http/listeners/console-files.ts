@@ -17,7 +17,7 @@ const MEDIA: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml', '.png': 'image/png'
 }
 
-/** Only our own files run, they reach only their agent, no text becomes HTML, and no other page frames them. */
+/** The Content Security Policy: only our own scripts, requests only to this agent, no HTML from strings, no framing. */
 const POLICY = [
   "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self' data:", "connect-src 'self'",
   "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'",
@@ -36,7 +36,7 @@ const HEADERS = {
 
 interface StaticFile { readonly media: string, readonly etag: string, readonly plain: Buffer, readonly gzip: Buffer }
 
-export interface ConsoleTerms {
+export interface ConsoleOptions {
   /** False where callers without a token get one answer for each connection. */
   readonly keepsConnection: boolean
   readonly log: Pick<Log, 'error'>
@@ -45,22 +45,28 @@ export interface ConsoleTerms {
 /** Read with the first request, since most agents never get one. */
 let files: ReadonlyMap<string, StaticFile> | null = null
 
-/** @returns false for a request that is not about the console, which is then unanswered */
-export function serveConsole (request: IncomingMessage, response: ServerResponse, terms: ConsoleTerms): boolean {
+/**
+ * Serve a file of the console.
+ *
+ * @returns false if the request is not for the console, so that the caller must answer it
+ */
+export function serveConsole (request: IncomingMessage, response: ServerResponse, options: ConsoleOptions): boolean {
   const { method, url = '' } = request
   if ((method !== 'GET' && method !== 'HEAD') || url.startsWith('/v1/')) return false
   const [path = ''] = url.split('?', 1)
-  const isEntrance = path === '/' || `${path}/` === PREFIX
-  if (!isEntrance && !path.startsWith(PREFIX)) return false
-  if (!terms.keepsConnection) response.setHeader('connection', 'close')
+  const isRoot = path === '/' || `${path}/` === PREFIX
+  if (!isRoot && !path.startsWith(PREFIX)) return false
+  if (!options.keepsConnection) response.setHeader('connection', 'close')
   // Browsers keep what follows the #, so a login link leads to the console. The address is relative, because a
   // proxy may serve it below a path.
-  if (isEntrance) response.writeHead(302, { location: `.${PREFIX}`, 'content-length': 0 }).end()
-  else sendFile(path.slice(PREFIX.length) || INDEX, request, response, terms)
+  if (isRoot) response.writeHead(302, { location: `.${PREFIX}`, 'content-length': 0 }).end()
+  else sendFile(path.slice(PREFIX.length) || INDEX, request, response, options)
   return true
 }
 
-function sendFile (name: string, { headers }: IncomingMessage, response: ServerResponse, { log }: ConsoleTerms): void {
+function sendFile (
+  name: string, { headers }: IncomingMessage, response: ServerResponse, { log }: ConsoleOptions
+): void {
   try {
     files ??= readFiles()
   } catch (error) {

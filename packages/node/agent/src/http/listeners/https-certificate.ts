@@ -12,14 +12,14 @@ export interface KeyPair {
 
 export interface CertificateFiles { readonly certificateFile: string, readonly keyFile: string }
 
-/** Where the agent keeps what it makes. */
+/** The data directory, which holds the self-signed certificate and its key. */
 interface Directory {
   file (name: string): string
   writeFile (name: string, content: string): void
 }
 
 const FILES = { certificate: 'https-certificate.pem', key: 'https-key.pem' } as const
-/** Clients pin the certificate, so it ends when an admin replaces it, not by itself. */
+/** Clients pin the certificate, so it should not expire before an admin replaces it. */
 const VALID_MS = 20 * 365 * 86_400_000
 /** The name in every certificate that an agent makes, for clients that must check one, such as Prometheus. */
 const COMMON_NAME = 'hivemind'
@@ -92,7 +92,7 @@ export function pinOf ({ certificate }: Pick<KeyPair, 'certificate'>): string {
   return read.checkIssued(read) ? Buffer.from(read.fingerprint256.replaceAll(':', ''), 'hex').toString('base64url') : ''
 }
 
-/** The name under which clients reach a host: one that its certificate has, if an authority vouches for that. */
+/** The host for a URL that passes certificate validation: `host` if the certificate covers it, else its first name. */
 export function certifiedHost (certificate: string, host: string): string {
   const read = new X509Certificate(certificate)
   if ((ipFamily(host) === 0 ? read.checkHost(host) : read.checkIP(host)) !== undefined) return host

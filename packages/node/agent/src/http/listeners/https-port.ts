@@ -9,16 +9,16 @@ import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
 import { listenHttps } from './sockets.ts'
 import type { Log } from '../../os/logging.ts'
 import { type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
-import { Strangers } from './anonymous-connections.ts'
+import { AnonymousConnections } from './anonymous-connections.ts'
 import {
   type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, writeHttpsSettings
 } from './https-settings.ts'
 
-/** An address that is not there yet, such as one of a VPN, is tried again. */
+/** The delay before the port is opened again after a failure. An address, such as that of a VPN, may appear later. */
 const RETRY_MS = 10_000
 /** How often renewed certificate files are noticed. */
 const RENEWAL_MS = 60_000
-/** Calls in progress may end when the port closes. */
+/** How long calls in progress get to finish when the port closes. */
 const GRACE_MS = 5_000
 
 const LIMITS = {
@@ -27,14 +27,14 @@ const LIMITS = {
 /** Each connection takes a socket and some 50 kB. */
 const CONNECTIONS_MAX = 2_048
 
-export interface HttpsPortNeeds {
+export interface HttpsPortOptions {
   readonly directory: SettingsDirectory
   readonly log: Log
   /** Create a server that answers API calls. */
   readonly serve: (options: ServerOptions) => Server
 }
 
-/** What an admin is shown. */
+/** The state of the port, as `hivemind agent https` shows it. */
 export interface HttpsView extends HttpsSettings {
   /** PEM; empty while the port cannot be opened. */
   readonly certificate: string
@@ -47,21 +47,21 @@ export interface HttpsView extends HttpsSettings {
 interface Opened { readonly server: Server, readonly settings: HttpsSettings, readonly pair: KeyPair }
 
 export class HttpsPort {
-  readonly #needs: HttpsPortNeeds
-  readonly #strangers = new Strangers()
+  readonly #options: HttpsPortOptions
+  readonly #anonymous = new AnonymousConnections()
   #opened: Opened | null = null
   /** Set while the port should be open and is not. */
   #failed: { readonly settings: HttpsSettings, readonly problem: string } | null = null
   #monitors: BlockList | null = null
   #timer: NodeJS.Timeout | undefined
 
-  constructor (needs: HttpsPortNeeds) { this.#needs = needs }
+  constructor (options: HttpsPortOptions) { this.#options = options }
 
   get server (): Server | null { return this.#opened?.server ?? null }
 
   /** Open the port if it is on. The agent works without it, so a problem is logged, and it tries again. */
   async start (): Promise<void> {
-    const { directory, log } = this.#needs
+    const { directory, log } = this.#options
     let settings: HttpsSettings | null = null
     try {
       settings = readHttpsSettings(directory)
@@ -85,7 +85,7 @@ export class HttpsPort {
     const before = this.#opened
     if (settings !== null) await this.#open(settings)
     else this.stop()
-    writeHttpsSettings(this.#needs.directory, this.#opened?.settings ?? null)
+    writeHttpsSettings(this.#options.directory, this.#opened?.settings ?? null)
     if (before !== null && before.server !== this.#opened?.server) closeSoon(before.server)
   }
 
@@ -104,9 +104,9 @@ export class HttpsPort {
   }
 
   /** The caller on a connection showed a valid token. */
-  recognise (peer: Parameters<Strangers['recognise']>[0]): void { this.#strangers.recognise(peer) }
+  recognise (peer: Parameters<AnonymousConnections['recognise']>[0]): void { this.#anonymous.recognise(peer) }
 
-  /** Try and renew nothing any more; connections stay. */
+  /** Stop the timers for retries and renewals, and forget the port. Closing its server is up to the caller. */
   stop (): void {
     clearTimeout(this.#timer)
     this.#opened = this.#failed = this.#monitors = null
@@ -114,7 +114,7 @@ export class HttpsPort {
 
   async #open (settings: HttpsSettings): Promise<void> {
     const monitors = networksOf(settings.monitors)
-    const pair = await readKeyPair(this.#needs.directory, settings.files)
+    const pair = await readKeyPair(this.#options.directory, settings.files)
     const server = this.#opened?.settings.listen === settings.listen
       ? this.#opened.server
       : await this.#listen(settings, pair)
@@ -128,15 +128,18 @@ export class HttpsPort {
   }
 
   async #listen ({ listen }: HttpsSettings, { certificate: cert, key }: KeyPair): Promise<Server> {
-    const server = this.#needs.serve({ ...LIMITS, cert, key })
+    const server = this.#options.serve({ ...LIMITS, cert, key })
     server.maxConnections = CONNECTIONS_MAX
-    server.on('connection', socket => this.#strangers.add(socket))
+    server.on('connection', socket => this.#anonymous.add(socket))
     server.on('tlsClientError', (_error, socket) => socket.destroy())
     await this.#bind(server, listen)
     return server
   }
 
-  /** Addresses with the same port may include each other, so the present one is closed when both cannot be open. */
+  /**
+   * Listen on an address. It may overlap with the present address, as 0.0.0.0 does with any other on the same port. In
+   * that case the present server stops listening first, and listens again if the new address still fails.
+   */
   async #bind (server: Server, listen: string): Promise<void> {
     const [wanted, before] = [parseHostPort(listen), this.#opened]
     try {
@@ -159,13 +162,13 @@ export class HttpsPort {
     try {
       await this.#open(settings)
     } catch (error) {
-      this.#needs.log.warn({ error: String(error) }, 'the HTTPS port keeps its certificate: the files cannot be used')
+      this.#options.log.warn({ error: String(error) }, 'the HTTPS port keeps its certificate: the files cannot be used')
       this.#timer = setTimeout(() => void this.#renew(), RENEWAL_MS).unref()
     }
   }
 }
 
-/** New connections use the certificate. */
+/** Replace the certificate of a server. Existing connections are not affected. */
 const secure = (server: Server, { certificate: cert, key }: KeyPair): void =>
   (server as import('node:https').Server).setSecureContext({ cert, key, minVersion: LIMITS.minVersion })
 

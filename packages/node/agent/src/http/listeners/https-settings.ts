@@ -43,7 +43,8 @@ export function writeHttpsSettings (directory: SettingsDirectory, settings: Http
 }
 
 /**
- * Addresses and networks as a list that can be asked.
+ * Parse IP addresses and CIDR networks for `isWithin`.
+ *
  *
  * @throws {SyntaxError} naming the one that is invalid
  */

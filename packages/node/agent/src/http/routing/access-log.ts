@@ -41,16 +41,22 @@ export interface CallRecord {
   readonly calls?: number
 }
 
-/** @param whole - whether the answer was sent completely */
-export function logCall (log: Log, fields: CallRecord, whole: boolean): void {
+/** @param isComplete - whether the answer was sent completely */
+export function logCall (log: Log, fields: CallRecord, isComplete: boolean): void {
   const { route, status } = fields
   const failed = status >= 500 && status !== 503
   const level = failed ? 'error' : route !== 'none' && PATHS[route].access === 'write' ? 'info' : 'debug'
-  log[level](fields, whole ? 'api call' : 'api call interrupted')
+  log[level](fields, isComplete ? 'api call' : 'api call interrupted')
 }
 
 const INTERVAL_MS = 1_000
 
+/**
+ * Samples the access log of an NDJSON RPC connection, which may append thousands of events a second. The first append
+ * is logged at once, and the successful appends of the next second share one line. Every other call has its own line.
+ *
+ * The request IDs of a connection are numbered, so a shared line covers all IDs since the previous line.
+ */
 export class AccessLogSampler {
   readonly #log: Log
   /** The last append, with the duration of the slowest one and the number of those not logged; null for none. */
@@ -59,15 +65,15 @@ export class AccessLogSampler {
 
   constructor (log: Log) { this.#log = log }
 
-  /** @param whole - whether the answer was sent completely */
-  log (call: CallRecord, whole: boolean): void {
+  /** @param isComplete - whether the answer was sent completely */
+  log (call: CallRecord, isComplete: boolean): void {
     const before = this.#appends
-    const isSampled = whole && call.status === 200 && call.route === 'log-append'
+    const isSampled = isComplete && call.status === 200 && call.route === 'log-append'
     if (isSampled && before !== null) {
       this.#appends = { ...call, ms: Math.max(before.ms, call.ms), calls: before.calls + 1 }
       return
     }
-    logCall(this.#log, call, whole)
+    logCall(this.#log, call, isComplete)
     if (!isSampled) return
     this.#appends = { ...call, ms: 0, calls: 0 }
     this.#timer = setTimeout(() => this.flush(), INTERVAL_MS).unref()

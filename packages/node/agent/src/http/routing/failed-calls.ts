@@ -20,19 +20,23 @@ export function detailsOf (error: unknown): ErrorDetails {
   return errorOf('HIVE_API_INTERNAL', 'the agent failed to answer; its log has the error under this request id')
 }
 
-/** Errors for a caller who may not do it. */
+/** The codes of errors that mean a missing permission. */
 const REFUSED: ReadonlySet<string> = new Set(['HIVE_API_UNAUTHENTICATED', 'HIVE_API_FORBIDDEN', 'HIVE_WRITE_DENIED'])
 
 export interface RefusedCall {
   readonly caller: Caller
   readonly route: string | undefined
-  /** Those of the path, as the caller sent them. */
+  /** The parameters of the path, not yet validated. */
   readonly params: unknown
   readonly request: string
   /** Undefined on the unix socket. */
   readonly address: string | undefined
 }
 
+/**
+ * Record a failed call in the audit log if it lacked a permission. With an unknown or revoked token, its actor is
+ * `nobody`. With an expired token, or one from the wrong network, its actor is `token:NAME`.
+ */
 export function auditError (
   audit: Pick<AuditLog, 'record'> | undefined, { code }: Pick<ErrorDetails, 'code'>,
   { caller, route = 'none', params, request, address: from = 'the socket' }: RefusedCall

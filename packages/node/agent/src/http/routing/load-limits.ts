@@ -6,7 +6,7 @@ import { API_LIMITS, errorOf, PATHS } from '@hivemind/api'
 import { HivemindError, LIMITS } from '@hivemind/base'
 import type { FastifyInstance } from 'fastify'
 
-/** What is in progress. */
+/** The calls, the bytes of request bodies and the streams that are in progress. */
 export interface Load { calls: number, bodyBytes: number, streams: number }
 
 export interface LoadLimits { readonly calls: number, readonly bodyBytes: number, readonly streams: number }
@@ -16,7 +16,7 @@ export const LOAD_LIMITS: LoadLimits = {
   streams: API_LIMITS.streamsMax
 }
 
-/** Seconds. */
+/** The value of the header Retry-After, in seconds. */
 const RETRY_AFTER = '1'
 
 /**
@@ -33,7 +33,8 @@ export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: A
       reply.header('connection', 'close').header('retry-after', RETRY_AFTER)
       throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
     }
-    // Refused before its body is read, or signing in with a small one: it must not take the room of others.
+    // Anonymous callers must not use up the limits of others. They need no limit of their own: they are either refused
+    // before their body is read, or sign in with a small body.
     if (request.caller.permission === null) return
     const bytes = bodyBytesOf(request.headers['content-length'], request.headers['transfer-encoding'])
     reply.raw.once('close', admitCall(load, limits, bytes))

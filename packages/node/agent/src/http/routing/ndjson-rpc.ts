@@ -39,7 +39,7 @@ const { STATUS_CODES } = process.getBuiltinModule('node:http')
 /** Stop reading calls from a client that has this many bytes of unread answers. */
 const UNREAD_BYTES_MAX = 1024 * 1024
 
-export interface RpcServerNeeds {
+export interface RpcServerOptions {
   readonly service: Service
   readonly handlers: Handlers
   readonly load: Load
@@ -59,44 +59,44 @@ interface RpcRequest {
 }
 
 export class RpcServer {
-  readonly #needs: RpcServerNeeds
-  readonly #lines = new Set<RpcConnection>()
+  readonly #options: RpcServerOptions
+  readonly #connections = new Set<RpcConnection>()
 
-  constructor (needs: RpcServerNeeds) {
-    this.#needs = needs
-    needs.service.stopping.addEventListener('abort', () => { for (const line of this.#lines) line.endWhenIdle() })
+  constructor (options: RpcServerOptions) {
+    this.#options = options
+    options.service.stopping.addEventListener('abort', () => { for (const one of this.#connections) one.endWhenIdle() })
   }
 
   /** Upgrade an HTTP connection, or decline. */
   upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const { callerOf, service: { https, stopping } } = this.#needs
+    const { callerOf, service: { https, stopping } } = this.#options
     socket.on('error', () => undefined) // Its `close` follows.
     if (request.url !== CALLS_PATH || request.headers.upgrade !== CALLS_PROTOCOL) return decline(socket, 400)
     if (callerOf(request).permission === null) return decline(socket, 401)
     https.recognise(request.socket)
-    if (stopping.aborted || this.#lines.size >= API_LIMITS.streamsMax) return decline(socket, 503)
+    if (stopping.aborted || this.#connections.size >= API_LIMITS.streamsMax) return decline(socket, 503)
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: ${CALLS_PROTOCOL}\r\n\r\n`)
-    const line = new RpcConnection(this.#needs, () => callerOf(request), socket)
-    this.#lines.add(line)
+    const connection = new RpcConnection(this.#options, () => callerOf(request), socket)
+    this.#connections.add(connection)
     socket.once('close', () => {
-      this.#lines.delete(line)
-      line.closed()
+      this.#connections.delete(connection)
+      connection.closed()
     })
-    line.read(head)
-    socket.on('data', (chunk: Buffer) => line.read(chunk))
-    socket.once('end', () => line.endWhenIdle())
+    connection.read(head)
+    socket.on('data', (chunk: Buffer) => connection.read(chunk))
+    socket.once('end', () => connection.endWhenIdle())
   }
 
   /** Close all connections, even with calls in progress. */
-  cut (): void { for (const line of this.#lines) line.cut() }
+  cut (): void { for (const one of this.#connections) one.cut() }
 }
 
 class RpcConnection {
-  readonly #needs: RpcServerNeeds
-  /** Read for each call: a token may end meanwhile. */
+  readonly #options: RpcServerOptions
+  /** Authenticates each call anew, because a token may expire or be revoked while the connection is open. */
   readonly #callerOf: () => Caller
   readonly #socket: Duplex
-  readonly #reading = new NdjsonReader(API_LIMITS.callLineBytesMax)
+  readonly #reader = new NdjsonReader(API_LIMITS.callLineBytesMax)
   /** Prefix of the request ids in the log. */
   readonly #name = randomBytes(6).toString('hex')
   #inProgress = 0
@@ -107,15 +107,15 @@ class RpcConnection {
   #unlogged: CallRecord[] = []
   readonly #accessLog: AccessLogSampler
 
-  constructor (needs: RpcServerNeeds, callerOf: () => Caller, socket: Duplex) {
-    this.#needs = needs
+  constructor (options: RpcServerOptions, callerOf: () => Caller, socket: Duplex) {
+    this.#options = options
     this.#callerOf = callerOf
     this.#socket = socket
-    this.#accessLog = new AccessLogSampler(needs.service.log)
+    this.#accessLog = new AccessLogSampler(options.service.log)
   }
 
   read (chunk: Buffer): void {
-    const lines = this.#reading.takeBytes(chunk)
+    const lines = this.#reader.takeBytes(chunk)
     if (lines === null) return this.cut()
     for (const line of lines) void this.#take(line)
   }
@@ -147,10 +147,10 @@ class RpcConnection {
       outcome = `"answer":${JSON.stringify(await this.#answer(name, caller, line, bytes.length, { id: req, head }))}`
     } catch (error) {
       const details = detailsOf(error)
-      if (details.code === 'HIVE_API_INTERNAL') this.#needs.service.log.error({ req, err: error }, 'api call failed')
+      if (details.code === 'HIVE_API_INTERNAL') this.#options.service.log.error({ req, err: error }, 'api call failed')
       const { remoteAddress: address } = this.#socket as Partial<Socket>
       const call = { caller, request: req, route: name ?? undefined, params: line.params, address }
-      auditError(this.#needs.audit, details, call)
+      auditError(this.#options.audit, details, call)
       status = details.status
       outcome = `"problem":${JSON.stringify(problemOf(details, req))}`
     }
@@ -166,7 +166,7 @@ class RpcConnection {
     name: RouteName | null, caller: Caller, line: RpcRequest, bytes: number,
     { id, head: reply }: { readonly id: string, readonly head: ReplyHead }
   ): Promise<unknown> {
-    const { service, handlers, load, limits } = this.#needs
+    const { service, handlers, load, limits } = this.#options
     if (name === null || !hasOneAnswer(name)) {
       const found = String(line.call).slice(0, 60)
       throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `there is no call "${found}" with a single answer`))
@@ -188,7 +188,7 @@ class RpcConnection {
     }
   }
 
-  /** Send all answers of one event together. While the client does not read them, read no further calls. */
+  /** Answers of the same tick share one write. While the client does not read them, no further calls are read. */
   #send (text: string): void {
     if (this.#unsent.push(text) > 1) return
     process.nextTick(() => {
@@ -218,7 +218,11 @@ function parseRequest (text: string): RpcRequest | null {
   }
 }
 
-/** @throws {HivemindError} HIVE_API_BAD_REQUEST with what was read as something else: numbers, equal keys, bytes */
+/**
+ * Refuse a line that parsing has changed silently: invalid UTF-8, duplicate keys, or numbers that lost digits.
+ *
+ * @throws {HivemindError} HIVE_API_BAD_REQUEST
+ */
 function checkUnchanged (bytes: Buffer, text: string, line: RpcRequest): void {
   try {
     if (!isUtf8(bytes)) decodeText(bytes)

@@ -1,6 +1,6 @@
-/** Routing: registers each route of the API contract, checks requests against its schema, and sends the answers. */
+/** The router: registers every route with fastify, validates a request against its definition, and runs its handler. */
 import { Readable } from 'node:stream'
-import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName, } from '@hivemind/api'
+import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName } from '@hivemind/api'
 import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
@@ -10,7 +10,7 @@ import { Streamed } from '../streams/streamed.ts'
 
 /** The longest deadline that a caller may set. */
 const DEADLINE_MS_MAX = 600_000
-/** Body of a request that needs no token. */
+/** The largest body for a route that needs no token. */
 const OPEN_BODY_BYTES_MAX = 4_096
 
 export function addRoutes (
@@ -45,15 +45,17 @@ const partsOf = ({ params, query, body }: FastifyRequest): Parts => ({ params, q
 /** Parts of a request, unchecked. */
 interface Parts { readonly params?: unknown, readonly query?: unknown, readonly body?: unknown }
 
-type Given = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
+type RawCall = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
 
 /**
- * Carry out a call here; or by a voter, if this node may not, and the caller has an access token.
+ * Validate a call and run its handler. If this node may not make the write, the call is delegated to a voter, provided
+ * that the voter can authorise it: the caller has an access token, or the route needs none.
+ *
  *
  * @throws {HivemindError} the error of the route
  */
 export async function carryOut (
-  name: RouteName, service: Service, handlers: Handlers, given: Given
+  name: RouteName, service: Service, handlers: Handlers, given: RawCall
 ): Promise<unknown> {
   const parsed = parseCall(name, service, given)
   const { caller, deadlineMs } = given
@@ -63,8 +65,8 @@ export async function carryOut (
     return await (handlers[name] as (call: Call<RouteName>) => unknown)(call)
   } catch (error) {
     const { caller: { token }, params, query, body } = given
-    const isHelped = token !== '' || permissionOf(name) === 'none'
-    if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !isHelped) throw error
+    const mayDelegate = token !== '' || permissionOf(name) === 'none'
+    if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !mayDelegate) throw error
     const { accept = '' } = given.request.headers
     return await service.delegate({ route: name, params, query, body, token, deadlineMs, accept }, error)
   }

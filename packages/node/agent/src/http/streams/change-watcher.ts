@@ -1,16 +1,16 @@
 /**
- * Finds out what has changed on this node, for clients that show the cluster live.
+ * Detects changes of this node's state, for clients that show the cluster live.
  *
- * While anybody listens, it compares a short version of each topic with the one before. So the cost depends neither on
- * the number of listeners nor on the rate of writes, and an agent without listeners does nothing.
+ * While there is a listener, the watcher polls a short version string of each topic and compares it with the previous
+ * one. So the cost depends neither on the number of listeners nor on the rate of writes, and is zero without listeners.
  */
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 
-const LOOK_MS = 250
-/** A node that does not vote asks a voter for the problems. */
-const LOOKS_PER_PROBLEMS = 2
-/** Among hundreds of nodes, some fact is always new. */
-const LOOKS_PER_FACTS = 4
+const POLL_MS = 250
+/** Problems are polled less often, because a node that does not vote must ask a voter for them. */
+const POLLS_PER_PROBLEMS = 2
+/** Facts are polled less often, because among hundreds of nodes some fact has always changed. */
+const POLLS_PER_FACTS = 4
 
 type Versions = ReadonlyMap<string, string>
 type Listener = (topics: readonly string[]) => void
@@ -19,7 +19,7 @@ export class ChangeWatcher {
   readonly #node: LocalNode
   readonly #listeners = new Set<Listener>()
   #timer: NodeJS.Timeout | undefined
-  #looks = 0
+  #polls = 0
   #versions: Versions = new Map()
   #applied: { readonly index: number, readonly versions: Versions } = { index: -1, versions: new Map() }
   #facts: Versions = new Map()
@@ -28,24 +28,28 @@ export class ChangeWatcher {
 
   constructor (node: LocalNode) { this.#node = node }
 
-  /** Hear of the changes from now on. @returns a function that ends it */
+  /**
+   * Subscribe to changes.
+   *
+   * @returns a function that unsubscribes
+   */
   listen (listener: Listener): () => void {
     if (this.#listeners.size === 0) {
-      this.#looks = 0
-      this.#look()
-      this.#timer = setInterval(() => this.#look(), LOOK_MS).unref()
+      this.#polls = 0
+      this.#poll()
+      this.#timer = setInterval(() => this.#poll(), POLL_MS).unref()
     }
     this.#listeners.add(listener)
     return () => { if (this.#listeners.delete(listener) && this.#listeners.size === 0) clearInterval(this.#timer) }
   }
 
-  #look (): void {
+  #poll (): void {
     const node = this.#node
     const index = node.readableIndex()
-    if (this.#looks % LOOKS_PER_PROBLEMS === 0 && !this.#isAsking) void this.#askForProblems()
-    if (this.#looks % LOOKS_PER_FACTS === 0) this.#facts = below('facts', node.monitor.factVersions())
+    if (this.#polls % POLLS_PER_PROBLEMS === 0 && !this.#isAsking) void this.#askForProblems()
+    if (this.#polls % POLLS_PER_FACTS === 0) this.#facts = withPrefix('facts', node.monitor.factVersions())
     if (index !== this.#applied.index) this.#applied = { index, versions: appliedVersions(node.control()) }
-    this.#looks++
+    this.#polls++
     const before = this.#versions
     const now = new Map([
       ['log', String(index)], ['problems', this.#problems], ...viewVersions(node), ...this.#applied.versions,
@@ -63,10 +67,10 @@ export class ChangeWatcher {
   }
 }
 
-const below = (prefix: string, versions: Iterable<readonly [string, unknown]>): Versions =>
+const withPrefix = (prefix: string, versions: Iterable<readonly [string, unknown]>): Versions =>
   new Map([...versions].map(([name, version]) => [`${prefix}/${name}`, String(version)]))
 
-/** Without what only counts up, such as the age of a condition. */
+/** The versions of the node's view. They leave out counters that always grow, such as the age of a condition. */
 function viewVersions (node: LocalNode): Versions {
   const { phase, epoch, leader, degraded, voters, members, requests } = node.view()
   return new Map([
@@ -76,7 +80,7 @@ function viewVersions (node: LocalNode): Versions {
   ])
 }
 
-/** A write raises the latest index of its kind; without one, a removal lowers the count. */
+/** The versions of roles and of each kind. Any change of a kind alters its count or the index of its latest write. */
 function appliedVersions ({ resources, roles, grants }: Applied): Versions {
   const kinds = new Map<string, readonly [count: number, latest: number]>()
   for (const { kind, changedIndex } of resources.values()) {
@@ -85,5 +89,5 @@ function appliedVersions ({ resources, roles, grants }: Applied): Versions {
   }
   const holders = [...grants.values()].map(({ fence }) => fence)
   const settings = [...roles.values()].map(({ changedIndex }) => changedIndex)
-  return new Map([['roles', JSON.stringify([settings, holders])], ...below('resources', kinds)])
+  return new Map([['roles', JSON.stringify([settings, holders])], ...withPrefix('resources', kinds)])
 }

@@ -16,12 +16,13 @@ t.test('a refusal names the lost quorum, unless the permission is too low anyway
   await t.rejects(mayDrain('viewer'), { message: /^person:ann has the permission viewer/ })
 })
 
-t.test('so does a role that has stopped working', async t => {
+t.test('the error of a role that has stopped working names the lost quorum', async t => {
   const error = new HivemindError({ code: 'HIVE_ROLE_ELSEWHERE', message: 'shop does not work here now' } as never)
   const node = {
     control: () => ({ roles: new Map([['shop', {}]]) }), view: () => ({ degraded: true, degradedReason: 'b is gone' }),
     roleReach: async () => ({ askAll: () => ({ next: () => Promise.reject(error) }) })
   }
   const call = { node, caller: { token: '' }, params: { name: 'shop', ask: 'list' }, query: { input: '{}', on: 'all' } }
-  await t.rejects(async () => await handlers['role-look'](call as never), { code: error.code, message: /now, and b is gone$/ })
+  const query = async () => await handlers['role-look'](call as never)
+  await t.rejects(query, { code: error.code, message: /now, and b is gone$/ })
 })

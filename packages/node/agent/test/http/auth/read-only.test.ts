@@ -1,4 +1,4 @@
-/** A caller who gives up rights is a viewer, also on the socket; and pages of other sites send no calls. */
+/** The read-only header reduces any caller to a viewer, also on the socket, and calls from other sites are refused. */
 import { PATHS, permissionOf, READ_ONLY_HEADER, type RouteName } from '@hivemind/api'
 import t from 'tap'
 import { raw, startServer } from '../fixtures/server.ts'
@@ -16,7 +16,7 @@ t.test('on the socket, a read-only caller may use no route that a viewer may not
   t.same(node.asked, [])
 })
 
-t.test('a role hears of a read-only caller as a viewer, not as root on its node', async t => {
+t.test('a role sees a read-only caller as a viewer, not as root on its node', async t => {
   const { socketPath } = await startServer(t)
   const answer = await raw({ socketPath }, 'GET', '/v1/roles/lead/asks/list?input=1&on=a', { headers })
   t.equal(answer.headers[READ_ONLY_HEADER], 'true')

@@ -6,15 +6,15 @@ import type { Permission } from '@hivemind/control'
 import fastify from 'fastify'
 import t from 'tap'
 import { ANONYMOUS, type Transport } from '../../../src/http/auth/authentication.ts'
-import { limitStrangers } from '../../../src/http/auth/remote-callers.ts'
+import { guardRemoteCallers } from '../../../src/http/auth/remote-callers.ts'
 
-/** Read a stream of an operator, who then has another permission. The stream ends by itself after the first check. */
+/** Open a stream as an operator, and then change the token's permission. The stream ends after the first recheck. */
 async function follow (transport: Transport, later: Permission | null): Promise<string> {
   const app = fastify()
   const checked = Promise.withResolvers<void>()
   app.decorateRequest('caller')
   app.addHook('onRequest', async request => { request.caller = { ...ANONYMOUS, permission: 'operator' } })
-  limitStrangers(app, {
+  guardRemoteCallers(app, {
     https: { recognise () {} },
     transportOf: () => transport,
     callerOf () {

@@ -32,7 +32,7 @@ const PROBLEM = {
   nodes: ['b'], nodeCount: 1
 } as const satisfies Omit<ClusterProblem, 'since'> & { readonly since: number }
 
-t.test('each change is told under its topic', async t => {
+t.test('each change is reported under its topic', async t => {
   const { node, socketPath } = await startServer(t)
   const monitor = Object.assign(node, { monitor: { ...quietMonitor } }).monitor
   const next = await follow(t, socketPath)
@@ -57,7 +57,7 @@ t.test('each change is told under its topic', async t => {
   }
 })
 
-t.test('ten listeners cost one look, none cost nothing, and the age of a condition is no change', async t => {
+t.test('listeners share one poll, which stops without them and ignores the age of a condition', async t => {
   const node = new FakeNode()
   const [member] = node.members
   let looks = 0

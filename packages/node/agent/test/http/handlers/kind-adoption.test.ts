@@ -1,7 +1,4 @@
-/**
- * A role that is enabled takes over a kind that an operator defined: the entries for that, and what a refusal leaves.
- */
-
+/** A role that is enabled takes over a kind that an operator has defined. If the role is refused, the kind stays. */
 import { errorFromCode } from '@hivemind/control'
 import t, { type Test } from 'tap'
 import { MANIFEST } from '../fixtures/applied.ts'
@@ -33,13 +30,13 @@ t.test('the schema of the operator is removed before the role is enabled', async
   t.equal(entries.length, 2)
 })
 
-t.test('it returns when the role is refused', async t => {
+t.test('the schema of the operator is restored when the role is refused', async t => {
   const { enabled, entries } = await enable(t, true)
   t.match(enabled, { code: 'HIVE_ROLE_CHANGED' })
   t.match(entries.at(-1), { type: 'kind-defined', body: { kind: 'vm', from: 0, schema: { properties: { cpus: {} } } } })
 })
 
-t.test('a dry run tells of it, and writes nothing', async t => {
+t.test('a dry run lists the kinds that the role would take over, and writes nothing', async t => {
   const { enabled, entries } = await enable(t, false, true)
   t.match(enabled, { item: { dryRun: true, role: { adopts: ['vm'] } } })
   t.same(entries, [])

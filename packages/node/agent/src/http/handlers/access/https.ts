@@ -19,7 +19,9 @@ export const handlers: HandlersOf<'https'> = {
     await https.set(!on ? null : {
       listen: listen === undefined ? before?.listen ?? defaultListen(call) : checked(() => hostPort(listen)),
       files: files === undefined ? before?.files ?? null : files,
-      monitors: monitors === undefined ? before?.monitors ?? [] : checked(() => { networksOf(monitors); return monitors })
+      monitors: monitors === undefined
+        ? before?.monitors ?? []
+        : checked(() => { networksOf(monitors); return monitors })
     })
     return one(call, 'HttpsChanged', httpsOf(call))
   }
@@ -55,8 +57,8 @@ function httpsOf (call: AnyCall): Https {
 }
 
 /**
- * With the address of this node in place of one that only says to listen everywhere. Clients that trust an authority
- * need a name that the certificate has.
+ * The URL at which clients reach the port. A wildcard address is replaced by the node's advertised address. If a
+ * certificate authority has signed the certificate, the URL has a name that the certificate covers.
  */
 function urlOf (
   { node }: AnyCall, { listen, certificate, pin }: Pick<Https, 'listen' | 'certificate' | 'pin'>

@@ -9,7 +9,7 @@ import {
 import { missingRight } from '@hivemind/role/protocol'
 import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
 import { timeText } from '../../../os/time.ts'
-import { type Caller, holderHere } from '../../auth/authentication.ts'
+import { type Caller, localTokenHolder } from '../../auth/authentication.ts'
 import { askerOf, CUT_OFF, checkAccess, checkDraft } from '../../auth/authorisation.ts'
 import { resourceNamed } from '../../call/lookups.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
@@ -18,6 +18,7 @@ import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-com
 type AccessCall = Call<'access-show'>
 
 export const handlers: HandlersOf<'sessions'> = {
+  /** Runs the same checks as the routes do, so that `hivemind auth can` predicts what they will answer. */
   'access-show' (call) {
     const { caller: { actor, permission, scope, token }, node, query: { route } } = call
     const { self, name } = node.view()
@@ -35,7 +36,7 @@ export const handlers: HandlersOf<'sessions'> = {
     const { resource, login: { permission, owner, tokenMs } } = found
     const { id, name, tags, parent, keys, version: from } = resource
     const expiresAt = node.now() + Math.min(tokenMs, ttlMs)
-    // The login itself becomes the token: of two uses at once, the log accepts one.
+    // The login's resource becomes the token. If the login is used twice at once, the version check refuses one use.
     const definition = { hash, permission, owner, expiresAt }
     const actor = `person:${owner}`
     const entry = draft(call, 'resource-changed', { id, name, definition, tags, parent, keys, from }, { actor })
@@ -49,7 +50,7 @@ export const handlers: HandlersOf<'sessions'> = {
 
   async 'logout' (call) {
     const revoked = await revokeOwn(call).catch(async error => {
-      // The first use of a day changes the token, and may be this call.
+      // A token's first use of the day is written to its resource. That write may race with this one, so try again.
       if (error instanceof HivemindError && error.code === 'HIVE_RESOURCE_CHANGED') return await revokeOwn(call)
       throw error
     })
@@ -62,10 +63,11 @@ function tokenOf ({ node, caller }: AccessCall, text: string): CallerAccess['tok
   const found = name === '' ? undefined : resourceNamed(node.control(), TOKEN_KIND, name)
   const token = found === undefined ? null : readToken(found)
   if (token === null) return null
-  const { permission } = caller.isLocal === true ? holderHere(node, text) : caller
+  const { permission } = caller.isLocal === true ? localTokenHolder(node, text) : caller
   return { name, expiresAt: timeText(token.expiresAt), permission }
 }
 
+/** Predict whether the caller may use a route, either on this node or by delegation to a voter. */
 function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['decision']> {
   const { caller, node } = call
   try {
@@ -74,7 +76,7 @@ function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['
     if (route === 'role-ask' && needs !== undefined) return decideAsk(call, needs)
     const denied = PATHS[route].access === 'write' && !WRITES_WITHOUT_VOTER.has(route) ? deniedHere(call, route) : null
     if (denied === null) return { allowed: true, reason: `${caller.actor} has the permission ${caller.permission}` }
-    const holder = holderHere(node, caller.token)
+    const holder = localTokenHolder(node, caller.token)
     if (caller.token === '') return { allowed: false, reason: `${denied}; sign in with: hivemind auth login` }
     checkRoute(call, holder, route)
     return { allowed: true, reason: `${holder.actor} has the permission ${holder.permission}, and a voter does it` }
@@ -84,6 +86,7 @@ function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['
   }
 }
 
+/** Predict whether a role would accept an ask that declares the permission `needs`. */
 function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonNullable<CallerAccess['decision']> {
   const { caller: { actor, token, isCutOff }, node, query: { role = '', ownNode } } = call
   const [control, { self, name }] = [node.control(), node.view()]
@@ -108,7 +111,7 @@ function checkRoute (call: AccessCall, caller: Caller, route: RouteName): void {
     checkDraft(caller, call.node.control(), trialCreation(call))
 }
 
-/** Why this node may not do it by itself; null when it may. */
+/** Why this node may not make the write without a voter; null if it may. */
 function deniedHere (call: AccessCall, route: RouteName): string | null {
   const { node, query: { kind } } = call
   const { self } = node.view()
@@ -119,11 +122,17 @@ function deniedHere (call: AccessCall, route: RouteName): string | null {
   return error?.message ?? null
 }
 
+/** An entry that would create a resource of the queried kind. It is only checked, and never proposed. */
 const trialCreation = (call: AccessCall) => draft(call, 'resource-created', {
   id: '', kind: call.query.kind ?? '', name: '', definition: {}, tags: {}, parent: '', keys: []
 })
 
-/** Many may share the token of a program, so none of them may end it. @returns the name of the revoked token */
+/**
+ * Revoke the caller's token if it belongs to a person. Several programs may share a token, so none may revoke it.
+ *
+ *
+ * @returns the name of the revoked token
+ */
 async function revokeOwn (call: Call<'logout'>): Promise<string | null> {
   const { caller, node } = call
   const shown = readAccessToken(caller.shown?.token ?? caller.token)

@@ -1,5 +1,5 @@
 /**
- * What an OpenID provider says: who a person is, and why it failed. Pure.
+ * Interprets the responses of an OpenID provider: which person has signed in, or why the sign-on has failed. Pure.
  *
  * The name of a new person comes from `preferred_username` or `email`: `ann@example.org` becomes `ann-example.org`,
  * with a suffix if that name is taken.
@@ -45,7 +45,7 @@ export function identify (
   }
 }
 
-/** Which groups came, for a person who has none that counts. */
+/** Describe the groups that the provider has sent, for the error of a person whose groups give no permission. */
 export function groupsText ({ claim }: SignOnProvider, claims: Claims): string {
   const groups = groupsIn(claims[claim])
   return (claim in claims

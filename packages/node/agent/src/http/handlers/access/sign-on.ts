@@ -1,4 +1,10 @@
-/** The handlers for single sign-on through an OpenID provider. */
+/**
+ * The handlers for single sign-on: a person signs in at an OpenID provider, and the person's groups there decide the
+ * permission in the cluster.
+ *
+ * The agent uses the device authorization grant (RFC 8628). So the person's machine needs no browser, and the provider
+ * needs no redirect address.
+ */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorOf } from '@hivemind/api'
@@ -10,8 +16,8 @@ import {
 import type { Configuration } from 'openid-client'
 import { timeText } from '../../../os/time.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
+import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { type Claims, failureText, groupsText, identify, userNameOf } from './sign-on-claims.ts'
-import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 interface Pending {
   readonly name: string
@@ -19,26 +25,26 @@ interface Pending {
   readonly claims: Promise<Claims>
   /** Ends the requests to the provider. */
   readonly stop: AbortController
-  /** When somebody last waited for it. */
+  /** When a client last polled for the result. */
   askedAt: number
 }
 
-/** Sign-ons that wait for their person. Callers need no token to begin one. */
+/** Anybody can begin a sign-on without a token, so the number of unfinished ones is limited. */
 const PENDING_MAX = 64
-/** How long a person stays signed in, who may have left the group meanwhile. */
+/** The lifetime of the token. It is short, because the cluster does not notice when the person leaves a group. */
 const SESSION_MS = 12 * 3_600_000
-/** An answer before the deadline of the call. */
+/** A poll is answered this long before the deadline of its call. */
 const MARGIN_MS = 1_000
-/** One call waits no longer, since connections without a token end soon. The client asks again. */
+/** The longest wait of one poll, since connections without a token are closed soon. The client then polls again. */
 const WAIT_MS = 5_000
-/** A sign-on for which nobody has waited for so long makes room for others. */
+/** A sign-on that was not polled for this long may be dropped to make room for a new one. */
 const ABANDONED_MS = 30_000
-/** A person may confirm in the last moment. */
+/** How long a sign-on is kept after its code has expired, since the person may have confirmed it at the last moment. */
 const LATE_MS = 60_000
 const LOOPBACK = /^(127\.\d+\.\d+\.\d+|\[::1\]|localhost)$/
 
 const pending = new Map<string, Pending>()
-/** Sign-ons for which the provider was not reached yet. */
+/** The number of sign-ons that still wait for the provider's first response. They count towards the limit. */
 let beginning = 0
 
 export const handlers: HandlersOf<'sign-on'> = {
@@ -62,7 +68,7 @@ export const handlers: HandlersOf<'sign-on'> = {
       const signal = AbortSignal.any([AbortSignal.timeout(ms), stop.signal])
       const claims = oidc.pollDeviceAuthorizationGrant(configuration, device, undefined, { signal })
         .then(tokens => tokens.claims() ?? {})
-      claims.catch(() => {}) // The person hears of it with the next call.
+      claims.catch(() => {}) // The client gets the error with its next poll.
       pending.set(id, { name, provider, claims, stop, askedAt: performance.now() })
       setTimeout(() => pending.delete(id), ms + LATE_MS).unref()
       const { verification_uri: page, verification_uri_complete: url = page, user_code: code } = device
@@ -75,7 +81,7 @@ export const handlers: HandlersOf<'sign-on'> = {
   async 'sign-on-finish' (call) {
     const { params: { id }, body: { hash }, deadlineMs, node } = call
     const found = pending.get(id)
-    // The voter that began it finishes it.
+    // A node that does not vote has delegated the beginning to a voter. This error delegates the poll as well.
     const denied = found === undefined ? checkVoterOnly(node.control(), node.view().self, 'sign people in') : null
     if (denied !== null) throw new HivemindError(denied)
     if (found === undefined) throw forbidden('there is no such sign-on, or it has expired')
@@ -138,7 +144,7 @@ const vouched = (call: Call<'sign-on-finish'>, person: string): Call<'sign-on-fi
 async function write (
   call: Call<'sign-on-finish'>, person: string, kind: string, name: string, definition: Record<string, string | number>
 ) {
-  const id = `R${randomBytes(8).toString('hex')}`
+  const id = newResourceId()
   const by = vouched(call, person)
   const body = { id, kind, name, definition, tags: {}, parent: '', keys: [] }
   const written = await proposeOne(by, draft(by, 'resource-created', body, { reason: 'single sign-on' }))

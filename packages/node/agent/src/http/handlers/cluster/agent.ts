@@ -2,6 +2,7 @@
 import { openapi } from '@hivemind/api/openapi'
 import { type HandlersOf, one } from '../../call/call.ts'
 
+/** The OpenAPI document by the agent's version. It is built on the first request. */
 const documents = new Map<string, { openapi: string }>()
 
 export const handlers: HandlersOf<'agent'> = {

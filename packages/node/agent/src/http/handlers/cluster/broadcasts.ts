@@ -1,5 +1,5 @@
 /** The handlers for broadcasts, which are best-effort messages to all nodes that are not stored in the log. */
-import { API_TIMES, type Broadcast as Shown } from '@hivemind/api'
+import { API_TIMES, type Broadcast as ApiBroadcast } from '@hivemind/api'
 import type { Broadcast } from '../../../calls/broadcasts.ts'
 import { timeText } from '../../../os/time.ts'
 import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
@@ -42,5 +42,5 @@ async function * events (
   }
 }
 
-const shown = ({ topic, value, from }: Broadcast, atMs: number): Shown =>
-  ({ topic, value: value as Shown['value'], from, at: timeText(atMs) })
+const shown = ({ topic, value, from }: Broadcast, atMs: number): ApiBroadcast =>
+  ({ topic, value: value as ApiBroadcast['value'], from, at: timeText(atMs) })

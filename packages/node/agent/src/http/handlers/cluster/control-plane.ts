@@ -9,7 +9,7 @@ import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, requestAnswer } from '../../call/write-commands.ts'
 import { writeMember } from './members.ts'
 
-/** Members that are assigned before the event loop gets a turn: about a millisecond of work. */
+/** How many members `control-plane-load` counts before it yields to the event loop: about a millisecond of work. */
 const BATCH = 500
 
 export const handlers: HandlersOf<'control-plane'> = {
@@ -44,18 +44,14 @@ export const handlers: HandlersOf<'control-plane'> = {
     const member = await memberNamed(call, call.params.name)
     const error = quorumError(member, call.node.view())
     if (error !== null) throw new HivemindError(error)
-    return one(
-      call,
-      'VoterUnwanted',
-      await writeMember(call, 'voter-unwanted', member, call.query.reason),
-      'linearizable'
-    )
+    const written = await writeMember(call, 'voter-unwanted', member, call.query.reason)
+    return one(call, 'VoterUnwanted', written, 'linearizable')
   },
 
   async 'control-plane-replace' (call) {
     const member = await memberNamed(call, call.params.name)
     const by = await memberNamed(call, call.body.by)
-    // The leader gives up on a learner that is silent for too long, and the voter that is replaced may still work.
+    // The leader would give up on an unreachable replacement, so do not risk a voter that may still work.
     if (by.condition === 'unreachable')
       throw new HivemindError(errorFromCode('HIVE_VOTER_UNREACHABLE', `"${by.name}" is unreachable from here`))
     const written = await writeReplacement(call, member, by, call.body.reason)
@@ -72,7 +68,8 @@ export const handlers: HandlersOf<'control-plane'> = {
       // A leader refuses to transfer to itself. Then the state is as requested.
       await catchUp(call)
       if (call.node.view().leader?.id !== to.id) throw error
-      return one(call, 'LeadershipTransferred', { leader: { id: to.id, name: to.name }, unchanged: true }, 'linearizable')
+      const item = { leader: { id: to.id, name: to.name }, unchanged: true }
+      return one(call, 'LeadershipTransferred', item, 'linearizable')
     }
     const name = call.node.view().members.find(({ id }) => id === leader)?.name ?? ''
     return one(call, 'LeadershipTransferred', { leader: { id: leader, name } }, 'linearizable')

@@ -7,6 +7,7 @@ import { timeText } from '../../../os/time.ts'
 import { type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { draft, proposeOne, proposeRepeatable } from '../../call/write-commands.ts'
 
+/** How many guests and other data of a replaced member a join request lists. */
 const DATA_MAX = 100
 
 /** The error code that the joining node receives. */
@@ -83,6 +84,7 @@ function tokenOf (token: Token, now: number): JoinToken {
   return { id, role, voter, uses, usesLeft, expiresAt: timeText(expiresAt), status, createdIndex }
 }
 
+/** The member that approving this request would remove, with the data on its disks. */
 function replacedBy (
   { node }: Pick<Service, 'node'>, { claim, replaces, status }: StoredRequest
 ): Pick<JoinRequest, 'replaces'> {

@@ -18,9 +18,9 @@ const PAGE_ROWS = 100
 const READS_MAX = 4
 const FILTER_READ_ROWS = 2_500
 
-/** A search that makes the index of a long log answers in pages, so that its client can show progress. */
+/** The time limit for one page of a search. Indexing a long log is slow, and pages let the client show progress. */
 const PAGE_MS = 1_000
-/** They must fit into the next request. */
+/** How many IDs of removed resources a page returns. They must fit into the query for the next page. */
 const IDS_MAX = 30
 
 export const handlers: HandlersOf<'log'> = {
@@ -42,10 +42,10 @@ export const handlers: HandlersOf<'log'> = {
   },
 
   async 'log-read' (call) {
-    const whole = accepts(call, 'application/x-ndjson')
-    // An export shows checkers the disk of this node, so it needs a quorum only when that is requested.
-    const consistency = await ensureConsistency(call, call.query.consistency ?? (whole ? 'stale' : 'linearizable'))
-    if (whole) return exportRows(call, call.query.from)
+    const isExport = accepts(call, 'application/x-ndjson')
+    // An export shows what is on this node's disk, so by default it needs no quorum.
+    const consistency = await ensureConsistency(call, call.query.consistency ?? (isExport ? 'stale' : 'linearizable'))
+    if (isExport) return exportRows(call, call.query.from)
     const { node, query } = call
     const [first, end] = [node.firstIndex(), node.readableIndex()]
     const from = query.tail === undefined ? query.from ?? first : Math.max(first, end - query.tail + 1)
@@ -74,7 +74,9 @@ export const handlers: HandlersOf<'log'> = {
     const items = []
     const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
     for (const { index, resource } of found) {
-      const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
+      const named = resource?.name
+        ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name }
+        : {}
       for (const row of (await node.readLog(index, 1)).map(one => rowOf(one))) {
         const member = removed.get(Object(row.payload).member)
         items.push({ ...row, ...named, ...member !== undefined && { member } })
@@ -159,7 +161,7 @@ function checkKept (node: LocalNode, from: number): Index {
   )
 }
 
-/** Entries name nodes and resources by their ID. */
+/** The IDs of the nodes and resources with this name. A search needs them, because entries refer to objects by ID. */
 function idsOf (node: LocalNode, object: string): readonly string[] {
   if (object === '') return []
   const { members, tombstones } = node.view()

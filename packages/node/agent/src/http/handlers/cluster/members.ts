@@ -2,7 +2,7 @@
 import type { Member, MemberWhy, MemberWritten } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { type Accuser, processesOf } from '@hivemind/control'
-import type { AccusationView, MemberView } from '@hivemind/kernel'
+import type { MemberView } from '@hivemind/kernel'
 import { errorOf } from '../../../errors.ts'
 import { readHostFacts } from '../../../facts/host-facts.ts'
 import { dataNames, expectNoData } from '../../../membership/node-data.ts'
@@ -22,11 +22,11 @@ export const handlers: HandlersOf<'members'> = {
   async 'member-show' (call) {
     const found = findMember(call, call.params.name)
     if (found === undefined) throw unknownMember(call, call.params.name)
-    const said = await call.node.hostFacts(found.id, call.deadlineMs)
-    const facts = said === null ? null : readHostFacts(said, Date.now())
+    const published = await call.node.hostFacts(found.id, call.deadlineMs)
+    const facts = published === null ? null : readHostFacts(published, Date.now())
     return one(call, 'Member', {
       ...memberOf(call)(found), facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
-      observed: observationsBy(call, said), data: dataNames(call.node.control(), found.id, said)
+      observed: observationsBy(call, published), data: dataNames(call.node.control(), found.id, published)
     })
   },
 
@@ -78,12 +78,8 @@ export const handlers: HandlersOf<'members'> = {
       const found = `"${member.name}" has ${processes.length} processes: ${names}`
       throw new HivemindError(errorOf('HIVE_MEMBER_PROCESSES', found))
     }
-    return one(
-      call,
-      'MemberRemoved',
-      await writeMember(call, 'member-removed', member, call.query.reason),
-      'linearizable'
-    )
+    const written = await writeMember(call, 'member-removed', member, call.query.reason)
+    return one(call, 'MemberRemoved', written, 'linearizable')
   },
 
   async 'leave' (call) {
@@ -99,15 +95,15 @@ export const handlers: HandlersOf<'members'> = {
 type EvidenceRow = NonNullable<MemberWhy['failure']>['accusers'][number]
 
 function evidenceOf (
-  { tickMs }: Service, { missed, denied, silentTicks, connected }: Accuser | AccusationView, id: NodeId,
+  { tickMs }: Service, { missed, denied, silentTicks, connected }: Omit<Accuser, 'id'>, id: NodeId,
   nameOf: (id: NodeId) => string
 ): EvidenceRow {
   return { id, name: nameOf(id), missed, denied, silentMs: silentTicks * tickMs, connected }
 }
 
 async function checkNoData ({ node, deadlineMs }: AnyCall, member: MemberView): Promise<void> {
-  const said = await node.hostFacts(member.id, deadlineMs)
-  expectNoData(node.control(), member, said)
+  const published = await node.hostFacts(member.id, deadlineMs)
+  expectNoData(node.control(), member, published)
 }
 
 /** Write an entry about one member. */

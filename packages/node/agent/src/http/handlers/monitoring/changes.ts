@@ -1,4 +1,7 @@
-/** The handler for the stream of changes, which tells a live view what to read again. */
+/**
+ * The handler for the stream of changes, which tells a live view what to read again. An event has only the names of
+ * topics, so the changes for a slow client are merged and need no queue.
+ */
 import { API_TIMES, type Changes } from '@hivemind/api'
 import { metaOf } from '../../../status/status.ts'
 import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'

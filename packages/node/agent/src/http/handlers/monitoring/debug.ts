@@ -11,13 +11,14 @@ export const handlers: HandlersOf<'debug'> = {
   },
 
   async 'debug-show' (call) {
-    return one(call, 'DebugSettings', await call.node.askDebug(idOf(call, call.query.node), 'debug-show', null, call.deadlineMs))
+    const id = idOf(call, call.query.node)
+    return one(call, 'DebugSettings', await call.node.askDebug(id, 'debug-show', null, call.deadlineMs))
   },
 
   async 'debug-set' (call) {
     const { body: { node: name, ...change }, caller: { actor }, node, deadlineMs } = call
     const [id, { self }] = [idOf(call, name), node.view()]
-    // The other agent would refuse it. With a token, the error has a voter carry it out.
+    // Another agent accepts this only from a voter. If the caller has a token, the error delegates the call to one.
     const denied =
       id === self ? null : checkVoterOnly(node.control(), self, 'change the log level or trace of another node')
     if (denied !== null) throw new HivemindError(denied)
@@ -25,11 +26,12 @@ export const handlers: HandlersOf<'debug'> = {
   },
 
   async 'debug-report' (call) {
-    return one(call, 'DebugReport', await call.node.askDebug(idOf(call, call.query.node), 'debug-report', null, call.deadlineMs))
+    const id = idOf(call, call.query.node)
+    return one(call, 'DebugReport', await call.node.askDebug(id, 'debug-report', null, call.deadlineMs))
   }
 }
 
-/** By what this node knows, since there may be no quorum. It knows itself also before it has joined. */
+/** The ID of the node to debug, from local state only: debugging must work without a quorum, and before a join. */
 function idOf (call: Pick<AnyCall, 'node'>, name: string | undefined): NodeId {
   const { self, name: own } = call.node.view()
   if (name === undefined || name === own || name === self) return self

@@ -1,4 +1,10 @@
-/** The handlers for the health probes of an agent, which follow those of the Kubernetes API server. */
+/**
+ * The handlers for the health probes: whether this agent's process responds, whether its data is sound, and whether it
+ * has contact with a quorum.
+ *
+ * The probes ignore the problems of the cluster, which `verdictOf` judges. A load balancer or a supervisor must not
+ * drop a working agent because a certificate expires or another node is down.
+ */
 import type { Health, HealthLevel } from '@hivemind/api'
 import type { AnyCall, HandlersOf, Service } from '../../call/call.ts'
 

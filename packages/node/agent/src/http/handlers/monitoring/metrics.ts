@@ -1,4 +1,7 @@
-/** The handlers for metrics, the resource usage of nodes, and service discovery. */
+/**
+ * The handlers for metrics, the resource usage of nodes, and service discovery. The targets for Prometheus have the
+ * format of its `http_sd_configs`.
+ */
 import { errorOf, METRICS_MEDIA, type NodeUsage, type ServiceInstance, type TargetGroup } from '@hivemind/api'
 import { usageSample } from '@hivemind/api/requests'
 import { HivemindError, parsePeerAddress } from '@hivemind/base'
@@ -15,7 +18,7 @@ import { accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
 /** After its start a voter has the facts of all nodes within two rounds of anti-entropy. */
 const FACTS_KNOWN_MS = 10_000
 
-/** Each node that is asked takes a connection. */
+/** How many nodes `usage-list` asks. Each one takes a connection. */
 const NODES_MAX = 100
 /** A list should not wait for a node that is slow. */
 const NODE_MS = 2_000
@@ -73,7 +76,10 @@ async function metricsOf (call: Call<'metrics'>): Promise<string> {
   })
 }
 
-/** Prometheus keeps its targets after an error, and drops those that a list lacks. */
+/**
+ * Fail unless this agent knows all targets. Prometheus keeps its old targets after an error, whereas an incomplete list
+ * would make it drop the missing ones.
+ */
 function checkKnown ({ node }: Call<'prometheus-nodes'> | Call<'prometheus-services'>): void {
   const { phase, degraded, leader } = node.clusterStatus()
   if (phase !== 'member' || degraded || leader === null)

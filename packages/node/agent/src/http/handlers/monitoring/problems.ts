@@ -1,21 +1,20 @@
 /** The handlers for the problems of the cluster: list present and past problems, and mute them. */
-import { hash, randomBytes } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { type EndedProblem, errorOf, type Written } from '@hivemind/api'
-import { HivemindError, isOlder } from '@hivemind/base'
-import { errorOf as controlErrorOf, type Draft, MUTE_KIND } from '@hivemind/control'
+import { HivemindError } from '@hivemind/base'
+import { type Draft, MUTE_KIND } from '@hivemind/control'
+import { requireMuteSupport } from '../../../compat.ts'
 import { keyOf } from '../../../monitoring/finding.ts'
 import type { Mute } from '../../../monitoring/mutes.ts'
 import type { EndedEpisode } from '../../../monitoring/problem-history.ts'
 import { timeText } from '../../../os/time.ts'
 import { shownProblem } from '../../../status/status.ts'
 import { requirePermission } from '../../auth/authorisation.ts'
-import { resourceNamed } from '../../call/lookups.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
-import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { resourceNamed } from '../../call/lookups.ts'
+import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 type MuteCall = Call<'problem-mute'> | Call<'problem-unmute'>
-
-const FIRST_RELEASE = '0.1.3'
 
 export const handlers: HandlersOf<'problems'> = {
   async 'problem-list' (call) {
@@ -25,7 +24,7 @@ export const handlers: HandlersOf<'problems'> = {
 
   async 'problem-mute' (call) {
     await catchUp(call)
-    checkUpgraded(call)
+    requireMuteSupport(call.node.view().members)
     const { role, type, object, forMs, reason } = call.body
     const { problems } = await call.node.monitor.problems(call.deadlineMs)
     const problem = problems.find(listed => keyOf(listed) === keyOf(call.body))
@@ -36,14 +35,14 @@ export const handlers: HandlersOf<'problems'> = {
     const definition = { role, type, object, severity, nodes, nodeCount, adminOnly, forMs, reason } satisfies Mute
     const content = { name: muteNameOf(call), definition, tags: {}, parent: '', keys: [] }
     const before = resourceNamed(call.node.control(), MUTE_KIND, content.name)
-    const id = before?.id ?? `R${randomBytes(8).toString('hex')}`
+    const id = before?.id ?? newResourceId()
     const entry = before === undefined
       ? draft(call, 'resource-created', { ...content, id, kind: MUTE_KIND }, { reason })
       : draft(call, 'resource-changed', { ...content, id, from: before.version }, { reason })
     return one(call, 'ProblemMuted', await writeMute(call, entry), 'linearizable')
   },
 
-  /** This hides nothing, so an operator may also end the mute of an admin. */
+  /** Unmuting cannot hide a problem, so an operator may also end a mute that an admin has set. */
   async 'problem-unmute' (call) {
     await catchUp(call)
     const { type, object, reason } = call.body
@@ -55,7 +54,8 @@ export const handlers: HandlersOf<'problems'> = {
 
   async 'problem-history' (call) {
     const { node, query: { since }, deadlineMs } = call
-    const { ended, complete } = await node.monitor.records.ended(since === undefined ? 0 : Date.parse(since), deadlineMs)
+    const sinceMs = since === undefined ? 0 : Date.parse(since)
+    const { ended, complete } = await node.monitor.records.ended(sinceMs, deadlineMs)
     return { ...list(call, 'EndedProblemList', ended.map(shownEnded)), complete }
   }
 }
@@ -65,23 +65,18 @@ export const shownEnded = (
 ): EndedProblem =>
   ({ role, type, object, severity, cause, since: timeText(since), endedAt: timeText(endedAt), nodes: [...nodes] })
 
+/** A mute is stored as a resource. Its name follows from the problem, so each problem has at most one mute. */
 const muteNameOf = ({ body: { role, type, object } }: MuteCall): string =>
   `${type}-${hash('sha256', `${role} ${object}`, 'hex').slice(0, 12)}`
 
-/** The kind is for admins, so that operators can write it only here, where the problem has been checked. */
+/**
+ * Write a mute with the rights of an admin. The kind is reserved for admins, so that operators can write mutes only
+ * through these handlers, which check the problem first.
+ */
 async function writeMute (call: MuteCall, entry: Draft): Promise<Written> {
   const written = await proposeOne({ ...call, caller: { ...call.caller, permission: 'admin' } }, entry)
   await waitForApplied(call, written.index)
   return written
-}
-
-/** An older voter would store a mute, and go on reporting the problem. */
-function checkUpgraded ({ node }: MuteCall): void {
-  const behind = node.view().members.filter(({ raft, version }) => raft === 'voter' && isOlder(version, FIRST_RELEASE))
-    .map(({ name }) => name).join(', ')
-  if (behind === '') return
-  const message = `muting needs release ${FIRST_RELEASE} on all voters, and an older one runs on ${behind}`
-  throw new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', message))
 }
 
 const notFound = (message: string): HivemindError =>

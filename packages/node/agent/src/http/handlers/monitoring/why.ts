@@ -43,7 +43,10 @@ export const handlers: HandlersOf<'why'> = {
 
 type Find = (text: string) => Promise<readonly Subject[]>
 
-/** Null while there is a quorum. Without one, a non-voter that this node does not probe is unknown, and not silent. */
+/**
+ * The nodes that do not answer while the quorum is lost; null while there is a quorum. This node does not probe every
+ * non-voter, so a non-voter in an unknown condition is not counted.
+ */
 function silentNodes (node: LocalNode): readonly string[] | null {
   const { degraded, members } = node.view()
   return !degraded ? null : members
@@ -52,7 +55,7 @@ function silentNodes (node: LocalNode): readonly string[] | null {
     .map(({ name }) => name)
 }
 
-/** Times of today go without their date. */
+/** A formatter for times in a time zone. It omits the date of today. */
 function clockIn (timeZone: string, now: number): Clock {
   try {
     // Swedish writes times as ISO 8601 does.
@@ -84,7 +87,7 @@ async function unknownObject (object: string, history: History, find: Find): Pro
   )
 }
 
-/** To compare each of thousands of names would hold up the agent. */
+/** Candidates for a mistyped name, by a cheap filter. Edit distances to thousands of names would block the agent. */
 function alike (name: string, { node }: History): readonly string[] {
   const { members, resources, roles, secrets } = node.control()
   const isAlike = (other: string): boolean => Math.abs(other.length - name.length) <= 2 &&

@@ -1,5 +1,5 @@
 /** The handlers for unique keys, such as an IP address, each of which has at most one holder in the cluster. */
-import { errorOf, type KeyClaim as Shown } from '@hivemind/api'
+import { errorOf, type KeyClaim as ApiKeyClaim } from '@hivemind/api'
 import { HivemindError, parseSelector, selects } from '@hivemind/base'
 import { claimsOf, type KeyClaim } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
@@ -55,7 +55,7 @@ export const handlers: HandlersOf<'keys'> = {
   }
 }
 
-function keyOf ({ node }: Pick<Call<'key-list'>, 'node'>): (claim: KeyClaim) => Shown {
+function keyOf ({ node }: Pick<Call<'key-list'>, 'node'>): (claim: KeyClaim) => ApiKeyClaim {
   const { resources } = node.control()
   return ({ id, resource, holder, index, at }) => {
     const found = resources.get(resource)

@@ -1,5 +1,5 @@
 /** The handlers for resource kinds and their schemas. */
-import { errorOf, type Kind as Shown } from '@hivemind/api'
+import { errorOf, type Kind as ApiKind } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Kind } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
@@ -45,10 +45,10 @@ function requireKind ({ node }: AnyCall, name: string): Kind {
   )
 }
 
-function kindOf ({ node }: AnyCall, { id, role, schema, revision, changedIndex, changedAt }: Kind): Shown {
+function kindOf ({ node }: AnyCall, { id, role, schema, revision, changedIndex, changedAt }: Kind): ApiKind {
   const resources = [...node.control().resources.values()].filter(({ kind }) => kind === id).length
   return {
-    name: id, schema: schema as unknown as Shown['schema'], role: role ?? null, revision, resources, changedIndex,
+    name: id, schema: schema as unknown as ApiKind['schema'], role: role ?? null, revision, resources, changedIndex,
     changedAt: timeText(changedAt)
   }
 }

@@ -1,6 +1,5 @@
 /** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
-import { randomBytes } from 'node:crypto'
-import { errorOf, type ResourceOutcome, type Resource as Shown } from '@hivemind/api'
+import { errorOf, type ResourceOutcome, type Resource as ApiResource } from '@hivemind/api'
 import {
   canonical, type ErrorDetails, HivemindError, type Index, type NodeId, parseSelector, selects, type Tags
 } from '@hivemind/base'
@@ -10,16 +9,17 @@ import {
 import { timeText } from '../../../os/time.ts'
 import { problemOf } from '../../../status/problem-details.ts'
 import { askerOf, checkDraft } from '../../auth/authorisation.ts'
+import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { findMember, resourceNamed } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
-import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import {
-  catchUp, checkOne, draft, propose, proposeOne, proposeRepeatable, waitForApplied
+  catchUp, checkOne, draft, newResourceId, propose, proposeOne, proposeRepeatable, waitForApplied
 } from '../../call/write-commands.ts'
 
+/** How often a write is repeated after a version conflict. */
 const CONFLICTS_MAX = 5
 
-/** Resources that the roles check at the same time. A role accepts a limited number of requests. */
+/** How many resources of a batch the roles check at a time. A role accepts only a limited number of requests. */
 const CHECKS_MAX = 32
 
 export const handlers: HandlersOf<'resources'> = {
@@ -40,17 +40,7 @@ export const handlers: HandlersOf<'resources'> = {
   },
 
   async 'resource-create' (call) {
-    const {
-      id = `R${randomBytes(8).toString('hex')}`,
-      kind,
-      name,
-      definition,
-      tags,
-      parent,
-      keys,
-      dryRun,
-      reason
-    } = call.body
+    const { id = newResourceId(), kind, name, definition, tags, parent, keys, dryRun, reason } = call.body
     const fact = { id, kind, name, definition, tags, parent: await findParentId(call, parent), keys }
     const entry = await checkedByRoles(call, kind, draft(call, 'resource-created', fact, { reason }))
     const written =
@@ -65,13 +55,13 @@ export const handlers: HandlersOf<'resources'> = {
   },
 
   async 'resource-change' (call) {
-    const { reason, version, parent, dryRun, ...over } = call.body
+    const { reason, version, parent, dryRun, ...changes } = call.body
     return await writeLatest(call, call.params.name, version, async before => {
       const { id, name, definition, tags, keys } = before
       const fact = {
         id, name, definition, tags, keys, from: version ?? before.version,
         parent: parent === undefined ? before.parent : parentId(call, parent),
-        ...dropUndefined(over)
+        ...dropUndefined(changes)
       }
       const entry = await checkedByRoles(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
       const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
@@ -91,6 +81,7 @@ export const handlers: HandlersOf<'resources'> = {
     })
   },
 
+  /** All entries go to the leader in one request. Each has its own outcome, so a refused one affects no other. */
   async 'resource-batch' (call) {
     const { resources, dryRun = false } = call.body
     await catchUp(call)
@@ -106,11 +97,11 @@ export const handlers: HandlersOf<'resources'> = {
       let last = 0 as Index
       for (const [nth, result] of results.entries()) {
         if (result.type === 'refused') {
-          // A voter may do it for a caller with an access token.
-          if (call.caller.token !== '' && result.error.code === 'HIVE_WRITE_DENIED') throw new HivemindError(result.error)
+          // If the caller has an access token, throwing this error delegates the whole batch to a voter.
+          if (call.caller.token !== '' && result.error.code === 'HIVE_WRITE_DENIED')
+            throw new HivemindError(result.error)
           errors[accepted[nth]?.at ?? 0] = result.error
-        }
-        else if (result.index > last) last = result.index
+        } else if (result.index > last) last = result.index
       }
       await waitForApplied(call, last)
     }
@@ -141,7 +132,12 @@ function inheritedTags ({ resources, members }: Pick<Control, 'resources' | 'mem
 
 type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
 
-/** The entry with the definition that the roles have accepted. @throws {HivemindError} HIVE_ROLE_DECLINED */
+/**
+ * Admission control: the roles may refuse a resource or amend its definition.
+ *
+ * @returns the entry with the accepted definition
+ * @throws {HivemindError} HIVE_ROLE_DECLINED
+ */
 async function checkedByRoles<Entry extends ResourceDraft> (
   call: Pick<AnyCall, 'node' | 'caller'>, kind: string, entry: Entry
 ): Promise<Entry> {
@@ -151,7 +147,7 @@ async function checkedByRoles<Entry extends ResourceDraft> (
   return { ...entry, body: { ...body, definition } }
 }
 
-/** What a command sets of a resource, for comparison. */
+/** The fields that a caller sets, as canonical text, by which a repeated request is recognised. */
 const contentOf = (
   { kind, name, definition, tags, parent, keys }:
     Pick<Resource, 'kind' | 'name' | 'definition' | 'tags' | 'parent' | 'keys'>
@@ -178,7 +174,8 @@ async function writeLatest<Reply> (
 }
 
 /**
- * Tidy up the tokens of a removed person, who may be the caller. They have ended anyway, so a failure is no error.
+ * Remove the tokens of a removed person, who may be the caller. The tokens are already invalid, so errors are ignored.
+ *
  *
  * @returns the index of the last entry
  */
@@ -238,13 +235,13 @@ async function findParentId (call: AnyCall, text: string): Promise<string> {
   return findMember(call, text)?.id ?? (await findResource(call, text)).id
 }
 
-function resourceOf (call: Pick<AnyCall, 'node'>): (resource: Resource) => Shown {
+function resourceOf (call: Pick<AnyCall, 'node'>): (resource: Resource) => ApiResource {
   const { resources } = call.node.control()
   const memberNames = new Map<string, string>(call.node.view().members.map(({ id, name }) => [id, name]))
   return ({ createdAt, changedAt, definition, tags, keys, claims = [], ...rest }) => {
     const above = resources.get(rest.parent)
     return {
-      ...rest, definition: definition as Shown['definition'], tags: { ...tags }, keys: [...keys, ...claims],
+      ...rest, definition: definition as ApiResource['definition'], tags: { ...tags }, keys: [...keys, ...claims],
       parentName: above === undefined ? memberNames.get(rest.parent) ?? rest.parent : `${above.kind}/${above.name}`,
       createdAt: timeText(createdAt), changedAt: timeText(changedAt)
     }
@@ -252,14 +249,14 @@ function resourceOf (call: Pick<AnyCall, 'node'>): (resource: Resource) => Shown
 }
 
 type BatchCall = Call<'resource-batch'>
-type Given = BatchCall['body']['resources'][number]
+type BatchItem = BatchCall['body']['resources'][number]
 interface Step { readonly outcome: 'created' | 'changed', readonly draft: ResourceDraft }
 
-/** The entry that makes a resource what was given; null when it is so already. */
-function stepOf (call: BatchCall, { kind, name, definition }: Given, before: Resource | undefined): Step | null {
+/** The entry that creates a resource of a batch or changes its definition; null if the definition is unchanged. */
+function stepOf (call: BatchCall, { kind, name, definition }: BatchItem, before: Resource | undefined): Step | null {
   const { reason } = call.body
   if (before === undefined) {
-    const fact = { id: `R${randomBytes(8).toString('hex')}`, kind, name, definition, tags: {}, parent: '', keys: [] }
+    const fact = { id: newResourceId(), kind, name, definition, tags: {}, parent: '', keys: [] }
     return { outcome: 'created', draft: draft(call, 'resource-created', fact, { reason }) }
   }
   if (canonical(before.definition) === canonical(definition)) return null
@@ -287,12 +284,12 @@ async function checkAll (call: BatchCall): Promise<{ steps: Array<Step | null>, 
   return { steps, errors }
 }
 
-async function checkedStep (call: BatchCall, given: Given): Promise<Step | null> {
+async function checkedStep (call: BatchCall, given: BatchItem): Promise<Step | null> {
   const before = resourceNamed(call.node.control(), given.kind, given.name)
   const step = stepOf(call, given, before)
   if (step === null) return null
   const checked = await checkedByRoles(call, given.kind, step.draft)
-  // It may have differed only by what its role adds.
+  // The given definition may have lacked only the fields that its role adds.
   const isSame = before !== undefined && canonical(before.definition) === canonical(checked.body.definition)
   return isSame ? null : { ...step, draft: checked }
 }

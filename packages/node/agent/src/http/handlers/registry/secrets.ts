@@ -1,12 +1,12 @@
-/** The handlers for secrets and the key that encrypts them. No response or error contains the value of a secret. */
-import { errorOf, type Secret as Shown } from '@hivemind/api'
+/** The handlers for secrets and their key. This agent only passes a value on to a voter, which encrypts it. */
+import { errorOf, type Secret as ApiSecret } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { presentSecretKey, type Secret } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
-/** A list does not wait longer for a voter. */
+/** How long a response waits for a voter to say which secrets it can decrypt. */
 const READABLE_MS = 2_000
 
 export const handlers: HandlersOf<'secrets'> = {
@@ -41,7 +41,8 @@ export const handlers: HandlersOf<'secrets'> = {
 
   async 'secret-rotate' (call) {
     const { reason = '', recoveryKey } = call.body
-    const rotated = await call.node.askVoter('rotate', { reason, recoveryKey, actor: call.caller.actor }, call.deadlineMs)
+    const { actor } = call.caller
+    const rotated = await call.node.askVoter('rotate', { reason, recoveryKey, actor }, call.deadlineMs)
     await waitForApplied(call, rotated.index)
     return one(call, 'SecretKeyRotated', {
       ...rotated, unreadable: [...rotated.unreadable], left: [...rotated.left]
@@ -65,7 +66,7 @@ function requireSecret ({ node }: AnyCall, name: string): Secret {
   )
 }
 
-async function shownBy ({ node }: AnyCall): Promise<(secret: Secret) => Shown> {
+async function shownBy ({ node }: AnyCall): Promise<(secret: Secret) => ApiSecret> {
   const keys = node.control().secrets.size === 0
     ? null
     : await node.askVoter('readable', {}, READABLE_MS).then(answer => new Set(answer.keys), () => null)

@@ -1,6 +1,6 @@
 /** The handlers for cron jobs, which add a task on a schedule. */
 import { randomBytes } from 'node:crypto'
-import { errorOf, type CronJob as Shown } from '@hivemind/api'
+import { errorOf, type CronJob as ApiCronJob } from '@hivemind/api'
 import { canonical, HivemindError, wallMs } from '@hivemind/base'
 import { type CronJob, resolveJobTask } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
@@ -76,7 +76,7 @@ export const handlers: HandlersOf<'cron'> = {
   }
 }
 
-/** What a command sets of a job, for comparison. */
+/** The fields that a caller sets, as canonical text, by which a repeated request is recognised. */
 const contentOf = ({
   schedule,
   zone,
@@ -108,7 +108,7 @@ async function findJob (call: AnyCall, name: string): Promise<CronJob> {
   }))
 }
 
-async function jobOf ({ node }: Pick<AnyCall, 'node'>, job: CronJob, runs: number): Promise<Shown> {
+async function jobOf ({ node }: Pick<AnyCall, 'node'>, job: CronJob, runs: number): Promise<ApiCronJob> {
   const { id: name, task, addedAt, history, tickedAt, ...rest } = job
   const nameOf = (id: string): string => node.control().members.get(id as never)?.name ?? id
   // A schedule that this release cannot parse is shown without its next time.
@@ -116,7 +116,7 @@ async function jobOf ({ node }: Pick<AnyCall, 'node'>, job: CronJob, runs: numbe
   return {
     ...rest, name, addedAt: timeText(addedAt), tickedAt: timeText(tickedAt),
     nextAt: next[0] ?? null, nextRuns: next,
-    task: { ...task, members: task.members.map(nameOf), input: { ...task.input } as Shown['task']['input'] },
+    task: { ...task, members: task.members.map(nameOf), input: { ...task.input } as ApiCronJob['task']['input'] },
     history: history.map(({ scheduled, at, ...tick }) =>
       ({ ...tick, scheduled: timeText(scheduled), at: timeText(at) }))
   }

@@ -1,5 +1,6 @@
 /**
- * Lets a role take over kinds that an operator defined before, in two entries that every release knows.
+ * Lets a role take over a kind that an operator has defined. One entry removes the operator's schema, and the entry
+ * that enables the role defines the new one. Every release understands both entries.
  *
  * `role enable --dry-run` tells whether the resources fit. If a takeover is interrupted, repeating the command
  * completes it. An aborted update restores the old schema only if the resources that were written since match it.
@@ -12,7 +13,11 @@ import { draft, proposeOne } from '../../call/write-commands.ts'
 type EnableCall = Call<'role-enable'> | Call<'role-update'>
 type RoleEntry = Pick<EntryBodies['role-enabled'], 'role' | 'kinds'>
 
-/** Kinds whose schema is removed first. @throws {HivemindError} what to change, if the role cannot have one */
+/**
+ * The operator's kinds that the role would take over.
+ *
+ * @throws {HivemindError} if the role cannot take over one of them; the error says what to change
+ */
 export function kindsToAdopt ({ node }: EnableCall, { role, kinds = [] }: RoleEntry): readonly Kind[] {
   return kinds.flatMap(one => {
     const found = adoptedKind(node.control(), role, one)
@@ -22,6 +27,7 @@ export function kindsToAdopt ({ node }: EnableCall, { role, kinds = [] }: RoleEn
   })
 }
 
+/** The entry without the adopted kinds. A dry run checks this entry, because it has not removed the old schemas. */
 export const withoutKinds = <Body extends RoleEntry>(fact: Body, adopted: readonly Kind[]): Body =>
   adopted.length === 0
     ? fact

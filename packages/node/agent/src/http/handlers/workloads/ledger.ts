@@ -27,7 +27,8 @@ export function ledgerRowOf (control: Applied, task: Task, target: Target): Ledg
   const row = control.ledger.get(rowKey(task.id, target))
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   return {
-    task: task.id, target: target === ANY_HOLDER ? ANY_HOLDER : nameOf(target), state: targetStateOf(control, task, target),
+    task: task.id, target: target === ANY_HOLDER ? ANY_HOLDER : nameOf(target),
+    state: targetStateOf(control, task, target),
     reachable: target === ANY_HOLDER || (control.members.has(target) && !isUnreachable(control, target)),
     attempt: row?.attempt ?? 0, tries: row?.tries ?? 0,
     by: row === undefined || row.member === '' ? '' : nameOf(row.member), fence: row?.fence ?? 0,

@@ -1,5 +1,5 @@
 /** The handlers for processes. The log has the desired state of a process, and its node reports the actual state. */
-import { errorOf, type Process as Shown } from '@hivemind/api'
+import { errorOf, type Process as ApiProcess } from '@hivemind/api'
 import {
   type ErrorDetails, HivemindError, type NodeId, parseSelector, selects, index as toIndex, wallMs
 } from '@hivemind/base'
@@ -111,7 +111,7 @@ async function writeUnlessDryRun (
 }
 
 /** The error when a process still runs, or may still run, and so cannot be removed. */
-function checkStopped ({ name, node, managed, wanted, state, last, since, settled }: Shown): ErrorDetails | null {
+function checkStopped ({ name, node, managed, wanted, state, last, since, settled }: ApiProcess): ErrorDetails | null {
   if (node === '' || (settled && (state === 'OFFLINE' || state === 'FAILED'))) return null
   const what = `process ${name} is ${managed ? '' : 'unmanaged and '}${state}`
   const when = since === null ? '' : ` since ${since}`
@@ -167,7 +167,7 @@ async function describeRole (
     : enableOn(call, before, member)
 }
 
-/** Enable a role as it is on one more node. A role may still name the last of its nodes that was removed. */
+/** The entry that enables a role on one more node. It drops removed nodes, of which a role may still list one. */
 function enableOn ({ node }: Pick<AnyCall, 'node'>, role: Role, member: NodeId): EntryBodies['role-enabled'] {
   const { id, revision, changedIndex: _index, changedAt: _at, grantedIndex: _granted, ...rest } = role
   const present = role.members.filter(id => node.control().members.has(id))
@@ -217,7 +217,7 @@ const lookUp = ({ node }: Pick<AnyCall, 'node'>, text: string): Process | undefi
   processOf(node.control().resources.get(text)) ??
   processesOf(node.control()).find(({ resource: { name } }) => name === text)
 
-function shownOf ({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: Statuses): Shown {
+function shownOf ({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: Statuses): ApiProcess {
   const { resource: { id, name, parent, keys, version, changedIndex, changedAt }, definition } = process
   const control = node.control()
   const parentMember = control.members.get(parent as NodeId)

@@ -14,7 +14,7 @@ import { catchUp } from '../../call/write-commands.ts'
 import { isFromLog } from './role-nodes.ts'
 
 const NDJSON = 'application/x-ndjson'
-/** A streamed answer that is collected into one response. */
+/** The limits of a streamed answer that is collected into one response. */
 const VALUES_MAX = 10_000
 const CHARACTERS_MAX = 8 * 1024 * 1024
 
@@ -32,7 +32,7 @@ export const handlers: HandlersOf<'role-asks'> = {
   async 'role-ask' (call) {
     const { body: { input, on, reason, dryRun }, caller: { token }, node, params: { name: role } } = call
     const [control, { self }] = [node.control(), node.view()]
-    // The holder would refuse it, since this node does not vote.
+    // A holder on another node refuses writes from a node that does not vote. This error delegates the call at once.
     const denied = token === '' || fenceOf(control, role, self) !== null ? null : checkAsker(control, self, role)
     if (denied !== null) throw new HivemindError(denied)
     return await forwardAsk(call, { input, readsOnly: false, on, reason, dryRun })
@@ -47,6 +47,7 @@ function parseInput (text: string): unknown {
   }
 }
 
+/** Send an ask to the role. A streamed answer is passed on as NDJSON if the client accepts that, and else collected. */
 async function forwardAsk (call: AskCall, request: AskRequest) {
   const { params: { name: role, ask } } = call
   const ended = new AbortController()
@@ -74,30 +75,32 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
   }
 }
 
-/** A role that has lost its lease only says that it does not work here. */
+/** Add the lost quorum to the error of a role whose lease has expired, since the role does not know that cause. */
 function withLostQuorum (error: unknown, node: AskCall['node']): unknown {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') return error
   const { degraded, degradedReason } = node.view()
   return degraded ? new HivemindError({ ...error.details, message: `${error.message}, and ${degradedReason}` }) : error
 }
 
+/** Choose the nodes to ask, and return the parts of their answers as they arrive. */
 async function partsOf (call: AskCall, { on, ...request }: AskRequest, signal: AbortSignal): Promise<Parts> {
   const { node, deadlineMs, params: { name: role, ask } } = call
   const { actor: author, isLocal, token, readsOnly, scope } = call.caller
-  // Only a call that this voter carries out for another node has none. What is about that node must not happen here.
+  // Only a delegated call is neither local nor read-only and has no token. The role must know about the delegation,
+  // because an ask about the caller's own node must not act on this voter.
   const passedOn = on === undefined && isLocal !== true && readsOnly !== true && token === ''
   const input = { role, ask, ...request, asker: askerOf(call), author, passedOn }
   const hasTerms = request.reason !== undefined || request.dryRun === true
   const name = scope !== undefined ? ASK_WITH_SCOPE : hasTerms ? ASK_WITH_TERMS : 'role-ask'
   if (!node.control().roles.has(role)) await catchUp(call).catch(() => {}) // It may have been enabled a moment ago.
   const reach = await node.roleReach()
-  // A process that stands in for the holder answers as to a viewer, who sees every application.
+  // If no holder answers, a stand-in process answers from the log. It shows every application, so not to deployers.
   if (on === undefined && scope === undefined && request.readsOnly && isFromLog(node.control().roles.get(role), ask))
     return reach.query(input, deadlineMs, signal)
   if (on === undefined) return reach.askSoon(role, name, input, deadlineMs, signal)
   if (on === 'all') return reach.askAll(role, name, input, deadlineMs, signal)
   const { id } = await memberNamed(call, on)
-  // That node would refuse it, and note each keystroke in its audit log, before a voter is asked.
+  // Delegate at once what the other node would refuse. It would audit each refusal, even for a terminal's keystrokes.
   const isRemoteWrite = token !== '' && !request.readsOnly && id !== node.view().self
   const denied = isRemoteWrite ? checkRemoteAsker(node.control(), node.view().self, role) : null
   if (denied !== null) throw new HivemindError(denied)

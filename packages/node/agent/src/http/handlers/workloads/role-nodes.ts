@@ -14,7 +14,7 @@ import { catchUp } from '../../call/write-commands.ts'
 
 /** A list should not wait for a node that is slow. */
 const NODE_MS = 2_000
-const never = new AbortController().signal
+const NEVER_ABORTED = new AbortController().signal
 
 export const handlers: HandlersOf<'role-nodes'> = {
   async 'role-nodes' (call) {
@@ -25,16 +25,10 @@ export const handlers: HandlersOf<'role-nodes'> = {
       role: name,
       withPrograms: call.caller.permission === 'admin' || call.caller.permission === 'operator'
     }
-    const answers =
-      on === undefined
-        ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), never)
-        : reach.askNode<NodeStatus | null>(
-            (await memberNamed(call, on)).id,
-            'role-status',
-            input,
-            timeLimit(call),
-            never
-          )
+    const member = on === undefined ? null : await memberNamed(call, on)
+    const answers = member === null
+      ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), NEVER_ABORTED)
+      : reach.askNode<NodeStatus | null>(member.id, 'role-status', input, timeLimit(call), NEVER_ABORTED)
     const rows: RoleNode[] = []
     for await (const { node: id, part, error } of answers) {
       const { programs, ...status } = part ?? {}
@@ -51,7 +45,8 @@ export const handlers: HandlersOf<'role-nodes'> = {
     const reach = await node.roleReach()
     const rows: RoleFacts[] = []
     for (const [topic, role] of publishersOf(call)) {
-      const answers = reach.askAll<NodeFacts | null>(role, 'role-facts', { role, topic }, timeLimit(call), never)
+      const answers =
+        reach.askAll<NodeFacts | null>(role, 'role-facts', { role, topic }, timeLimit(call), NEVER_ABORTED)
       for await (const { node: id, part, error } of answers) {
         const published = part == null
           ? { at: null, ageMs: null, facts: {} }
@@ -107,10 +102,10 @@ function publishersOf (call: Call<'role-facts'>): ReadonlyArray<readonly [topic:
   }))
 }
 
-/** Commands by role. They change with its version only, and are known while it moves to another node. */
+/** The commands of each role, cached for its revision, so that they are also known while the role changes nodes. */
 const commandCache = new Map<string, { readonly of: string, readonly commands: RoleCommands['commands'] }>()
 
-/** Whether a command of a role says that an ask can be answered from the log. For no other is a process started. */
+/** Whether a role declares that an ask can be answered from the log. Only such asks start a stand-in process. */
 export function isFromLog (role: Role | undefined, ask: string): boolean {
   const commands = role === undefined ? [] : (shippedRoleAt(role.source) ?? commandCache.get(role.id))?.commands ?? []
   return commands.some(command => command.ask === ask && command.fromLog === true)
@@ -122,10 +117,10 @@ async function commandsOf (call: Call<'command-list'>, role: Role): Promise<Role
   if (before?.of === of) return { role: role.id, commands: before.commands }
   const reach = await call.node.roleReach()
   const answers =
-    reach.askAny<RoleCommands['commands']>(role.id, 'role-commands', { role: role.id }, timeLimit(call), never)
+    reach.askAny<RoleCommands['commands']>(role.id, 'role-commands', { role: role.id }, timeLimit(call), NEVER_ABORTED)
   let commands: RoleCommands['commands'] = []
   try {
-    for await (const { part } of answers) commands = part ?? [] // To the end, which closes the stream.
+    for await (const { part } of answers) commands = part ?? [] // Reading to the end closes the stream.
   } catch (error) {
     if (call.query.role === undefined) throw error
     commands = await reach.askStandby(role.id, LIST_COMMANDS, {}, call.deadlineMs).catch(() => Promise.reject(error)) as

@@ -1,16 +1,16 @@
 /** The handlers for roles: list, enable, update and disable them. */
-import { errorOf, type Role as Shown } from '@hivemind/api'
+import { errorOf, type Role as ApiRole } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
-  copySource, type EntryBodies, errorFromCode, everyoneRuns, fenceOf, grantsOf, holdersOf, isSameSchema, isUnreachable,
+  copySource, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema, isUnreachable,
   missingCapabilities, type Placement, type Role, type RoleUpdate, runsOn
 } from '@hivemind/control'
-import { forAllMembers } from '../../../compat.ts'
+import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
-import { memberNamed } from '../../call/lookups.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
 import { requireCopies } from './role-code.ts'
@@ -32,6 +32,7 @@ export const handlers: HandlersOf<'roles'> = {
     return one(call, 'Role', roleOf(call, requireRole(call, call.params.name)))
   },
 
+  /** Also enables the companion of a shipped role, which is a second role that it needs, unless that is enabled. */
   async 'role-enable' (call) {
     const { source } = call.body
     const placement = await choosePlacement(call, call.body)
@@ -113,11 +114,12 @@ export const handlers: HandlersOf<'roles'> = {
   }
 }
 
-/** A deployer learns where roles work and what they can do. Their settings and output may be about anybody. */
-const withoutDetails = (role: Shown): Shown => ({ ...role, config: {}, previous: null, update: null, here: null })
+/** A role as a deployer sees it. Its settings and output are left out, because they may concern other applications. */
+const withoutDetails = (role: ApiRole): ApiRole => ({ ...role, config: {}, previous: null, update: null, here: null })
 
 type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
 
+/** Load the code of a role, and make the entry that enables it from its manifest. */
 async function describe (
   { node }: Call<'role-enable'>, { source, config, user }: EnableOptions, placement: Placement
 ): Promise<EntryBodies['role-enabled']> {
@@ -145,7 +147,7 @@ async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enable
   }
 }
 
-/** No code is read, so the version and the settings stay as they are. */
+/** Change only the nodes of a role. Its code is not read, so its version and settings stay as they are. */
 async function moveRole (call: Call<'role-update'>, placement: Placement) {
   const { source, config, reason, dryRun } = call.body
   if (source !== undefined || config !== undefined)
@@ -153,7 +155,7 @@ async function moveRole (call: Call<'role-update'>, placement: Placement) {
   const role = requireRole(call, call.params.name)
   const { id: name, version, revision, update } = role
   if (update !== undefined)
-    // The entry would cancel it.
+    // Enabling the role again would cancel the rolling update.
     throw new HivemindError(
       errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
     )
@@ -178,7 +180,7 @@ function requireRole ({ node }: Pick<AnyCall, 'node'>, name: string): Role {
 
 function updateOf (
   { to, revision, done, turn, failed }: RoleUpdate, holders: readonly NodeId[], nameOf: (id: NodeId) => string
-): Shown['update'] {
+): ApiRole['update'] {
   return {
     version: to.version, source: { ...to.source }, revision, done: done.length,
     left: holders.filter(id => !done.includes(id)).length, turn: turn === '' ? null : nameOf(turn),
@@ -186,7 +188,7 @@ function updateOf (
   }
 }
 
-function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
+function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): ApiRole {
   const control = node.control()
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
@@ -203,7 +205,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
     members: members.map(nameOf),
     selector: role.selector ?? null, user: role.user ?? null,
     changedAt: timeText(changedAt),
-    config: { ...rest.config } as Shown['config'],
+    config: { ...rest.config } as ApiRole['config'],
     performs: [...rest.performs],
     requires: [...rest.requires],
     observes: [...observes],
@@ -216,7 +218,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
     bootstrapRequires: [...rest.bootstrapRequires],
     unmet: [...missingCapabilities(control, role)],
     code: role.source.type === 'archive' ? node.roleCode.usage(role.source.at) : null,
-    previous: previous === undefined ? null : structuredClone(previous) as Shown['previous'],
+    previous: previous === undefined ? null : structuredClone(previous) as ApiRole['previous'],
     update: update === undefined ? null : updateOf(update, holdersOf(control, role), nameOf),
     holdingCount: holdersOf(control, role).length,
     holding: holders.map(id => ({
@@ -227,8 +229,8 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
 }
 
 /**
- * The members that a role is enabled on. It keeps a selector alone, so that it applies to later members and tags. With
- * names, or while a member of an earlier release would not understand it, it selects among the present members.
+ * Choose the members on which a role runs. A selector without names is stored, so that it also applies to later members
+ * and tags. Together with names, or while an old member cannot store it, it is resolved to the present members.
  */
 async function choosePlacement (
   call: AnyCall, { members: names, selector: text }: Pick<Call<'role-enable'>['body'], 'members' | 'selector'>
@@ -238,7 +240,7 @@ async function choosePlacement (
   const selector = parseSelector(text)
   await catchUp(call)
   if (selector.length === 0) return { members: [...new Set(members)] }
-  if (names.length === 0 && everyoneRuns(call.node.control(), '0.1.1'))
+  if (names.length === 0 && supportsRoleSelectors(call.node.control()))
     return { members: [], selector: text.trim() }
   const found = [...call.node.control().members.values()]
     .filter(({ id, tags = {} }) => (members.length === 0 || members.includes(id)) && selects(selector, tags))
@@ -257,7 +259,7 @@ function withPlacement (role: Role, placement: Placement): EntryBodies['role-ena
   return { ...rest, role: id, from: revision, ...placement }
 }
 
-/** Disable a role on one member only. Its other present members are named from then on. */
+/** The entry that disables a role on one member. It lists the remaining members, which replaces any selector. */
 async function withoutMember (
   call: AnyCall, role: Role, name: string
 ): Promise<EntryBodies['role-enabled']> {

@@ -1,6 +1,6 @@
 /** The handlers for tasks, which run an action of a role on the nodes that hold the role. */
 import { randomBytes } from 'node:crypto'
-import { errorOf, type Task as Shown, type TargetState } from '@hivemind/api'
+import { errorOf, type Task as ApiTask, type TargetState } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, type Selector, selects } from '@hivemind/base'
 import {
   ANY_HOLDER, blocksQueue, type EntryBodies, isNext, isUnreachable, openTargets, selectHolders, type Target, type Task
@@ -42,11 +42,13 @@ export const handlers: HandlersOf<'tasks'> = {
   },
 
   async 'task-add' (call) {
-    const { id = `T${randomBytes(5).toString('hex')}`, role, action, input, any, queue, holds, tries, reason } = call.body
+    const id = call.body.id ?? `T${randomBytes(5).toString('hex')}`
+    const { role, action, input, any, queue, holds, tries, reason } = call.body
     if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
     const members = any ? [] : await selectMembers(call, role)
     const fact: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
-    const written = await proposeRepeatable(call, draft(call, 'task-added', fact, { reason }), 'HIVE_TASK_TAKEN', () => {
+    const entry = draft(call, 'task-added', fact, { reason })
+    const written = await proposeRepeatable(call, entry, 'HIVE_TASK_TAKEN', () => {
       const task = call.node.control().tasks.get(id)
       return task !== undefined && isSameTask(task, fact) ? task.addedIndex : null
     })
@@ -142,17 +144,18 @@ function requireTask ({ tasks }: Applied, id: string): Task {
   }))
 }
 
-function taskOf (control: Applied, task: Task): Shown {
+function taskOf (control: Applied, task: Task): ApiTask {
   const { id, targets, addedAt, endedAt, endedIndex, order: _order, input, ...rest } = task
   const counts: Record<TargetState, number> = { waiting: 0, begun: 0, done: 0, failed: 0, gone: 0, cancelled: 0 }
   for (const target of targets) counts[targetStateOf(control, task, target)]++
   return {
-    ...rest, id, input: { ...input } as Shown['input'], targets: counts,
+    ...rest, id, input: { ...input } as ApiTask['input'], targets: counts,
     open: task.state === 'open' ? openTargets(control, id).size : 0, waitsFor: waitsFor(control, task, counts),
     addedAt: timeText(addedAt), endedIndex, endedAt: endedIndex === 0 ? null : timeText(endedAt)
   }
 }
 
+/** Why an open task is not running, as text that follows the words "waits for"; empty if it runs or has ended. */
 function waitsFor (control: Applied, task: Task, counts: Record<TargetState, number>): string {
   if (task.state !== 'open' || counts.begun > 0) return ''
   if (!control.roles.has(task.role)) return `role ${task.role} to be enabled`
