@@ -19,9 +19,9 @@ export function parseKey (text: string): Key {
   const words = [...text.matchAll(TOKEN)].filter(([word]) => !/^(?:\/\*|\/\/|#)/.test(word))
     .map(([word, quoted]) => quoted ?? word)
   const found = { name: [] as string[], algorithm: [] as string[], secret: [] as string[] }
-  for (let at = 0; at < words.length; at++) {
-    const field = FIELDS.get((words[at] as string).toLowerCase())
-    if (field !== undefined) found[field].push(words[++at] ?? '')
+  for (let index = 0; index < words.length; index++) {
+    const field = FIELDS.get((words[index] as string).toLowerCase())
+    if (field !== undefined) found[field].push(words[++index] ?? '')
   }
   for (const [field, { length }] of Object.entries(found)) {
     if (length !== 1)

@@ -48,7 +48,7 @@ t.test('a key file that is unclear or invalid is refused with the reason', async
   ] as const) t.throws(() => parseKey(text), { message }, text)
 })
 
-t.test('no text does anything but give a key or an error', async () => {
+t.test('any text parses to a key or fails with an error', async () => {
   const word = fc.constantFrom(
     'key',
     'key:',

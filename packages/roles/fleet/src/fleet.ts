@@ -23,6 +23,7 @@ import { Presence, ReportLog } from './reports/connection-reports.ts'
 import { Scaler, scaledMachine } from './scaler.ts'
 import { WaitLog } from './reports/wait-log.ts'
 
+/** The clock and the outside services of the fleet, which tests replace. */
 export interface FleetEnvironment {
   /** Milliseconds since 1970. */
   readonly now: () => number

@@ -29,7 +29,8 @@ export class FleetHolder {
 
   async reconcile (context: FleetContext): Promise<void> {
     // A new holder knows no reports yet, and so decides nothing before each node has reported.
-    if (this.#fleet === null || this.#fence !== context.fence) this.#fleet = await Fleet.start(this.environment, context)
+    if (this.#fleet === null || this.#fence !== context.fence)
+      this.#fleet = await Fleet.start(this.environment, context)
     this.#fence = context.fence
     await this.#fleet.reconcile(context)
   }

@@ -136,7 +136,6 @@ export const bootMsOf = (pool?: { readonly bootSeconds?: number | undefined }): 
   pool?.bootSeconds === undefined ? PROVISION_MS : pool.bootSeconds * 1_000
 
 const MINUTE_MS = 60_000
-
 /** ISO 8601 with a time zone, so that all nodes read the same. */
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)$/
 

@@ -58,7 +58,7 @@ const POOLS: ReadonlyArray<readonly [string, Partial<PoolStatus>, RegExp]> = [
 for (const [what, over, expected] of POOLS)
   t.test(what, async t => { t.match(linesOf([{ ...POOL, ...over }], []), expected) })
 
-t.test('each step of a budget has its type', async t => {
+t.test('each threshold of a budget has its own type of problem', async t => {
   const budgets: ReadonlyArray<readonly [Partial<BudgetUse>, RegExp]> = [
     [{ spent: 499 }, /^$/],
     [{ spent: 500 }, /^info budget-50 budget\/px: 50 % of the budget of 10.00 for pool px is spent in 2030-01$/],

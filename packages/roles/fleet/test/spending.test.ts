@@ -28,7 +28,7 @@ t.test('the costs of a deleted machine count once, in its month', async t => {
   t.same(spendingOf('px', [], counted, START + 30 * DAY), { spent: 0, committed: 0 }, 'the next month begins at zero')
 })
 
-t.test('an unknown price buys nothing, and no budget or no price anything', async t => {
+t.test('an unknown price allows no machine, and no budget or a price of 0 allows any number', async t => {
   const budgets = [{ cents: 1_000, pool: null }]
   t.equal(affordable(null, budgets, [], EMPTY, START), 0)
   t.equal(affordable(0, budgets, [], EMPTY, START), Infinity)

@@ -52,7 +52,7 @@ const shadows = new Shadows(taps)
 const reservations = new Reservations(view => proxy.poolsOf(view))
 
 const followShadows = (view: View): void =>
-  shadows.follow(view, () => proxy.poolsOf(view), at => proxy.guard.refusal(at, view.targetRule))
+  shadows.follow(view, () => proxy.poolsOf(view), endpoint => proxy.guard.refusal(endpoint, view.targetRule))
 
 export const role = defineRole({
   name: 'nginx',

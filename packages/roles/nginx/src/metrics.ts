@@ -34,7 +34,8 @@ export function proxyMetrics (
 }
 
 function distributionOf ({ times, ms }: Counts): Distribution {
-  const counts = [...BUCKET_CLASSES, Infinity].map((last, at) => Object.entries(times).reduce((sum, [number, count]) =>
-    Number(number) > (BUCKET_CLASSES[at - 1] ?? 0) && Number(number) <= last ? sum + count : sum, 0))
+  const counts = [...BUCKET_CLASSES, Infinity].map((last, index) =>
+    Object.entries(times).reduce((sum, [number, count]) =>
+      Number(number) > (BUCKET_CLASSES[index - 1] ?? 0) && Number(number) <= last ? sum + count : sum, 0))
   return { counts, sum: ms / 1_000 }
 }

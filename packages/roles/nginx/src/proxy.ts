@@ -257,7 +257,7 @@ export class WebProxy {
 
   /** All instances, also those that have not passed their tests. */
   candidatesOf (view: View): Pools {
-    const servers = this.#servers.pools(view, at => this.guard.refusal(at, view.targetRule) === null)
+    const servers = this.#servers.pools(view, endpoint => this.guard.refusal(endpoint, view.targetRule) === null)
     return { ...this.#kept.pools(view, this.#instances.sent), ...servers }
   }
 

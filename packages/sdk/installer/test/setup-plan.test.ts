@@ -75,7 +75,7 @@ t.test('a new node needs a package of the release that its cluster runs', async 
   t.match(plan({ ...inventory, source: { ...SOURCE, version: '0.1.4' } }).refusals, [/the cluster runs 0.1.3/])
 })
 
-t.test('hosts of one name become nodes with different ones', async t => {
+t.test('hosts with the same name become nodes with different names', async t => {
   const named = ['Web_1.example.com', 'web-1', 'a', '_', 'localhost']
     .map((hostName, at) => empty('bcdef'.charAt(at), { hostName }))
   t.same(plan({ named, cluster: clusterOf('A') }).nodes.map(({ name }) => name),

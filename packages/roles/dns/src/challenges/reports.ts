@@ -72,7 +72,7 @@ export class ChallengeReports {
       await delay(POLL_MS, undefined, { ref: false })
       if (this.#isClosed || this.#records.placed.get(id) !== challenge) return
       const lacks = await Promise.all(lacking.map(async copy => await lacksAny(copy, challenge.records)))
-      lacking = lacking.filter((_, at) => lacks[at])
+      lacking = lacking.filter((_, index) => lacks[index])
       this.#lacking.set(challenge, lacking)
       if (lacks.includes(false) && !this.#isClosed) this.#onChange()
     }

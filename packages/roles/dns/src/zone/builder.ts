@@ -181,7 +181,7 @@ function keepEqual (before: readonly RecordSet[], after: readonly RecordSet[]): 
   return after.map(set => {
     const same = known.get(`${set.type} ${set.name}`)
     const isEqual = same !== undefined && same.ttl === set.ttl && same.rdatas.length === set.rdatas.length &&
-      same.rdatas.every((rdata, at) => rdata === set.rdatas[at])
+      same.rdatas.every((rdata, index) => rdata === set.rdatas[index])
     return isEqual ? same : set
   })
 }

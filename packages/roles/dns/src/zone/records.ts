@@ -112,17 +112,17 @@ function * serviceSets (
 ): Generator<RecordSet> {
   for (const service of host.services) {
     const { name, instance, protocol, port } = service
-    const at = joined(label(name) + SERVICE, main)
+    const serviceName = joined(label(name) + SERVICE, main)
     const addresses = serviceAddresses(host, service)
     const rank = rankOf(host, service)
     const isSpare = rank !== null && rank > availability.bestRankOf(name)
-    yield explanation(at, reasonOf(host, service, addresses, isSpare), ttl)
+    yield explanation(serviceName, reasonOf(host, service, addresses, isSpare), ttl)
     if (rank === null || isSpare) continue
-    const place = joined((instance === undefined ? '' : label(instance)) + label(host.name), at)
+    const place = joined((instance === undefined ? '' : label(instance)) + label(host.name), serviceName)
     const srv = [srvRdata(0, 0, port, place)]
-    yield * addressSets(at, addresses, ttl)
+    yield * addressSets(serviceName, addresses, ttl)
     yield * addressSets(place, addresses, ttl)
-    yield recordSet(at, TYPE.SRV, ttl, srv)
+    yield recordSet(serviceName, TYPE.SRV, ttl, srv)
     yield recordSet(joined(label(`_${name}`) + label(`_${protocol}`) + SERVICE, main), TYPE.SRV, ttl, srv)
     if (service.tags.length > 0)
       yield recordSet(place, TYPE.TXT, ttl, [txtRdata(service.tags.map(tag => `tag=${tag}`))])

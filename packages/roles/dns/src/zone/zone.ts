@@ -93,22 +93,22 @@ export class Zone {
 
   /** Count a new name at its parents, and add those that do not exist as empty non-terminals. */
   #addParents (key: NameKey): void {
-    for (let at = key; at !== this.key;) {
-      if (at.startsWith(STAR)) this.#wildcards++
-      at = parentOf(at)
-      this.#children.set(at, (this.#children.get(at) ?? 0) + 1)
-      if (this.#nodes.has(at)) return
-      this.#nodes.set(at, { name: at as string as Name, sets: NO_SETS })
+    for (let ancestor = key; ancestor !== this.key;) {
+      if (ancestor.startsWith(STAR)) this.#wildcards++
+      ancestor = parentOf(ancestor)
+      this.#children.set(ancestor, (this.#children.get(ancestor) ?? 0) + 1)
+      if (this.#nodes.has(ancestor)) return
+      this.#nodes.set(ancestor, { name: ancestor as string as Name, sets: NO_SETS })
     }
   }
 
   /** Remove a name without records, and parents that only existed because of it. */
   #removeIfEmpty (key: NameKey): void {
-    for (let at = key; at !== this.key; at = parentOf(at)) {
-      if (this.#nodes.get(at)?.sets.length !== 0 || this.#children.has(at)) return
-      this.#nodes.delete(at)
-      if (at.startsWith(STAR)) this.#wildcards--
-      const parent = parentOf(at)
+    for (let ancestor = key; ancestor !== this.key; ancestor = parentOf(ancestor)) {
+      if (this.#nodes.get(ancestor)?.sets.length !== 0 || this.#children.has(ancestor)) return
+      this.#nodes.delete(ancestor)
+      if (ancestor.startsWith(STAR)) this.#wildcards--
+      const parent = parentOf(ancestor)
       const siblings = (this.#children.get(parent) ?? 0) - 1
       if (siblings > 0) this.#children.set(parent, siblings)
       else this.#children.delete(parent)
@@ -142,17 +142,17 @@ function inNode (node: Node, type: number, named: (set: RecordSet) => RecordSet)
 /** RFC 1034 4.2.1: NS records below the apex delegate their name, and all names below it. */
 function delegationOf (zone: Zone, key: NameKey): RecordSet | null {
   let found: RecordSet | null = null
-  for (let at = key; at !== zone.key && at.length > zone.key.length; at = parentOf(at))
-    found = recordSetAt(zone, at, TYPE.NS) ?? found // The last one found is closest to the apex.
+  for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length; ancestor = parentOf(ancestor))
+    found = recordSetAt(zone, ancestor, TYPE.NS) ?? found // The last one found is closest to the apex.
   return found
 }
 
 /** RFC 4592 3.3.1: only the wildcard directly below the closest existing name matches. */
 function lookUpWildcard (zone: Zone, name: Name, key: NameKey, type: number): LookupResult {
-  for (let at = key; at !== zone.key && at.length > zone.key.length;) {
-    at = parentOf(at)
-    if (!zone.nodes.has(at)) continue
-    const star = zone.nodes.get((STAR + at) as NameKey)
+  for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length;) {
+    ancestor = parentOf(ancestor)
+    if (!zone.nodes.has(ancestor)) continue
+    const star = zone.nodes.get((STAR + ancestor) as NameKey)
     return star === undefined ? { type: 'no-name' } : inNode(star, type, set => ({ ...set, name }))
   }
   return { type: 'no-name' }
@@ -160,10 +160,10 @@ function lookUpWildcard (zone: Zone, name: Name, key: NameKey, type: number): Lo
 
 /** The value for the closest zone that contains a name. @param zones - by apex */
 export function closestZone<Value> (zones: ReadonlyMap<NameKey, Value>, key: NameKey): Value | null {
-  for (let at = key; ; at = parentOf(at)) {
-    const zone = zones.get(at)
+  for (let ancestor = key; ; ancestor = parentOf(ancestor)) {
+    const zone = zones.get(ancestor)
     if (zone !== undefined) return zone
-    if (at.length <= 1) return null
+    if (ancestor.length <= 1) return null
   }
 }
 

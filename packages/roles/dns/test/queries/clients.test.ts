@@ -46,14 +46,14 @@ t.test('"local" includes the addresses of all nodes, since name servers check ea
   t.equal(nodesOf(['10.0.0.0/8'], status), undefined)
 })
 
-t.test('a server on all addresses begins with "local", and one with settings of before answers everybody', async t => {
+t.test('a new server on all addresses admits "local", and an existing one still admits everybody', async t => {
   t.same(initialConfig(schema.parse({})), { clients: ['local'] })
   t.same(initialConfig(schema.parse({ listen: { a: '10.0.0.1:53', '*': '[::]:53' } })), { clients: ['local'] })
   t.same(initialConfig(schema.parse({ listen: '203.0.113.1:53' })), {})
   t.equal(schema.parse({ listen: '0.0.0.0:53' }).clients, undefined)
 })
 
-t.test('others are refused on both transports, but a secondary may ask', async t => {
+t.test('other clients are refused over UDP and TCP, but a secondary may query', async t => {
   const server = responder({ clients: ['10.0.0.0/8'], transfers: { allow: ['192.0.2.1'], key: null } })
   const rcode = (address: string, transport: 'udp' | 'tcp'): string => {
     const [packet = Buffer.alloc(0)] = server.respond(encodeQuery('a.node.hive.test A'), address, transport, 0)

@@ -7,7 +7,7 @@ import { host, service } from '../fixture.ts'
 const NODE = host('px-1', { addresses: ['10.0.0.9'] })
 const SERVICES = [service('proxy', { port: 2_222 }), service('app', { port: 8_010 }), service('db', { port: 5_432 })]
 
-t.test('a machine offers its services by what the fleet knows of it', async t => {
+t.test('the state of a machine in the fleet decides how its services are offered', async t => {
   const machines = new Machines()
   const publicPorts = ['2222/tcp', '5432/udp', '8000-8099']
   const table = [

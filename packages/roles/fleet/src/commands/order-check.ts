@@ -47,7 +47,9 @@ export async function checkOrder (
 }
 
 /** The price of a machine that budgets assume; null if the provider does not answer in time. */
-export async function askPrice (pool: Pool, environment: FleetEnvironment, context: CommandContext): Promise<number | null> {
+export async function askPrice (
+  pool: Pool, environment: FleetEnvironment, context: CommandContext
+): Promise<number | null> {
   if (pool.price > 0) return pool.price
   const prices = new PriceList(environment.now)
   await Promise.race([

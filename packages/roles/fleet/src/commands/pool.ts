@@ -45,7 +45,8 @@ export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   'pool-add': defineAsk(addInput, async (input, context) => await addPool(input, holder.environment, context), {
     needs: 'admin', dryRun: true, audit: ({ name }) => name
   }),
-  'pool-change': defineAsk(changeInput, async (input, context) => await changePool(input, holder.environment, context), {
+  'pool-change': defineAsk(changeInput, async (input, context) =>
+    await changePool(input, holder.environment, context), {
     needs: 'operator', dryRun: true, audit: ({ name }) => name,
     stricter: {
       needs: 'admin', about: 'with a provider, an image, ssh keys, a firewall, a network or ports',

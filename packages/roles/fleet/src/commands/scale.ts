@@ -196,7 +196,7 @@ async function replayInTime (now: () => number, replay: Replay): Promise<readonl
     `above the target for ${slowSecondsOf(steps)} of ${steps.length * replay.everySeconds} s`,
     `the machines cost ${amountText(steps.at(-1)?.spent ?? 0)}`
   ]
-  return rowsOf(steps).map((row, at, { length }) => at === length - 1 ? { ...row, notes } : row)
+  return rowsOf(steps).map((row, index, { length }) => index === length - 1 ? { ...row, notes } : row)
 }
 
 const slowSecondsOf = (steps: readonly ReplayedStep[]): number =>
@@ -208,7 +208,7 @@ const slowSecondsOf = (steps: readonly ReplayedStep[]): number =>
  */
 function rowsOf (steps: readonly ReplayedStep[]): readonly ReplayedStep[] {
   const size = Math.ceil(steps.length / ROWS_MAX)
-  return [...Map.groupBy(steps, (_, at) => Math.floor(at / size)).values()].map(some => {
+  return [...Map.groupBy(steps, (_, index) => Math.floor(index / size)).values()].map(some => {
     const busiest = some.reduce((most, step) => step.connections > most.connections ? step : most)
     const { spent, committed } = some.at(-1) ?? busiest
     const reason = some.flatMap(step => step.reason || []).join('; ')

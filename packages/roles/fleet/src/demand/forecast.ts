@@ -118,6 +118,7 @@ export const highestOf = (forecasts: readonly Forecast[]): Forecast | undefined 
 function trendOf (loads: readonly number[], minutes: number): number | null {
   if (loads.length < TREND_MINUTES_MIN) return null
   const middle = (loads.length - 1) / 2
-  const slope = meanOf(loads.map((load, at) => (at - middle) * load)) / meanOf(loads.map((_, at) => (at - middle) ** 2))
+  const slope = meanOf(loads.map((load, index) => (index - middle) * load)) /
+    meanOf(loads.map((_, index) => (index - middle) ** 2))
   return meanOf(loads) + slope * (middle + minutes)
 }

@@ -26,7 +26,8 @@ interface PoolLoad {
   savedVersion: string
 }
 
-const capacityVersionOf = ({ learned: { capacity } }: DemandMeter): string => `${capacity.limit?.at} ${capacity.doubtedAt}`
+const capacityVersionOf = ({ learned: { capacity } }: DemandMeter): string =>
+  `${capacity.limit?.at} ${capacity.doubtedAt}`
 
 /** The history of a pool as the log has it, the oldest day first. */
 export const storedDays = ({ name, service }: PoolRow, { loadRows }: FleetView): readonly StoredDay[] =>

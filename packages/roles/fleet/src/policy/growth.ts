@@ -21,7 +21,7 @@ export function growOrKeep (
   policy: Limits, present: Present, wanted: number, draining: ReadonlyArray<Pick<MachineRow, 'name' | 'weight'>>,
   why: string
 ): Decision {
-  const keep = draining.filter((_, at) => weightOf(draining.slice(0, at)) < wanted)
+  const keep = draining.filter((_, index) => weightOf(draining.slice(0, index)) < wanted)
   return growBy(policy, present, Math.max(0, wanted - weightOf(keep)), keep.map(({ name }) => name), why)
 }
 

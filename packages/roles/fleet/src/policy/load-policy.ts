@@ -229,7 +229,9 @@ function followConnections (
 }
 
 /** @returns null for a pool that follows connections */
-function proposalOf (policy: Policy, waits: PoolState['waits'], { loads, expected, now }: PoolSnapshot): Proposal | null {
+function proposalOf (
+  policy: Policy, waits: PoolState['waits'], { loads, expected, now }: PoolSnapshot
+): Proposal | null {
   const changedAt = Math.max(0, ...loads.map(({ machine }) => machine.since))
   const ready = weightOf(loads.map(({ machine }) => machine))
   if (typeof waits === 'object') return proposeByWaits(policy, waits, { ready, arriving: expected, changedAt }, now)

@@ -130,6 +130,7 @@ function shrink ({ growth, perSecond, demand, outage }: Waits, ready: number, wh
     : { more: 0, why }
 }
 
+/** The methods of forecasting, which `demand/forecast.ts` explains. */
 export const METHODS = ['trend', 'days', 'weeks'] as const
 
 const amount = z.number().min(0)

@@ -59,8 +59,8 @@ export class ReportLog {
 
   /** Age of the newest report; null for none. */
   ageMs (node: string, now: number): number | null {
-    const at = this.#arrivals.get(node)?.at
-    return at === undefined ? null : now - at
+    const arrivedAt = this.#arrivals.get(node)?.at
+    return arrivedAt === undefined ? null : now - arrivedAt
   }
 
   statistic (node: string, now: number): Statistic {

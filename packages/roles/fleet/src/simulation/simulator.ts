@@ -50,7 +50,8 @@ class SimulatedPool implements PoolUsage {
   /** Put a load on the pool. @returns the inputs of the policy's next decision */
   observe (load: number, now: number): Omit<Inputs, 'pool'> {
     const { usageOf, waits } = this.#workload.report(load, this, now)
-    if (usageOf !== undefined) this.machines = this.machines.map((one, index) => ({ ...one, statistic: usageOf(index) }))
+    if (usageOf !== undefined)
+      this.machines = this.machines.map((one, index) => ({ ...one, statistic: usageOf(index) }))
     return { at: now, policy: this.#policy, machines: this.machines, waits }
   }
 

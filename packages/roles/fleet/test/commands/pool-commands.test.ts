@@ -106,7 +106,7 @@ t.test('a dry run writes and logs nothing', async t => {
   t.strictSame([cluster.written.length, cluster.said.length], before)
 })
 
-t.test('what does not exist is not found', async t => {
+t.test('commands report an unknown name as not found', async t => {
   const cluster = await start(rowOf('pool', 'web', POOL))
   for (const [ask, input] of Object.entries({
     'pool-show': { name: 'x' }, 'pool-change': { name: 'x', maximum: 1 }, 'pool-remove': { name: 'x' },

@@ -34,7 +34,7 @@ const isRunning = (pid: string): boolean =>
   existsSync(`/proc/${pid}`) && !/^State:\tZ/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
 
 if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
-  t.test('in an own network', { skip: process.getuid?.() !== 0 && 'needs root' }, t => {
+  t.test('the tests pass in a network namespace', { skip: process.getuid?.() !== 0 && 'needs root' }, t => {
     const own = [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url)]
     const { status, stdout, stderr } = spawnSync('unshare', ['--net', 'sh', '-c', OWN_NETWORK, VOTER, ...own], {
       encoding: 'utf8', env: { ...process.env, HIVEMIND_TEST_NETWORK: '1' }
@@ -86,7 +86,7 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     t.same(readdirSync(directory).filter(name => name !== 'compile-cache'), [])
   })
 
-  t.test('the bridge keeps its address, which machines have cached, when a cable with a lower one comes', async t => {
+  t.test('the bridge keeps its MAC address when a port with a lower address is added', async t => {
     await create('px-0')
     await called(3)
     const addressOf = (): string => JSON.parse(ip('-json', 'link', 'show', interfaceOf(directory)))[0].address
@@ -98,7 +98,7 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     await open().delete('px-0')
   })
 
-  t.test('what a crash left half made is used or removed', async t => {
+  t.test('the leftovers of a crash are reused or removed', async t => {
     ip('link', 'add', interfaceOf(directory), 'type', 'bridge')
     await create('px-3')
     await called(4)

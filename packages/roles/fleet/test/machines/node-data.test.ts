@@ -3,7 +3,7 @@ import t from 'tap'
 import { DataGuard } from '../../src/machines/provisioner.ts'
 import { selectView } from '../../src/view.ts'
 
-t.test('disks that no guest has count, and unknown disks are not none', async t => {
+t.test('a node holds data if it has disks without a guest, or its disks are unknown', async t => {
   const offers = { empty: {}, kept: { keptDisks: 2 } }
   const { nodes } = selectView({
     self: { id: 'plain', name: 'plain' }, degraded: false, resources: [],

@@ -63,7 +63,7 @@ t.test('a machine that has clients without a check is a problem, until the check
   t.same(uncheckedProblems({ name: 'px' }, [MACHINE]), [])
 })
 
-t.test('a machine that was not reached is no room, and takes none away when it is overdue', async t => {
+t.test('an unreached machine adds no capacity, and subtracts none when it is overdue', async t => {
   const policy = {
     minimum: 1, maximum: 3, connections: 10, freeLow: 5, freeHigh: 8, idleSeconds: 60, price: 0, budget: 0,
     waitMultiplier: 2, slowSeconds: 10

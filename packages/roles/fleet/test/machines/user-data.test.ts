@@ -157,7 +157,7 @@ t.test('without a URL, a machine asks the nodes that serve the package', async t
   await t.rejects(scriptOf(machineOf(), none.context), /role package-server/)
 })
 
-t.test('a text of the team may use the same values, and creates no token without using it', async t => {
+t.test('custom user data gets the same values, and a token only if it uses one', async t => {
   const { context, created } = contextOf('#cloud-config\nhostname: {{name}}.{{cluster}} {{ v1.region }} {{other}}')
   t.equal(await scriptOf(machineOf(), context), '#cloud-config\nhostname: px-1.prod {{ v1.region }} {{other}}')
   t.same(created, [])

@@ -103,7 +103,7 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, policy: Pa
 for (const [title, machines, policy, expected] of TABLE)
   t.test(title, async t => { t.equal(decideOn(machines, policy), expected) })
 
-t.test('a pool without these settings is decided by its load alone, so earlier decisions replay', async t => {
+t.test('a pool without spares or a refresh follows only its load, so old decisions replay', async t => {
   const load = fc.constantFrom('', ' 0', ' 6', ' 10', ' 3 away', ' dead', ' overdue')
   const machines = fc.array(fc.tuple(fc.constantFrom(...MACHINE_STATES), load), { minLength: 1, maxLength: 6 })
   fc.assert(fc.property(machines, fc.nat(4), fc.nat(2), (rows, maximum, affordable) => {
@@ -134,7 +134,8 @@ t.test('a decision names what has led to it', async t => {
     const machines = pool.machines.map(one => ({ ...one, pool: 'px', row: { changedIndex: 7 }, ageMs: 0 }))
     const nodes = machines.filter(({ reachable }) => !reachable).map(({ name }) => ({ name, failedIndex: 8 }))
     const inputs = { pool: 'px', at: pool.now, policy: pool.policy, machines } as never
-    const grounds = causeOfDecision({ name: 'px', changedIndex: 5 }, inputs, decidePool(pool), { machines, nodes } as never)
+    const grounds =
+      causeOfDecision({ name: 'px', changedIndex: 5 }, inputs, decidePool(pool), { machines, nodes } as never)
     t.match(grounds.reason, /; so pool px will (create|drain|use) 1/, title)
     t.equal(grounds.cause, cause, title)
   }

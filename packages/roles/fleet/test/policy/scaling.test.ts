@@ -98,7 +98,7 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, expected: 
 for (const [title, machines, expected, policy] of TABLE)
   t.test(title, async t => { t.equal(decideOn(machines, policy), expected) })
 
-t.test('a machine that is not ready after a quarter of an hour carries nobody', async t => {
+t.test('a machine that is not ready after 15 minutes no longer counts as capacity', async t => {
   const machines: readonly ScaledMachine[] = [{ name: 'm0', state: 'joined', since: 0 }]
   const { change } = decide({ ...POLICY, minimum: 0 }, new Map(), machines, 900_000)
   t.equal(textOf(change), 'create 1')

@@ -42,7 +42,7 @@ async function findShadow (text: string, context: ProxyContext): Promise<Selecte
 }
 
 /** A key that is equal for targets with the same instances, whether or not an admin has chosen them. */
-const placeOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
+const poolKeyOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
   targetPool({ targets: targets.map(target => ({ ...target, isExempt: false })) })
 
 /** Why a new shadow would copy nothing; null when it would. */
@@ -55,7 +55,7 @@ function startProblem ({ name, definition, targets }: Shadow, { routes, shadows,
   if (shadows.filter(({ definition }) => definition.report === undefined).length >= SHADOWS_MAX)
     return `there are ${SHADOWS_MAX} shadows, the maximum; end one with: hivemind shadow stop NAME`
   const real = (definition.isolated ? routes : [route])
-    .find(one => one.groups === undefined && placeOf(one) === placeOf({ targets }))
+    .find(one => one.groups === undefined && poolKeyOf(one) === poolKeyOf({ targets }))
   return routeProblem(route) ??
     (real === undefined ? null : `to: the target gets the requests of real clients, by route ${real.name}`)
 }

@@ -41,8 +41,8 @@ export const purgePatterns = (
 /** Whether some request lies below both paths. A `*` matches any segment. */
 export function overlap (one: string, other: string): boolean {
   const [ones, others] = [one, other].map(path => path.split('/').filter(segment => segment !== ''))
-  return (ones ?? []).every((segment, at) => {
-    const second = others?.[at] ?? '*'
+  return (ones ?? []).every((segment, index) => {
+    const second = others?.[index] ?? '*'
     return segment === second || segment === '*' || second === '*'
   })
 }

@@ -50,7 +50,7 @@ export class ConfigLoader {
     const present = await askGeneration()
     const last = this.#last
     const isSame = last !== null && last.generation === present && last.settings === JSON.stringify(settings) &&
-      last.routes.length === routes.length && routes.every((route, at) => route === last.routes[at])
+      last.routes.length === routes.length && routes.every((route, index) => route === last.routes[index])
     const mustRetest = this.retestMs() === 0
     if (isSame && !mustRetest) return null
     if (mustRetest || this.#render(routes, settings).generation !== present) {

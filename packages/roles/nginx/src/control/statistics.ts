@@ -31,8 +31,8 @@ export interface Statistics {
 /** A quantile of the response times, rounded up to the end of its class. Pure. */
 export function quantile ({ requests, times }: Counts, classes: readonly number[], part: number): number {
   let count = 0
-  for (const [at, ms] of classes.entries()) {
-    count += times[String(at + 1)] ?? 0
+  for (const [index, ms] of classes.entries()) {
+    count += times[String(index + 1)] ?? 0
     if (count >= requests * part) return ms
   }
   return classes.at(-1) ?? 0

@@ -47,7 +47,7 @@ export class ServerAddresses {
   addressesOf (host: string): readonly string[] { return ipFamily(host) === 0 ? this.#known.get(host) ?? [] : [host] }
 
   /** @param isOpen - whether a server that is not exempt may have an address */
-  pools ({ servers }: Pick<View, 'servers'>, isOpen: (at: Endpoint) => boolean): Pools {
+  pools ({ servers }: Pick<View, 'servers'>, isOpen: (endpoint: Endpoint) => boolean): Pools {
     const instancesOf = ({ host, port, isExempt }: Server): readonly Instance[] => this.addressesOf(host)
       .filter(address => isExempt === true || isOpen({ host: address, port }))
       .map(address => instanceAt(address, port, host))

@@ -28,7 +28,7 @@ export interface GuardSources {
 /** A closed address behind a target that no admin has chosen. */
 interface Closed {
   readonly server: NamedServer
-  readonly at: Endpoint
+  readonly endpoint: Endpoint
   readonly why: string
   readonly isServed: boolean
 }
@@ -40,11 +40,12 @@ export class TargetGuard {
   constructor (sources: GuardSources) { this.#sources = sources }
 
   /** Why this node does not connect to an address for an operator; null if it does. */
-  refusal (at: Endpoint, rule: TargetRule): string | null {
-    const problem = rule.behind === 'manifest' ? null : closedProblem(at, rule)
+  refusal (endpoint: Endpoint, rule: TargetRule): string | null {
+    const problem = rule.behind === 'manifest' ? null : closedProblem(endpoint, rule)
     if (problem === null || this.#isInForce) return problem
     const isServed = Object.entries(this.#sources.sent())
-      .some(([pool, instances]) => pool.startsWith(SERVERS_PREFIX) && instances.some(({ id }) => id === serverId(at)))
+      .some(([pool, instances]) =>
+        pool.startsWith(SERVERS_PREFIX) && instances.some(({ id }) => id === serverId(endpoint)))
     return isServed || rule.behind === 'balancers' ? null : problem
   }
 
@@ -82,10 +83,10 @@ export class TargetGuard {
     const all = this.#closedOf(route, rule)
     const found = all.find(({ isServed }) => !isServed) ?? all[0]
     if (found === undefined) return undefined
-    const { server: { text }, at, why, isServed } = found
+    const { server: { text }, endpoint, why, isServed } = found
     const option = route.to.includes(text) ? `--to ${route.to.join()}` : `--clusters ${route.clusters?.join()}`
     const remedy = `If that is intended, an admin ${rule.behind === null ? '' : 'finishes the upgrade, and '}` +
-      `adds ${permitFor(at)} to the setting "tcpPermitted" of the role nginx` +
+      `adds ${permitFor(endpoint)} to the setting "tcpPermitted" of the role nginx` +
       (isStream(route) ? '.' : `, or names the target again: hivemind route change ${route.name} ${option}`)
     const about = { remedy, adminOnly: true } as const
     return isServed
@@ -96,9 +97,10 @@ export class TargetGuard {
   #closedOf (route: Route, rule: TargetRule): readonly Closed[] {
     return serversOf(route).filter(({ text }) => route.adminTargets?.includes(text) !== true).flatMap(server =>
       this.#sources.addressesOf(server.host).flatMap(host => {
-        const at = { host, port: server.port }
-        const why = closedProblem(at, rule)
-        return why === null ? [] : [{ server, at, why, isServed: server.isExempt || this.refusal(at, rule) === null }]
+        const endpoint = { host, port: server.port }
+        const why = closedProblem(endpoint, rule)
+        return why === null ? []
+          : [{ server, endpoint, why, isServed: server.isExempt || this.refusal(endpoint, rule) === null }]
       }))
   }
 }

@@ -90,19 +90,20 @@ export class Listeners {
     const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => udp ? 'udp' : 'tcp')
     // A rollout waits for a change of the groups, and that is no flapping. The new key resets the backoff.
     const keyOf = ({ name, groups }: Route): string => JSON.stringify([name, groups])
-    const wanted = new Map(routes.map((route, at) => [keyOf(route), (planned[at] ?? []).map(({ id }) => id)]))
+    const wanted = new Map(routes.map((route, index) => [keyOf(route), (planned[index] ?? []).map(({ id }) => id)]))
     const chosen = this.#backoff.choose(wanted, performance.now())
     const refusals = new Map<string, string>()
     const servers: TcpServer[] = []
-    for (const [at, route] of routes.entries()) {
+    for (const [index, route] of routes.entries()) {
       const protocol = isUdp(route) ? 'udp' : 'tcp'
       const [port, ports] = [streamPortOf(route) ?? 0, all[protocol]]
       const node = { ...place, targets: targets[protocol] ?? [] }
-      const reason = permissionProblem(route, config, planned[at]?.map(endpointOf)) ?? localProblem(route, config, node)
+      const reason = permissionProblem(route, config, planned[index]?.map(endpointOf)) ??
+        localProblem(route, config, node)
       const opened =
         reason === null ? await (isSharedPort(port, node) ? ports.openExactly(port) : ports.open(port)) : { reason }
       const instances = chosen.get(keyOf(route)) ?? []
-      const weights = tcpWeights(route, planned[at]?.filter(({ id }) => instances.includes(id)) ?? [])
+      const weights = tcpWeights(route, planned[index]?.filter(({ id }) => instances.includes(id)) ?? [])
       if ('reason' in opened) refusals.set(route.name, opened.reason)
       else servers.push({ route: route.name, ...opened, instances, weights })
     }

@@ -75,16 +75,16 @@ export class Ports {
    * @param isChecked - whether the node must reach the port by loopback while another one has the address
    */
   async open (port: number, isChecked = false): Promise<Listener | PortProblem> {
-    const at = (hosts: readonly string[]): readonly Endpoint[] => hosts.map(host => ({ host, port }))
+    const endpointsOn = (hosts: readonly string[]): readonly Endpoint[] => hosts.map(host => ({ host, port }))
     if (!this.#isFloating) return await this.openExactly(port)
     const [wildcard, loopback] = this.hosts.some(isIpv6) ? ['::', '::1'] : ['0.0.0.0', '127.0.0.1']
-    const problem = await this.#claim(at([wildcard]))
+    const problem = await this.#claim(endpointsOn([wildcard]))
     if (problem !== null) {
       const opened = await this.openExactly(port)
       return 'reason' in opened ? problem : opened
     }
-    const listen = new Set(at([...this.hosts, ...isChecked ? [loopback] : []]).map(serverId))
-    return { listen: [...listen], closed: at([wildcard]).map(serverId) }
+    const listen = new Set(endpointsOn([...this.hosts, ...isChecked ? [loopback] : []]).map(serverId))
+    return { listen: [...listen], closed: endpointsOn([wildcard]).map(serverId) }
   }
 
   /** Open a port at exactly the configured addresses, even if one is floating. */

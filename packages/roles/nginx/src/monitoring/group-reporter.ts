@@ -21,7 +21,10 @@ const IDLE_MS = 3_000
 const [BYTES_MAX, FACTS_MAX] = [ROUTE_GROUPS.kiB * 800, ROUTE_GROUPS.kiB * 7]
 const TEXT_MAX = 300
 
-interface GroupCounts { readonly counts: Readonly<Record<string, number>>, readonly open: Readonly<Record<string, number>> }
+interface GroupCounts {
+  readonly counts: Readonly<Record<string, number>>
+  readonly open: Readonly<Record<string, number>>
+}
 
 /** A route that has groups of its own. `route` is null if its definition is invalid. */
 export interface GroupedRoute {
@@ -83,7 +86,8 @@ export class GroupReporter {
   async #connectionsOf (idle: readonly Instance[]): Promise<ReadonlyMap<string, number>> {
     const doubtful = idle.filter(({ id }) => !this.#unconnected.has(id))
     const counts = await countConnections(doubtful.map(endpointOf))
-    const open = new Map(doubtful.map(({ id }, at) => [id, counts[at] ?? 0] as const).filter(([, count]) => count > 0))
+    const open = new Map(doubtful.map(({ id }, index) => [id, counts[index] ?? 0] as const)
+      .filter(([, count]) => count > 0))
     this.#unconnected = new Set(idle.map(({ id }) => id).filter(id => !open.has(id)))
     return open
   }

@@ -40,7 +40,8 @@ export function instanceStates (
       (passed.has(key) ? { state: 'ready', problem: '' } : waiting('it has not passed the test of another route'))
   }
   const all = [...balancing.passed[pool] ?? [], ...view.offered[pool] ?? []]
-  return [...new Map(all.map(one => [instanceKey(one), one])).values()].map(instance => ({ instance, ...stateOf(instance) }))
+  return [...new Map(all.map(one => [instanceKey(one), one])).values()]
+    .map(instance => ({ instance, ...stateOf(instance) }))
 }
 
 /** A lost node still lists its guests after other guests have got their addresses, so the key also has the name. */

@@ -65,6 +65,7 @@ const WINDOW_MS = 300_000
 
 interface Reading extends Errors { readonly atMs: number }
 
+/** The latest requests of each route, and how many of them have failed. */
 export class ErrorWindow {
   /** The readings of each route, the oldest first. Of readings with equal counts, only the latest is kept. */
   #readings = new Map<string, readonly Reading[]>()

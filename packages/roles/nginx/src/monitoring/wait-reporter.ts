@@ -12,7 +12,10 @@ import type { InstanceTests } from '../instances/instance-tests.ts'
 import { AnswerWindow, type ScaledService, serviceReports } from './wait-reports.ts'
 import { cpus } from 'node:os'
 
-interface WaitCounts { readonly counts: Readonly<Record<string, number>>, readonly open: Readonly<Record<string, number>> }
+interface WaitCounts {
+  readonly counts: Readonly<Record<string, number>>
+  readonly open: Readonly<Record<string, number>>
+}
 
 /** The routes and instances of a service. An instance outside all groups takes no load, so it is left out. Pure. */
 export function scaledService (

@@ -45,9 +45,9 @@ export class AnswerWindow {
   countsOf (route: string): Counts {
     const counts = new Map<number, number>()
     for (const { counts: reading } of this.#readings) for (const [key, count] of Object.entries(reading)) {
-      const at = key.lastIndexOf('|')
-      const answerClass = Number(key.slice(at + 1))
-      if (key.slice(0, at) === route) counts.set(answerClass, (counts.get(answerClass) ?? 0) + count)
+      const index = key.lastIndexOf('|')
+      const answerClass = Number(key.slice(index + 1))
+      if (key.slice(0, index) === route) counts.set(answerClass, (counts.get(answerClass) ?? 0) + count)
     }
     return counts
   }

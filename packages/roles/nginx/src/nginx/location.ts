@@ -31,10 +31,10 @@ import type { View } from '../view.ts'
  */
 export function locationsOf (route: Route, usesPatterns: boolean, first = '', keepsBodies = true): string {
   const { path } = route
-  const at = (where: string, rest: string): string => location(where, route, rest, first, keepsBodies)
-  if (path === '/') return at('/', '/')
-  if (usesPatterns) return at(`~ "${pathPattern(path)}"`, '/$hive_rest')
-  return at(`= ${path}`, '') + at(`^~ ${path}/`, '/')
+  const locationFor = (where: string, rest: string): string => location(where, route, rest, first, keepsBodies)
+  if (path === '/') return locationFor('/', '/')
+  if (usesPatterns) return locationFor(`~ "${pathPattern(path)}"`, '/$hive_rest')
+  return locationFor(`= ${path}`, '') + locationFor(`^~ ${path}/`, '/')
 }
 
 /** The locations by which requests of a route go to other clusters, and come back. */
@@ -185,8 +185,8 @@ function withCustom (layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
   ]
   const isReplaced = (line: Line, later: readonly Line[]): boolean => typeof line !== 'string' &&
     subjectOf(line) !== '' && later.some(one => typeof one !== 'string' && subjectOf(one) === subjectOf(line))
-  return [inherited, ...layers].flatMap((layer, at) => {
-    const later = layers.slice(at).flat()
+  return [inherited, ...layers].flatMap((layer, index) => {
+    const later = layers.slice(index).flat()
     return layer.filter(line => !isReplaced(line, later))
   })
 }
@@ -229,7 +229,8 @@ const bodyLine = (checks: string): string =>
         body_filter_by_lua_block { require('taps').keep_answer_body(require('proxy').request()) } }`
 
 /** Directives `proxy_*` that also exist as `grpc_*`. The others have no effect there. */
-const SHARED = /^proxy_(set_header|(hide|pass)_header|(connect|read|send)_timeout|next_upstream|ssl_|buffer_size$)/
+const SHARED_WITH_GRPC =
+  /^proxy_(set_header|(hide|pass)_header|(connect|read|send)_timeout|next_upstream|ssl_|buffer_size$)/
 
 /** HTTP/2 forbids the headers `Connection` and `Upgrade`. */
 const isConnectionHeader = ([name, header = '']: Directive): boolean =>
@@ -247,6 +248,6 @@ function forGrpc (lines: readonly Line[]): readonly Line[] {
     const [name, ...values] = line
     if (name === 'proxy_pass') return [['grpc_pass', ...values.map(url => url.replace(/^http/, 'grpc'))]]
     if (isConnectionHeader(line)) return []
-    return [SHARED.test(name) ? [name.replace('proxy', 'grpc'), ...values] : line]
+    return [SHARED_WITH_GRPC.test(name) ? [name.replace('proxy', 'grpc'), ...values] : line]
   })
 }

@@ -88,8 +88,8 @@ export class Replay {
     while (this.#parts.length > 0 || !this.#hasAll) {
       const part = this.#parts.shift()
       if (part === undefined) await delay(POLL_MS, undefined, { signal })
-      for (const [at, request] of part?.entries() ?? []) {
-        if (at % BURST === 0) await nextTurn(undefined, { signal })
+      for (const [index, request] of part?.entries() ?? []) {
+        if (index % BURST === 0) await nextTurn(undefined, { signal })
         const outgoing = requests.toBalancer(request)
         if (typeof outgoing === 'string') {
           this.#skipped[outgoing] = (this.#skipped[outgoing] ?? 0) + 1

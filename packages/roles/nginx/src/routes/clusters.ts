@@ -9,6 +9,7 @@ import { ipFamily } from '@hivemind/role'
 import type { Route } from './route.ts'
 import { parseTargetOf, type ServerTarget } from './target.ts'
 
+/** The header that authenticates a request from another cluster (`clusters/marks.ts`). */
 export const MARK = 'X-Hivemind-Cluster'
 
 /** With this value in place of addresses, the route takes requests of other clusters, and sends none. */

@@ -71,7 +71,7 @@ export function tcpWeights (route: Grouped, instances: readonly Instance[]): Rec
 export function groupsProblem ({ groups, targets }: Pick<Route, 'groups' | 'targets'>): string | null {
   if (groups === undefined) return null
   if (targets[0]?.type !== 'service') return 'weights: expected a route to a service'
-  const twice = groups.find(({ name }, at) => groups.findIndex(other => other.name === name) < at)
+  const twice = groups.find(({ name }, index) => groups.findIndex(other => other.name === name) < index)
   return twice === undefined ? null : `weights: ${twice.name} is named twice`
 }
 

@@ -27,9 +27,9 @@ export const pathPattern = (path: string): string => `^${prefixPattern(path)}(?:
 export function bySpecificity ({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
   const [ones, others] = [one.split('/').slice(1), other.split('/').slice(1)]
   const rank = (segment = ''): number => segment === '' ? 2 : segment === '*' ? 1 : 0
-  const at = ones.findIndex((segment, at) => segment !== others[at])
-  if (at < 0) return ones.length - others.length === 0 ? 0 : 1
-  return rank(ones[at]) - rank(others[at]) || (one < other ? -1 : 1)
+  const index = ones.findIndex((segment, position) => segment !== others[position])
+  if (index < 0) return ones.length - others.length === 0 ? 0 : 1
+  return rank(ones[index]) - rank(others[index]) || (one < other ? -1 : 1)
 }
 
 /** How well a pattern matches the host of a request, higher is better; -1 when it does not. */
@@ -53,6 +53,6 @@ export function findRoute<Route extends Match> (routes: readonly Route[], host: 
   const ranks = routes.map(route => hostRank(route.host, host))
   const best = ranks.reduce((one, other) => Math.max(one, other), -1)
   if (best < 0) return null
-  return routes.filter((_, at) => ranks[at] === best).sort(bySpecificity)
+  return routes.filter((_, index) => ranks[index] === best).sort(bySpecificity)
     .find(route => new RegExp(pathPattern(route.path)).test(path)) ?? null
 }

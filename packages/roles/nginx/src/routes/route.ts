@@ -120,7 +120,7 @@ function tcpProblem (route: Route): string | null {
     : `${field}: this is for HTTP, and this route only passes bytes; it takes --allow, --sticky, --weights and --response-timeout`
 }
 
-const TEXT = 'This address is not available at the moment.'
+const CLOSED_TEXT = 'This address is not available at the moment.'
 
 type Definition = Readonly<Record<string, unknown>>
 
@@ -135,7 +135,7 @@ const isProtected = (definition: Definition): boolean =>
 export function closedRoute (id: string, name: string, definition: Definition): readonly Route[] {
   if (!isProtected(definition)) return []
   const [host, path] = [String(definition['host']), String(definition['path'] ?? '/')]
-  const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: TEXT } })
+  const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: CLOSED_TEXT } })
   return typeof route === 'string' || isStream(route) ? [] : [route]
 }
 

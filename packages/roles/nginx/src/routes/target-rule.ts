@@ -30,18 +30,19 @@ export const permitFor = ({ host, port }: Endpoint): string =>
   `tcp://${serverId({ host: canonicalAddress(host), port })}`
 
 /** Why an operator must not have a balancer connect to an address; null if anybody may, and for a name. */
-export function closedProblem (at: Endpoint, { permitted, networks }: TargetRule): string | null {
-  const closed = closedRangeOf(at.host, networks)
-  return closed === undefined || permitted.includes(permitFor(at)) ? null : `${at.host} is ${closed.what}`
+export function closedProblem (endpoint: Endpoint, { permitted, networks }: TargetRule): string | null {
+  const closed = closedRangeOf(endpoint.host, networks)
+  return closed === undefined || permitted.includes(permitFor(endpoint)) ? null : `${endpoint.host} is ${closed.what}`
 }
 
-export const refusalText = (problem: string, at: Endpoint): string => `${problem}: ${permissionAdvice(permitFor(at))}`
+export const refusalText = (problem: string, endpoint: Endpoint): string =>
+  `${problem}: ${permissionAdvice(permitFor(endpoint))}`
 
 export type Targets = Pick<Route, 'to' | 'targets' | 'clusters' | 'adminTargets' | 'inheritedTargets'>
 
 /** The servers, buckets and other clusters of a route, or the servers of a shadow. */
 export const serversOf = (one: Targets): readonly NamedServer[] => [
-  ...one.targets.flatMap((target, at) => 'host' in target ? [{ ...target, text: one.to[at] ?? '' }] : []),
+  ...one.targets.flatMap((target, index) => 'host' in target ? [{ ...target, text: one.to[index] ?? '' }] : []),
   ...clustersOf(one).map(cluster => ({ ...cluster, text: cluster.url }))
 ]
 

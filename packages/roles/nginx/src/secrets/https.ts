@@ -122,8 +122,8 @@ export class CertificateSender {
     for (const name of this.#keys.keys()) if (!used.some(one => one.secret === name)) this.#keys.delete(name)
     const changed = used.filter(one => this.#keys.get(one.secret)?.fingerprint !== one.fingerprint)
     this.problem = ''
-    for (let at = 0; at < changed.length; at += READS_MAX) {
-      await Promise.all(changed.slice(at, at + READS_MAX).map(async ({ name, secret: key }) => {
+    for (let index = 0; index < changed.length; index += READS_MAX) {
+      await Promise.all(changed.slice(index, index + READS_MAX).map(async ({ name, secret: key }) => {
         try {
           const pem = await secret(key)
           this.#keys.set(key, { fingerprint: fingerprintOf(pem), pem })

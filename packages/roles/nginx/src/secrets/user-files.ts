@@ -66,12 +66,12 @@ const HASH = /^(\$(2[aby]|apr1|1|5|6|y)\$[\w./$=]{20,200}|\{S?SHA\}[\w+/=]{28,20
 
 /** @returns the lines as nginx reads them @throws {SyntaxError} with the number of a line, never with its text */
 export function parseUsers (text: string): string {
-  const users = text.replace(/^\uFEFF/, '').split(/\r\n?|\n/).flatMap((raw, at) => {
+  const users = text.replace(/^\uFEFF/, '').split(/\r\n?|\n/).flatMap((raw, index) => {
     const line = raw.trim()
     if (line === '' || line.startsWith('#')) return []
     const [name = '', hash = ''] = line.split(':')
     if (name === '' || /\p{Cc}/u.test(name) || !HASH.test(hash))
-      throw new SyntaxError(`line ${at + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`)
+      throw new SyntaxError(`line ${index + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`)
     return [`${name}:${hash}\n`]
   })
   if (users.length === 0) throw new SyntaxError('it has no users; expected lines as "htpasswd -nB NAME" writes them')

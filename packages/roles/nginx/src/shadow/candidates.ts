@@ -26,14 +26,16 @@ export class Candidates {
    * @param refusal - why a server that no admin has chosen must not have an address
    */
   update (
-    offered: readonly Instance[], route: Route, real: readonly Instance[], refusal: (at: Endpoint) => string | null
+    offered: readonly Instance[], route: Route, real: readonly Instance[],
+    refusal: (endpoint: Endpoint) => string | null
   ): void {
     this.#refusalOf = found => {
-      const at = endpointOf(found)
+      const endpoint = endpointOf(found)
       const isChecked = route.targets.some(target =>
-        target.type === 'server' && target.isExempt !== true && target.host === found.node && target.port === at.port)
-      const problem = isChecked ? refusal(at) : null
-      return problem === null ? null : refusalText(problem, at)
+        target.type === 'server' && target.isExempt !== true && target.host === found.node &&
+        target.port === endpoint.port)
+      const problem = isChecked ? refusal(endpoint) : null
+      return problem === null ? null : refusalText(problem, endpoint)
     }
     this.#offered = offered
     this.#real = new Set(real.map(({ id }) => id))

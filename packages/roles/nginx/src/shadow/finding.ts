@@ -79,8 +79,8 @@ const segmentsOf = (path: string): readonly string[] => path.replace(/\?.*/s, ''
 export function templateOf ({ name }: RequestHead, route: Pick<Route, 'path'>): string {
   const [method, path = ''] = name.split(' ')
   const first = segmentsOf(route.path).length
-  const shown = segmentsOf(path).map((segment, at, all) => {
-    const isFixed = all.slice(first, at).every(earlier => PREFIX.test(earlier))
+  const shown = segmentsOf(path).map((segment, index, all) => {
+    const isFixed = all.slice(first, index).every(earlier => PREFIX.test(earlier))
     return isFixed || COMMON_WORDS.has(segment) || COMMON_WORDS.has(segment.replace(/s$/, '')) ? segment : '*'
   })
   return `${method} /${shown.join('/')}`
@@ -97,6 +97,6 @@ export function isHealthCheck ({ target, isRead }: RequestHead, route: Pick<Rout
 export function isIgnoredPath ({ target }: RequestHead, { ignorePaths }: ShadowDefinition): boolean {
   const own = segmentsOf(target)
   return ignorePaths.some(path =>
-    segmentsOf(path).every((segment, at) => segment === own[at] || (segment === '*' && at < own.length))
+    segmentsOf(path).every((segment, index) => segment === own[index] || (segment === '*' && index < own.length))
   )
 }

@@ -36,7 +36,7 @@ export interface ShadowPlan {
   /** The instances of all routes. */
   readonly serving: readonly Instance[]
   /** Why a server that no admin has chosen must not have an address. */
-  readonly refusal: (at: Endpoint) => string | null
+  readonly refusal: (endpoint: Endpoint) => string | null
 }
 
 export class ShadowRun {
@@ -190,8 +190,8 @@ export class ShadowRun {
    */
   #oldFor ({ instance }: TappedRequest, turn: number): Instance | undefined {
     const { route, old } = this.#plan
-    const at = old.findIndex(({ id }) => id === instance)
-    return route?.sticky === 'none' ? old.at((at + turn) % old.length) : old[at]
+    const index = old.findIndex(({ id }) => id === instance)
+    return route?.sticky === 'none' ? old.at((index + turn) % old.length) : old[index]
   }
 
   #candidateFor ({ instance = '' }: TappedRequest): Instance | undefined {

@@ -39,7 +39,7 @@ export class Shadows {
   follow (
     { routes, shadows }: Pick<View, 'routes' | 'shadows'>,
     poolsOf: () => Pools,
-    refusal: (at: Endpoint) => string | null
+    refusal: (endpoint: Endpoint) => string | null
   ): void {
     const open = shadows.filter(({ definition }) => definition.report === undefined).slice(0, SHADOWS_MAX)
     for (const [id, run] of this.#runs) {

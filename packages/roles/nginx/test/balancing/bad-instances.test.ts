@@ -42,7 +42,7 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
     })
   }
 
-  await t.test('a client that stays at an instance does not eject it with a page that fails everywhere', async t => {
+  await t.test('a sticky client does not get its instance ejected by a page that fails everywhere', async t => {
     const all = await Promise.all([1, 2, 3].map(async () =>
       await nginx.serve('shop', ({ url }, answer) => answer.writeHead(url === '/bug' ? 500 : 200).end())))
     await nginx.putInstances({ 'service:sticky': all })
@@ -76,7 +76,7 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
     t.same(await ejected('left'), [hanging.id])
   })
 
-  await t.test('instances that are all overloaded get few more requests than clients send', async t => {
+  await t.test('retries add little load when all instances are overloaded', async t => {
     let asked = 0
     const all = await Promise.all([1, 2, 3].map(async () => await nginx.serve('busy', (_, answer) => {
       asked++
@@ -96,7 +96,7 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
     t.has(await counted(), { requests: 1_000, errors: 1_000 })
   })
 
-  await t.test('all requests of an instance that ends are repeated', async t => {
+  await t.test('the open requests of an instance that exits are repeated elsewhere', async t => {
     const open: Array<() => void> = []
     const allOpen = Promise.withResolvers<void>()
     const ending = await nginx.serve('ending', ({ socket }) => {

@@ -61,7 +61,7 @@ t.test('the only instance that has not failed is found among many', { skip }, as
     return balancer.pick(request, instances).id`), 'many50')
 })
 
-t.test('answers that are sometimes read in another order do not show more slots', { skip }, async t => {
+t.test('answers that are read out of order do not make an instance look more concurrent', { skip }, async t => {
   t.same(runLua(`
     local workload = require('workload')
     --- Sends pairs of requests, of which one in so many is answered in reverse.

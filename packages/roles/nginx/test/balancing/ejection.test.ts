@@ -22,13 +22,13 @@ for (const [status, perSecond, most] of [[500, 10, 7], [500, 1_000, 7], [404, 1_
   })
 }
 
-t.test('one that fails every second request is ejected too', { skip }, async t => {
+t.test('an instance that fails every second request is ejected too', { skip }, async t => {
   const { failed, requests, most_ejected } = simulate(3, 100, 60, 'at == 1 and math.random() < 0.5 and 500 or 200')
   t.equal(most_ejected, 1)
   t.ok(failed < requests / 100, `${failed}`)
 })
 
-t.test('two of three are ejected, and never more than half of a larger pool', { skip }, async t => {
+t.test('two of three instances can be ejected, but never more than half of a larger pool', { skip }, async t => {
   t.equal(simulate(3, 100, 60, 'at < 3 and 500 or 200').most_ejected, 2)
   t.ok(simulate(10, 100, 60, 'at < 9 and 500 or 200').most_ejected <= 5)
   t.equal(simulate(1, 100, 10, '500').most_ejected, 0)

@@ -81,7 +81,7 @@ t.test('requests fail when the hold ends without an instance', async t => {
   t.same([await held, await statusOf('shop')], [503, 503])
 })
 
-t.test('a request that finds no place fails, and the others are answered', async t => {
+t.test('a request fails when the queue of a hold is full, and the others are answered', async t => {
   await change([], true)
   const all: Array<Promise<number>> = []
   while (all.length <= PLACES) {

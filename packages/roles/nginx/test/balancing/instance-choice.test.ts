@@ -48,7 +48,7 @@ t.test('requests reach an instance that answers', { skip }, async t => {
     for (let at = 0; at < 10; at++) t.equal(await status('idle.test'), 200)
   })
 
-  await t.test('clients that stay at an instance are spread evenly', async t => {
+  await t.test('sticky clients are spread evenly over the instances', async t => {
     const ids = ['10.0.0.1:80', '10.0.0.2:80', '10.0.0.3:80']
     const servers = await Promise.all(ids.map(async id => ({ ...await nginx.serve(id), id })))
     await nginx.putInstances({ 'service:sticky': servers })

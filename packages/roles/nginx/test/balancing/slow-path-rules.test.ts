@@ -12,7 +12,7 @@ const namesOf = (targets: readonly string[]): readonly string[] => runLua(`
   end
   return names`) as readonly string[]
 
-t.test('a name has the words of a path, and no id or secret', { skip }, async t => {
+t.test('the name of a path keeps its words, and has no ID or secret', { skip }, async t => {
   const expected = {
     '/': '/',
     '//reports//': '/reports',
@@ -34,7 +34,7 @@ t.test('a name has the words of a path, and no id or secret', { skip }, async t 
   t.same(namesOf(Object.keys(expected)), Object.values(expected).map(path => `GET ${path}`))
 })
 
-t.test('a name is short and plain, whatever a client sends', { skip }, async t => {
+t.test('the name of a path is short and plain, whatever a client sends', { skip }, async t => {
   const parts = ['/', '/', 'orders', 'Up', '.', '-', '_', '7', '%00', '\u001b[2J', '"', '|', 'é', '?', 'ab'.repeat(20)]
   const targets = fc
     .sample(fc.array(fc.constantFrom(...parts), { maxLength: 30, size: 'max' }), { seed: 1, numRuns: 300 })
@@ -67,7 +67,7 @@ t.test('balancers choose the same instances, in whatever order they have them', 
   t.same(fewer, one?.slice(0, 2))
 })
 
-t.test('a slow request does not wait for its side until it times out', { skip }, async t => {
+t.test('a slow request uses another instance rather than time out at those for slow paths', { skip }, async t => {
   t.same(runLua(`local patience = require('separation').slow_patience
     return { patience(600, 60000, 0.2), patience(20000, 60000, 0.2), patience(45000, 60000, 0.2) }`),
   [1_200, 10_000, 0])
@@ -176,7 +176,7 @@ t.test('slow requests that are nearly all the work keep all instances', { skip }
   t.ok(apart.slowP50 <= off.slowP50 * 1.2, `${apart.slowP50} and ${off.slowP50}`)
 })
 
-t.test('after a failure on the side for slow requests, all instances get all kinds for a while', { skip }, async t => {
+t.test('after an instance for slow paths has failed, paths are not separated for a while', { skip }, async t => {
   t.same(runLua(`
     local instances = { { id = 'a' }, { id = 'b' }, { id = 'c' }, { id = 'd' } }
     local request = {

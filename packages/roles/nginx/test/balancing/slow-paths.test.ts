@@ -124,7 +124,7 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
     ...Array.from({ length: 8 }, async (_, id) => await ask(routes.off, `/reports/${id}`))
   ])
 
-  await t.test('the slow path is named without its ids, and no request that waited or downloaded is', async t => {
+  await t.test('the slow path is reported without IDs, and queued requests and downloads are not', async t => {
     for (const one of [routes.queue, routes.canary, routes.sticky, routes.parallel])
       t.equal((await statsOf(one))?.['slow-paths'], `GET /reports/* (${SLOW_MS} ms)`, one.name)
     t.match(await statsOf(routes.off), { 'slow-paths': /^$/, 'kept-apart': /^$/ })
@@ -165,7 +165,7 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
     t.not(name, cuts[0])
   })
 
-  await t.test('requests leave their side when its only instance fails', async t => {
+  await t.test('requests ignore the separation when the only instance for their kind fails', async t => {
     const side = await slowSideOf(routes.queue)
     for (const { node } of pools['service:queue'] ?? []) if (!side.includes(node)) broken.add(node)
     const isAvoided = async (): Promise<boolean> =>

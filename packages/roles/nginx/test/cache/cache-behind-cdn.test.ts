@@ -2,7 +2,7 @@
 import t from 'tap'
 import { Nginx, route, skip } from '../nginx.ts'
 
-t.test('ids of requests, and headers that the route replaces, are not those of a person', { skip }, async t => {
+t.test('request IDs, and headers that the route replaces, do not make a request personal', { skip }, async t => {
   const nginx = new Nginx()
   t.teardown(async () => await nginx.stop())
   const settings = { cache: '10m', requestHeaders: ['CF-IPCountry:'] }

@@ -14,7 +14,7 @@ const STRICT = [
 const LENIENT = 'cache-control=max-age=1'
 const AGED = 'cache-control=max-age=600&age=599'
 
-t.test('answers grow old', { skip }, async t => {
+t.test('cached answers expire and are renewed', { skip }, async t => {
   const nginx = new Nginx()
   t.teardown(async () => await nginx.stop())
   /** Requests that the instance has got, by URL. Its answer is that number, with the query as headers. */
@@ -108,12 +108,12 @@ t.test('answers grow old', { skip }, async t => {
     t.same(await renew(`/slow?${LENIENT}`, true), ['EXPIRED 2', 'UPDATING 1'])
   })
 
-  await t.test('if it forbids that, they wait for the new one', async t => {
+  await t.test('clients wait for the renewal if the answer forbids stale use', async t => {
     for (const query of [...STRICT.slice(1), AGED])
       t.match((await renew(`/slow?${query}`, false)).join(), /^\w+ 2,HIT 2$/, query)
   })
 
-  await t.test('if that takes too long, they ask an instance themselves', async t => {
+  await t.test('clients ask an instance themselves if the renewal takes too long', async t => {
     const [first, ...others] = await renew(`/slow?${STRICT[0]}`, true)
     t.equal(first, 'EXPIRED 2')
     t.match(others.join(), /^(\w+ [3-7],?)+$/)
@@ -124,7 +124,7 @@ t.test('answers grow old', { skip }, async t => {
     t.same([headers['x-cache'], headers.age, text, await ask(unchanged)], ['REVALIDATED', '0', '1', 'HIT 1'])
   })
 
-  await t.test('an answer that cannot be kept ends the one before it', async t => {
+  await t.test('an uncacheable answer removes the cached answer before it', async t => {
     const path = `/now-private?${LENIENT}`
     t.same([await ask(path), await ask(path)], ['EXPIRED 2', 'BYPASS 3'])
   })
@@ -142,7 +142,7 @@ t.test('answers grow old', { skip }, async t => {
     t.equal(await cookie(), undefined)
   })
 
-  await t.test('nginx has nothing to complain about', async t => {
+  await t.test('nginx has logged no errors', async t => {
     t.notMatch(nginx.output, /\[(alert|crit)]|lua/)
   })
 })

@@ -17,7 +17,7 @@ const PUBLIC = 'cache-control=public,max-age=600'
 const cached = (host: string, settings: object = {}): Route =>
   route(host, '/', 'service:app', { cache: '10m', ...settings })
 
-t.test('answers stay with their clients', { skip }, async t => {
+t.test('the cache never gives a personal answer to another client', { skip }, async t => {
   const probe = createServer().listen(0, ADDRESS)
   await once(probe, 'listening')
   const { port } = probe.address() as AddressInfo
@@ -187,7 +187,7 @@ t.test('answers stay with their clients', { skip }, async t => {
     t.equal(await ask('x.test', '/held/late', { 'x-key': 'bob' }), 'kept all')
   })
 
-  await t.test('an answer to a person does not end one that was kept meanwhile', async t => {
+  await t.test('a personal answer does not remove a public one that was cached meanwhile', async t => {
     await ask('x.test', '/held/mixed', ann)
     const personal = await hold('/held/mixed', ann)
     await finish(await hold('/held/mixed'), 'all')

@@ -35,13 +35,13 @@ t.test('answers are kept and purged', { skip }, async t => {
     return `${answer.headers['x-cache']} ${answer.text}`
   }
 
-  await t.test('one request gets the answer for all that come meanwhile', async t => {
+  await t.test('concurrent requests for one URL share one request to the instance', async t => {
     const answers = await Promise.all(Array.from({ length: 20 }, async () => await ask('/a')))
     t.same(new Set(answers), new Set(['MISS 1', 'HIT 1']))
     t.equal(await ask('/a?b'), 'MISS 2')
   })
 
-  await t.test('what is for one person, or must not be kept, is not', async t => {
+  await t.test('personal and uncacheable answers are not cached', async t => {
     const personal: ReadonlyArray<readonly [path: string, headers?: Readonly<Record<string, string>>]> = [
       ['/cookie?set-cookie=a'], ['/private?cache-control=private'], ['/no-store?cache-control=no-store'],
       ['/authorization', { authorization: 'x' }], ['/session', { cookie: 'session=1' }]
@@ -57,7 +57,7 @@ t.test('answers are kept and purged', { skip }, async t => {
     t.match([await ask('/sticky', sticky), await ask('/sticky')], [/^MISS/, /^HIT/])
   })
 
-  await t.test('no header of a person, and nothing but "public", makes an answer one for others', async t => {
+  await t.test('the answer to a request with a personal header is shared only if it says "public"', async t => {
     const answers = [
       '', 'cache-control=must-revalidate', 'cache-control=max-age%3D60', 'cache-control=max-age%3D60,x-public',
       'expires=Fri,+01+Jan+2100+00:00:00+GMT', 'cache-control=public&vary=cookie,x-api-key,remote-user&vary=origin'

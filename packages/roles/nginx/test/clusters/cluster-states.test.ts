@@ -42,7 +42,7 @@ t.test('the secret has long lines, and its errors show none', async t => {
     await t.rejects(readKeys({ secret: async () => value }), { message: /^secret nginx.clusters: expected 1 to 4/ })
 })
 
-t.test('a peer that falls silent is a last resort for five probes, and one that refuses is none', async t => {
+t.test('a silent peer is a last resort for five probes, and a refusing peer is never used', async t => {
   const ready: Probe = { cluster: 'us', instances: 1, ms: 20, isOverloaded: false, wayMs: 30 }
   const [silent, refusal] = [{ failure: 'x', isSilent: true }, { failure: 'x', isSilent: false }]
   const cases: ReadonlyArray<readonly [readonly Probe[], string]> = [

@@ -138,7 +138,7 @@ t.test('no request goes in a circle, although each of three clusters takes the o
   for (let round = 0; round < 8; round++) t.equal(await eu.answerer('circle.test', POST), 'asia')
 })
 
-t.test('a request that no instance has got goes on, whatever its method', { skip }, async t => {
+t.test('a request that reached no instance goes to another cluster, whatever its method', { skip }, async t => {
   await onlyUs('dead')
   await eu.offer('dead', gone)
   const body = 'x'.repeat(300_000)
@@ -147,13 +147,13 @@ t.test('a request that no instance has got goes on, whatever its method', { skip
   t.equal(await eu.answerer('dead.test', POST), '503')
 })
 
-t.test('a request that an instance has lost goes on only if it may be repeated', { skip }, async t => {
+t.test('a request that an instance has lost goes to another cluster only if it is repeatable', { skip }, async t => {
   await onlyUs('lost')
   await eu.serve('lost', asked => asked.socket.destroy())
   t.same([await eu.answerer('lost.test', POST), await eu.answerer('lost.test')], ['502', 'us'])
 })
 
-t.test('a body that is passed on as it comes is not sent a second time', { skip }, async t => {
+t.test('a streamed request body is not sent a second time', { skip }, async t => {
   await onlyUs('stream')
   t.has(JSON.parse((await eu.ask('stream.test', '/', POST)).text), { cluster: 'us', body: 'order' })
   await eu.offer('stream', gone)
@@ -183,7 +183,7 @@ t.test('a fresh answer comes from the cache here, until a request that was sent 
   await until(async () => (await eu.ask('cached.test')).headers['x-cache'] === 'HIT')
 })
 
-t.test('requests that were sent away are load here, and no answers of a group', { skip }, async t => {
+t.test('requests that were sent away count as load here, but not as answers of a group', { skip }, async t => {
   const instance = await us.nginx.serve('us', (_, answer) => answer.writeHead(500).end())
   await us.nginx.putInstances({ 'groups:grouped.test-': [Object.assign(instance, { group: '*', weight: 1 })] })
   await eu.sees('grouped.test', 'this cluster', 'ready', 'no instance')

@@ -35,7 +35,7 @@ async function plan (
   return (await listeners.plan({ ...view, ...over }, context, () => instances)).settings
 }
 
-t.test('low ports and local targets need the setting', async t => {
+t.test('low ports and local targets need an entry in tcpPermitted', async t => {
   const problem = (host: string, to: string, tcpPermitted: string[] = []): string | null =>
     permissionProblem(route(host, '/', to), config.parse({ tcpPermitted }))
   t.match(problem('tcp:1023', 'service:db'), /add tcp:1023 to the setting "tcpPermitted"/)

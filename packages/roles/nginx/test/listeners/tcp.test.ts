@@ -13,7 +13,7 @@ import { guestAddresses, type LocalNode, localProblem } from '../../src/listener
 import { instanceAt } from '../../src/routes/instance.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
-t.test('what makes no sense for TCP is refused with the cause', async t => {
+t.test('options and targets for HTTP are refused on a TCP route, with the reason', async t => {
   const cases: ReadonlyArray<readonly [object, RegExp]> = [
     [{ allow: ['10.0.0.0/8'], sticky: 'address', timeoutSeconds: 5 }, /^$/],
     [{ to: ['tcp://db.test:80', 'tcp://[::1]:5432'] }, /^$/],
@@ -34,7 +34,7 @@ t.test('what makes no sense for TCP is refused with the cause', async t => {
   }
 })
 
-t.test('only a port follows tcp:', async t => {
+t.test('the match of a TCP route has only a port after "tcp:"', async t => {
   const part = fc.constantFrom('0', '5', '54', '65535', '-', ';', ' x', '.', 'e1', '/x', '\n1')
   fc.assert(fc.property(fc.array(part, { maxLength: 3 }), parts => {
     const given = parts.join('')
@@ -53,7 +53,7 @@ t.test('a guest is still known as one while the restarted agent offers nothing y
   t.same(guestAddresses('a', used, { agents, ownGuests: [], ownServices: [registered] }), ['10.208.0.4'])
 })
 
-t.test('a node never listens in the place of a target, or of the role', async t => {
+t.test('nginx never takes the port of a local target, or a port of the role', async t => {
   const node = (host: string, name = 'b', hosts = ['0.0.0.0']): LocalNode =>
     ({ name: 'a', hosts, floating: ['192.0.2.9'], targets: [instanceAt(host, 5_432, name)] })
   const settings = config.parse({ port: 80, httpsPort: 443 })
@@ -72,7 +72,7 @@ t.test('a node never listens in the place of a target, or of the role', async t 
   )
 })
 
-t.test('what release 0.1.1 cannot read is refused while it runs a balancer', async t => {
+t.test('a route that release 0.1.1 cannot read is refused while a balancer runs that release', async t => {
   const balancers = (isOld: boolean) => ({ balancers: [{ name: 'px', reachable: true, isOld }] })
   for (const one of [
     route('tcp:5432', '/', 'service:db'), route('x.test', '/über', 'service:db'), route('x.test', '/', 'unix:/run/x'),

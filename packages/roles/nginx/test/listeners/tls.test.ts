@@ -47,7 +47,7 @@ t.test('instances get encrypted requests, and their certificate is checked by na
   t.throws(() => route('x.test', '/', 'service:api', { tls: 'a;b' }), { message: /expected a name/ })
 })
 
-t.test('clients are sent to HTTPS, and the CA gets its answer also without', { skip }, async t => {
+t.test('clients are redirected to HTTPS, and ACME challenges are answered without it', { skip }, async t => {
   const expiresAt = '2045-01-01' // Some private CAs give certificates for 15 years.
   const certificate: Certificate = {
     name: 'x.test', names: ['x.test'], fingerprint: 'f', secret: 's', expiresAt, account: 'thumbprint', imported: true

@@ -45,7 +45,7 @@ async function plan (view: View, listeners = new Listeners()) {
   return (await listeners.plan(view, context, one => instancesOf(one, pools))).settings.tcp ?? []
 }
 
-t.test('a low port needs a permission for UDP, and nobody gets those of the networks of guests', async t => {
+t.test('a low UDP port needs a permit, and the ports of guest networks are never permitted', async t => {
   const problem = (match: string, ...tcpPermitted: string[]): string | null =>
     permissionProblem(route(match, '/', 'service:dns'), config.parse({ tcpPermitted }))
   t.match(problem('udp:53', 'tcp:53'), /add udp:53 to the setting/)
@@ -53,7 +53,7 @@ t.test('a low port needs a permission for UDP, and nobody gets those of the netw
   for (const match of ['udp:4789', 'udp:7457']) t.match(problem(match, match), /reserved/)
 })
 
-t.test('a port is taken only by what has it for UDP', { skip }, async t => {
+t.test('a UDP route conflicts only with other uses of its port for UDP', { skip }, async t => {
   const [other, listeners] = [await bound(host, 7_101), new Listeners()]
   const view = viewOf([7_000, 7_101, 7_102, 7_103].map(port => ({ host: `udp:${port}` })),
     { one: { port: 7_102 }, two: { port: 7_103, protocol: 'tcp' } })

@@ -68,7 +68,7 @@ t.test('an instance on a machine that leaves, or on a spare, serves until anothe
   }
 })
 
-t.test('other groups are the same configuration of nginx', async t => {
+t.test('a change of groups does not change the configuration of nginx', async t => {
   const settings = {
     listen: ['80'], grpcListen: [], user: null, lua: 'lua', cacheMiB: 1, trustedProxies: [], proxyProtocol: false,
     loopName: 'a'

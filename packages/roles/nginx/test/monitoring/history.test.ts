@@ -22,7 +22,7 @@ const counts = (name: string, requests: number, more: Partial<RouteSlot> = {}): 
   ...more
 })
 
-t.test('a slot has the rate of the time that was watched, and a quiet one has none', async t => {
+t.test('the rate of a slot covers only the observed time, and an idle slot has no requests', async t => {
   const slots = new Slots()
   slots.add([counts('shop', 100, { errors: 2 })], 30, START)
   slots.add([counts('shop', 200)], 30, START + 30_000)
@@ -42,7 +42,7 @@ t.test('a slot has the rate of the time that was watched, and a quiet one has no
   t.has(slots.sums(START, START + DAY_MS), [{ route: 'shop', requests: 300, perSecond: 3.333 }])
 })
 
-t.test('it keeps a day, and the busiest routes', async t => {
+t.test('the history keeps one day, and the busiest routes', async t => {
   const slots = new Slots()
   for (let at = START; at <= START + 2 * DAY_MS; at += HISTORY_SLOT_MS) slots.add([], 300, at)
   t.equal(slots.rowsOf('shop', 0, Infinity).length, 289)

@@ -57,7 +57,7 @@ for (const [what, over, expected] of CASES) {
   })
 }
 
-t.test('what is not about instances is a problem too', async t => {
+t.test('faults that do not concern instances are reported as problems too', async t => {
   const invalid = [{ id: 'R1', name: 'shop', match: '', to: '', reason: 'invalid value "soon"' }]
   const auth = new Map([['nginx.staff', 'line 2']])
   t.match(

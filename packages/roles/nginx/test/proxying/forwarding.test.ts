@@ -21,7 +21,7 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
   const seen = async (host: string, path: string, headers = {}): Promise<IncomingHttpHeaders> =>
     JSON.parse((await nginx.ask(host, path, { headers })).text) as IncomingHttpHeaders
 
-  await t.test('it gets the host that the route was chosen by', async t => {
+  await t.test('the instance gets the host by which the route was chosen', async t => {
     const cases: ReadonlyArray<readonly [header: string, target: string, expected: string]> = [
       ['shop.test:8080', '/', 'shop.test:8080'], ['[::1]:8080', '/', '[::1]:8080'], ['SHOP.test.', '/', 'shop.test'],
       ['admin.test', 'http://shop.test/', 'shop.test'], ['admin.test:1', 'http://shop.test:81/', 'shop.test:81'],
@@ -34,7 +34,7 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
     }
   })
 
-  await t.test('it gets no forwarding header of a client', async t => {
+  await t.test('the instance gets no forwarding header that a client has set', async t => {
     const names = [
       'Forwarded', 'X-Forwarded-For', 'X-Forwarded-Host', 'X-Forwarded-Proto', 'X-Forwarded-Port', 'X-FORWARDED-User',
       'X-Real-IP', 'X-Original-URL', 'X-Rewrite-URL', 'X-Host', 'True-Client-IP', 'CF-Connecting-IP', 'Client-IP',
@@ -56,13 +56,13 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
     )
   })
 
-  await t.test('also among hundreds of headers', async t => {
+  await t.test('headers are also filtered when a request has hundreds of them', async t => {
     const many = Object.fromEntries(Array.from({ length: 500 }, (_, at) => [`x-${at}`, '1']))
     const headers = await seen('shop.test', '/', { ...many, Forwarded: 'made-up' })
     t.same([headers['x-499'], headers.forwarded], ['1', undefined])
   })
 
-  await t.test('it gets the id that the client gets, which is new for each request', async t => {
+  await t.test('the instance and the client get the same new ID for each request', async t => {
     const ids = new Set<unknown>()
     for (let at = 0; at < 40; at++) {
       const { text, headers } = await nginx.ask(at === 0 ? 'id.test' : 'shop.test', '/')
@@ -74,7 +74,7 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
     t.same([ids.size, ids.has(undefined)], [40, false])
   })
 
-  await t.test('a route behind another proxy can pass them on', async t => {
+  await t.test('a route behind another proxy can pass its forwarding headers on', async t => {
     const headers = await seen('cdn.test', '/', { 'X-Forwarded-For': '192.0.2.1', 'CF-Connecting-IP': '192.0.2.2' })
     t.match(headers, { 'x-forwarded-for': '192.0.2.1, unix:', 'x-client': '192.0.2.2' })
   })

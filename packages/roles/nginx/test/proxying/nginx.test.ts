@@ -33,7 +33,7 @@ t.test('requests reach files and instances as their route says', { skip }, async
   t.match(await text('x.test', '/api'), /^two/, 'instances of the file')
   t.equal(await nginx.putInstances(pools), 200)
 
-  await t.test('files, without those whose names begin with a dot', async t => {
+  await t.test('files are served, except those whose names begin with a dot', async t => {
     for (const [host, path] of [['x.test', '/docs'], ['y.test', '/any/docs']] as const) {
       t.equal(await text(host, `${path}/`), 'index.html')
       t.equal(await text(host, `${path}/index.html`), 'index.html')
@@ -90,7 +90,7 @@ t.test('requests reach files and instances as their route says', { skip }, async
     while (await cost() !== idle); // The worker that answers may be there before the one that takes them off.
   })
 
-  await t.test('later instances replace earlier ones, and never the other way round', async t => {
+  await t.test('an older list of instances never replaces a newer one', async t => {
     t.equal(await nginx.putInstances({ ...pools, 'service:api': [two] }), 200)
     t.match(await text('x.test', '/api'), /^two/)
     t.equal(await nginx.putInstances(pools, 1), 409)

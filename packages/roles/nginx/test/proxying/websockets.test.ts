@@ -9,7 +9,7 @@ import t from 'tap'
 import type { Instance } from '../../src/routes/instance.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
-t.test('websockets', { skip }, async t => {
+t.test('websockets are balanced, and survive reloads', { skip }, async t => {
   const nginx = new Nginx()
   const sockets = new Set<Socket>()
   let isOver = false
@@ -46,7 +46,7 @@ t.test('websockets', { skip }, async t => {
   const [one, two] = [await echoServer('one'), await echoServer('two')]
   await nginx.putInstances({ 'service:chat': [one] })
 
-  await t.test('one lives through 20 changes of routes, and longer than the timeout of its route', async t => {
+  await t.test('a websocket survives 20 changes of routes, and the timeout of its route', async t => {
     const { socket } = await open('chat.test')
     for (let at = 0; at < 20; at++) await nginx.reload([...routes, route(`${at}.test`, '/', 'service:chat')])
     await delay(1_500) // Idle for longer than the timeout.
@@ -57,7 +57,7 @@ t.test('websockets', { skip }, async t => {
     socket.destroy()
   })
 
-  await t.test('an instance that refuses them does not get all, although it has the fewest', async t => {
+  await t.test('an instance that refuses websockets does not get all of them for having the fewest', async t => {
     const broken = await nginx.serve('broken', (_, answer) => answer.writeHead(500).end())
     await nginx.putInstances({ 'service:chat': [one], 'service:broken': [one, two, broken] })
     const names: string[] = []
@@ -65,7 +65,7 @@ t.test('websockets', { skip }, async t => {
     t.ok(names.filter(name => name === undefined).length < 15, names.join())
   })
 
-  await t.test('after a pool has grown, a few at a time move, also those of old workers', async t => {
+  await t.test('after a pool has grown, a few websockets move at a time, also from old workers', async t => {
     const counts: Record<string, number> = { one: 0, two: 0 }
     let moves = 0
     async function stayConnected (): Promise<void> {

@@ -36,7 +36,7 @@ t.test('the search ends within a tenth below the capacity, and never sends more 
   }
 })
 
-t.test('one bad step is no limit', async t => {
+t.test('a single failed step does not end the search', async t => {
   let count = 0
   t.ok((search(rate => ++count === 2 || rate > 100 ? 'slow' : 'carried').carried ?? 0) > 90)
 })
@@ -79,7 +79,7 @@ t.test('a result is kept only if the instance was the limit', async t => {
   )
 })
 
-t.test('the verdict on a step', async t => {
+t.test('the figures of a step decide whether the instance has carried its load', async t => {
   const good = { sent: 500, failed: 1, medianMs: 39, hasPiledUp: false, lateMs: 1, busy: 0.3, isExhausted: false }
   const rows: ReadonlyArray<readonly [Partial<StepFigures>, StepVerdict]> = [
     [{}, 'carried'], [{ medianMs: 41 }, 'slow'], [{ hasPiledUp: true }, 'slow'], [{ failed: 6 }, 'errors'],
@@ -110,7 +110,7 @@ t.test('a step ends when requests pile up', async t => {
   t.has(await load.step(1_000, 1), { sent: 24, hasPiledUp: true })
 })
 
-t.test('a load that the sender cannot make is its own limit', async t => {
+t.test('a load that the sender cannot generate counts as a limit of the sender', async t => {
   const load = await loadOn((_, answer) => answer.end())
   t.equal(verdictOf(await load.step(100_000, 10), 5, 10), 'sender')
 })

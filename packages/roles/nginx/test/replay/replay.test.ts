@@ -66,7 +66,7 @@ t.test('an instance gets the path and the headers that the balancer would give i
   t.has(requests.toInstance(get('/api?a'), instance), { path: '/v2?a' })
 })
 
-t.test('a request gains nothing by being sent again', async t => {
+t.test('a replayed request gets no access that the original request lacked', async t => {
   const requests = new RouteRequests(api, all, false)
   for (const status of [401, 403]) t.equal(requests.toBalancer(get('/api', { status })), 'was denied')
   const write = get('/api', { headers: { 'X-HTTP-Method-Override': 'DELETE' } })

@@ -15,7 +15,7 @@ import { Nginx, route, skip } from '../nginx.ts'
 
 const ODD = 'a $host $(x) "b" \\n; #}'
 
-t.test('options and targets of routes', { skip }, async t => {
+t.test('nginx applies the options and targets of routes', { skip }, async t => {
   const nginx = new Nginx()
   t.teardown(async () => await nginx.stop())
   const socket = join(nginx.directory, 'temp', 'app.sock')

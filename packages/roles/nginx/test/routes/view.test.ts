@@ -156,7 +156,7 @@ t.test('a server that cannot be found keeps its addresses, also those of an earl
   t.same(servers.pools(view, () => true), used)
 })
 
-t.test('refused routes are found by halves', async t => {
+t.test('refused routes are found by bisection', async t => {
   let tests = 0
   const refused = await findRefused(Array.from({ length: 1_000 }, (_, at) => at), async some => {
     tests++

@@ -53,7 +53,7 @@ t.test('differences of JSON are named by their paths', async t => {
     t.strictSame(between(old, candidate), fields, JSON.stringify(candidate))
 })
 
-t.test('a place of a text has one name whatever stands there, and another than its neighbour', async t => {
+t.test('a place in a text keeps its name whatever its value, and its neighbour has another', async t => {
   const page = (id: string, price: string): string => `<h1>Shoes</h1><p>Request ${id} ${price} euros</p>`
   const [ofId] = between(page('a1', '5'), page('b2', '5'))
   const [ofPrice] = between(page('a1', '5'), page('a1', '6'))
@@ -87,7 +87,7 @@ t.test('a signed URL is noise, but its host is not', async t => {
   t.strictSame([oddOf('file'), oddOf('test')], [[], ['url (shape)']])
 })
 
-t.test('a token that only the candidate repeats differs, and the name of an instance does not', async t => {
+t.test('a token that only the candidate repeats is a difference, unlike the name of an instance', async t => {
   const constantsOf = (oldValues: number, candidateValues: number): readonly string[] => {
     const constants = new Constants()
     const body = (number: number) => ({ token: `token-${String(number).padStart(16, 'x')}` })
@@ -102,7 +102,7 @@ t.test('a token that only the candidate repeats differs, and the name of an inst
   t.strictSame([constantsOf(999, 999), constantsOf(12, 1)], [[], []])
 })
 
-t.test('a text agrees again after an insertion', async t => {
+t.test('the comparison of texts resumes after an insertion', async t => {
   const list = (items: readonly string[], end: string): string =>
     `<ul>${items.map(one => `<li>${one}`).join('')}</ul> the end ${end}`
   t.equal(between(list(['a', 'b'], '1'), list(['a', 'x y', 'z', 'b'], '1')).length, 1)
@@ -243,7 +243,7 @@ t.test('a tally that is full of noise still takes a difference', async t => {
   t.match(tally.fact({ version: 1, problem: '' }).fields[0], { field: 'price', differing: 1 })
 })
 
-t.test('an ignored field takes all below it with it', async t => {
+t.test('ignoring a field also ignores all fields below it', async t => {
   const fields = ['meta', 'meta.host', 'meta (missing)', 'metadata', 'items[].meta', 'items[].at', '(header location)']
   const ignored = (pattern: string): readonly string[] => fields.filter(field => isIgnoredField(field, [pattern]))
   t.strictSame(ignored('meta'), fields.slice(0, 3))

@@ -56,7 +56,7 @@ const shop = (price: number, isPacked: boolean): Handler => ({ url }, answer) =>
   answer.writeHead(200, isPacked ? { 'content-encoding': 'gzip' } : {}).end(isPacked ? gzipSync(text) : text)
 }
 
-t.test('a candidate that differs only by a time, an id and its compression is the same', { skip }, async t => {
+t.test('a candidate that differs only in a time, an ID and compression gets the verdict "same"', { skip }, async t => {
   await between(ROUTES.same, [shop(5, true), shop(5, false)], { answers: 6 })
   t.equal(rig.report(ROUTES.same).verdict, 'too little traffic')
   for (const path of ['/page', '/item', '/page', '/item', '/page', '/item']) await nginx.ask('same', path)
@@ -302,7 +302,7 @@ t.test('clients get answers while the candidate hangs, and a full queue drops co
   rig.remove(ROUTES.hangs)
 })
 
-t.test('a candidate that does not answer is different', { skip }, async t => {
+t.test('a candidate that does not answer gets the verdict "different"', { skip }, async t => {
   await between(ROUTES.broken, [empty, (_, answer) => answer.destroy()])
   for (let sent = 0; sent < 10; sent++) await nginx.ask('broken', '/')
   t.match(await compared(ROUTES.broken, 10), { verdict: 'different', reason: /does not answer/ })

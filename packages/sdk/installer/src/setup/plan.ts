@@ -27,6 +27,7 @@ const CLOCK_OFFSET_MS_MAX = 30_000
 /** A DNS label has 63 characters, and a name may need a number at its end. */
 const NAME_LENGTH_MAX = 58
 
+/** Everything that was found out about the machines and their cluster, from which the plan is made. */
 export interface Inventory<One extends Surveyed = Surveyed> {
   /** The machines of the command line, in its order. */
   readonly named: readonly One[]
@@ -70,14 +71,14 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
   const seats = newcomers.length === 0 ? 0 : openSeats(members, newcomers.length)
   const names = new Set(members.map(({ name }) => name))
   const packages = [...new Set([...APPLICATION_PACKAGES, ...inventory.packages])]
-  const nodes = named.map((machine, at): NodePlan<One> => {
+  const nodes = named.map((machine, index): NodePlan<One> => {
     const [member, { survey }] = [memberOn(machine, inventory), machine]
     const name = member?.name ?? freeName(survey.hostName, names)
     names.add(name)
     return {
       machine,
       name,
-      action: member !== undefined ? 'keep' : cluster === null && at === 0 ? 'create' : 'join',
+      action: member !== undefined ? 'keep' : cluster === null && index === 0 ? 'create' : 'join',
       address: (member === undefined ? chooseAddress(machine, links) : hostsOf(member)[0]) ?? '',
       isVoter: member === undefined ? newcomers.indexOf(machine) < seats : member.wanted === 'voter',
       needsHivemind:

@@ -29,7 +29,7 @@ export function lookGenerated (old: string, own: string, isWrite: boolean): bool
   const length = Math.min(old.length, own.length)
   if (length < (isWrite ? LIKELY_LENGTH : SURE_LENGTH) || !(isMixed(old) || isMixed(own))) return false
   if (length >= SURE_LENGTH) return haveSimilarLengths(old, own)
-  return old.length === own.length && [...old].filter((sign, at) => sign === own[at]).length < length / 2
+  return old.length === own.length && [...old].filter((sign, index) => sign === own[index]).length < length / 2
 }
 
 export class OwnIds {

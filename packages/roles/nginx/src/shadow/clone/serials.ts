@@ -21,33 +21,33 @@ const NUMBER = /^"?([1-9]\d{0,14})"?$/
 const WRAPPER = /^(|data|results?|content|rows)$/
 
 /** The kind of row that a name stands for. `order_items` and `orderItem` give the same result. */
-const thingOf = (name: string): string => name.toLowerCase().replace(/[_-]/g, '').replace(/(ies|y|[es]{1,4})$/, '')
-const thingOfPath = (target: string): string =>
-  thingOf(target.replace(/\?.*/s, '').split('/').findLast(segment => /^[a-z_-]{1,40}$/i.test(segment)) ?? '')
+const entityOf = (name: string): string => name.toLowerCase().replace(/[_-]/g, '').replace(/(ies|y|[es]{1,4})$/, '')
+const entityOfPath = (target: string): string =>
+  entityOf(target.replace(/\?.*/s, '').split('/').findLast(segment => /^[a-z_-]{1,40}$/i.test(segment)) ?? '')
 
 /** @returns undefined for a field of JSON that is no id */
-function thingOfField (field: string, target: string): string | undefined {
+function entityOfField (field: string, target: string): string | undefined {
   const [key = '', parent = ''] = field.replaceAll('[]', '').split('.').reverse()
-  if (/^(id|pk)$/i.test(key)) return WRAPPER.test(parent) ? thingOfPath(target) : thingOf(parent)
+  if (/^(id|pk)$/i.test(key)) return WRAPPER.test(parent) ? entityOfPath(target) : entityOf(parent)
   const [, name] = /^(.+)(?:_id|Id|ID)$/.exec(key) ?? []
-  return name === undefined ? undefined : thingOf(name)
+  return name === undefined ? undefined : entityOf(name)
 }
 
-interface Id { readonly thing: string, readonly number: number }
+interface Id { readonly entity: string, readonly number: number }
 export interface IdPair extends Id { readonly own: number }
 
 const idsIn = (text: string): readonly Id[] =>
-  [...text.matchAll(NAMED_ID)].map(([, name = '', , number]) => ({ thing: thingOf(name), number: Number(number) }))
+  [...text.matchAll(NAMED_ID)].map(([, name = '', , number]) => ({ entity: entityOf(name), number: Number(number) }))
 
 /** @returns the ids that differ in a place; none if anything else does */
 function pairsOf (field: string, values: Values, target: string): readonly IdPair[] {
   const { old, candidate } = values
-  const [thing, number, own] = [thingOfField(field, target), NUMBER.exec(old)?.[1], NUMBER.exec(candidate)?.[1]]
-  if (thing !== undefined && number !== undefined && own !== undefined)
-    return [{ thing, number: Number(number), own: Number(own) }]
+  const [entity, number, own] = [entityOfField(field, target), NUMBER.exec(old)?.[1], NUMBER.exec(candidate)?.[1]]
+  if (entity !== undefined && number !== undefined && own !== undefined)
+    return [{ entity, number: Number(number), own: Number(own) }]
   if (!isWhole(values) || old.replace(NAMED_ID, '$1$2') !== candidate.replace(NAMED_ID, '$1$2')) return []
   const owns = idsIn(candidate)
-  return idsIn(old).map((id, at) => ({ ...id, own: owns[at]?.number ?? NaN })).filter(id => id.number !== id.own)
+  return idsIn(old).map((id, index) => ({ ...id, own: owns[index]?.number ?? NaN })).filter(id => id.number !== id.own)
 }
 
 /** Such as `35` or `INV-0035`. */
@@ -67,7 +67,7 @@ export class Serials {
   #refuteRepeated (found: Differences, target: string, maker: string): void {
     const values = found.get(LOCATION_FIELD)
     const pair = values && pairsOf(LOCATION_FIELD, values, target).at(-1)
-    const key = pair === undefined ? '' : keyOf(pair.thing, pair.number)
+    const key = pair === undefined ? '' : keyOf(pair.entity, pair.number)
     const known = this.#pairs.get(key)
     if (known?.maker === maker) known.isRefuted = true
   }
@@ -81,11 +81,11 @@ export class Serials {
   learn (found: Differences, target: string, maker: string, mayBeSwapped: boolean): IdPair | undefined {
     this.#refuteRepeated(found, target, maker)
     const isOfRow = (field: string): boolean => field === LOCATION_FIELD ||
-      (/^(\w+\.)?(id|pk)$/i.test(field) && thingOfField(field, target) === thingOfPath(target))
+      (/^(\w+\.)?(id|pk)$/i.test(field) && entityOfField(field, target) === entityOfPath(target))
     const pairs = [...found]
       .flatMap(([field, values]) => (isOfRow(field) ? pairsOf(field, values, target).slice(-1) : []))
       // A request that names the row has not made it.
-      .filter(pair => !idsIn(target).some(({ thing }) => thing === pair.thing))
+      .filter(pair => !idsIn(target).some(({ entity }) => entity === pair.entity))
       .filter(pair => this.#isFree(pair) && (mayBeSwapped || pair.own > pair.number))
     for (const pair of pairs) this.#add(structuredClone(pair), maker)
     return pairs[0]
@@ -108,30 +108,30 @@ export class Serials {
   translate (text: string): string {
     if (this.#pairs.size === 0) return text
     return text.replace(NAMED_ID, (_, name: string, between: string, number: string) =>
-      `${name}${between}${this.#ownOf({ thing: thingOf(name), number: Number(number) })}`)
+      `${name}${between}${this.#ownOf({ entity: entityOf(name), number: Number(number) })}`)
   }
 
-  #ownOf ({ thing, number }: Id): number {
-    const pair = this.#pairs.get(keyOf(thing, number))
+  #ownOf ({ entity, number }: Id): number {
+    const pair = this.#pairs.get(keyOf(entity, number))
     return pair === undefined || pair.isRefuted ? number : pair.own
   }
 
-  #isFree ({ thing, number, own }: IdPair): boolean {
-    return Math.abs(own - number) <= DISTANCE_MAX && !this.#pairs.has(keyOf(thing, number)) &&
-      !this.#taken.has(keyOf(thing, own))
+  #isFree ({ entity, number, own }: IdPair): boolean {
+    return Math.abs(own - number) <= DISTANCE_MAX && !this.#pairs.has(keyOf(entity, number)) &&
+      !this.#taken.has(keyOf(entity, own))
   }
 
   #add (pair: IdPair, maker: string): void {
-    this.#pairs.set(keyOf(pair.thing, pair.number), { ...pair, maker })
-    this.#taken.add(keyOf(pair.thing, pair.own))
+    this.#pairs.set(keyOf(pair.entity, pair.number), { ...pair, maker })
+    this.#taken.add(keyOf(pair.entity, pair.own))
     this.#numbers.add(`${pair.number} ${pair.own}`)
-    for (const [key, { thing, number, own }] of this.#pairs) {
+    for (const [key, { entity, number, own }] of this.#pairs) {
       if (this.#pairs.size <= PAIRS_MAX) break
       this.#pairs.delete(key)
-      this.#taken.delete(keyOf(thing, own))
+      this.#taken.delete(keyOf(entity, own))
       this.#numbers.delete(`${number} ${own}`)
     }
   }
 }
 
-const keyOf = (thing: string, number: number): string => `${thing} ${number}`
+const keyOf = (entity: string, number: number): string => `${entity} ${number}`

@@ -96,8 +96,9 @@ function compareLines ({ text, headers }: Answer, candidate: Answer, found: Diff
 function partsOf (header: string, value: string): readonly [value: string, query: string] {
   if (header === 'content-security-policy') return [withoutNonces(value), '']
   if (header === 'vary') return [variesBy(value), '']
-  const at = header === 'location' ? value.indexOf('?') : -1
-  return at >= 0 ? [value.slice(0, at), value.slice(at)] : [header === 'content-type' ? value.toLowerCase() : value, '']
+  const index = header === 'location' ? value.indexOf('?') : -1
+  return index >= 0 ? [value.slice(0, index), value.slice(index)]
+    : [header === 'content-type' ? value.toLowerCase() : value, '']
 }
 
 function compareNonces (old: Answer, candidate: Answer, found: Differences): void {
@@ -141,11 +142,12 @@ export function compareAnswers (old: Answer, candidate: Answer, headers: readonl
 /** @param patterns - fields with all below them; one that begins with `*` is at any depth */
 export const isIgnoredField = (field: string, patterns: readonly string[]): boolean => patterns.some(pattern => {
   const start = pattern.replace(/^\*\.?/, '').replace(` ${UNPAIRED_ID}`, '')
-  const ends = !pattern.startsWith('*') ? [field] : field.split('.').map((_, at, parts) => parts.slice(at).join('.'))
+  const ends = !pattern.startsWith('*') ? [field]
+    : field.split('.').map((_, index, parts) => parts.slice(index).join('.'))
   return ends.some(end => end.startsWith(start) && /^($|[.[ ])/.test(end.slice(start.length)))
 })
 
-const ATTRIBUTE = /\snonce=["']?([^"'\s>]*)/gi
+const NONCE_ATTRIBUTE = /\snonce=["']?([^"'\s>]*)/gi
 /** Some templates escape the signs of base64, such as `+` as `&#x2B;`. */
 const CHARACTER_REFERENCE = /&#(x[\da-f]+|\d+);/gi
 
@@ -156,4 +158,4 @@ const withoutNonces = (policy: string): string => policy.replace(/'nonce-[^']{8,
 
 /** Whether a policy asks for nonces, and the page has one that it does not name. */
 const hasRefusedNonce = (page: string, policy = ''): boolean => policy.includes("'nonce-") &&
-  [...page.matchAll(ATTRIBUTE)].some(([, value = '']) => !policy.includes(`'nonce-${unescaped(value)}'`))
+  [...page.matchAll(NONCE_ATTRIBUTE)].some(([, value = '']) => !policy.includes(`'nonce-${unescaped(value)}'`))

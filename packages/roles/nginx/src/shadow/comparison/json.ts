@@ -61,7 +61,9 @@ function compareObjects (old: Fields, candidate: Fields, path: string, depth: nu
   for (const key of added.slice(paired)) compareValues(undefined, candidate[key], below(key), depth, comparison)
 }
 
-function compareLists (old: unknown[], candidate: unknown[], path: string, depth: number, comparison: Comparison): void {
+function compareLists (
+  old: unknown[], candidate: unknown[], path: string, depth: number, comparison: Comparison
+): void {
   if (old.length !== candidate.length) {
     // An empty list has another shape than a list of any other length.
     const bare = [String(old.length || ''), String(candidate.length || '')] as const
@@ -69,9 +71,10 @@ function compareLists (old: unknown[], candidate: unknown[], path: string, depth
     return
   }
   const order = orderOf(old, candidate)
-  const moved = order?.findIndex((to, at) => to !== at) ?? -1
+  const moved = order?.findIndex((to, index) => to !== index) ?? -1
   if (moved >= 0) note(comparison.found, about(path, 'order'), `item ${moved + 1}`, `item ${(order?.[moved] ?? 0) + 1}`)
-  for (const [at, item] of old.entries()) compareValues(item, candidate[order?.[at] ?? at], `${path}[]`, depth, comparison)
+  for (const [index, item] of old.entries())
+    compareValues(item, candidate[order?.[index] ?? index], `${path}[]`, depth, comparison)
 }
 
 const IDENTITY = /^_?(id|uuid|key|sku|slug|name)$/i
@@ -85,7 +88,7 @@ function orderOf (old: readonly unknown[], candidate: readonly unknown[]): reado
     .sort((one, other) => Number(IDENTITY.test(other)) - Number(IDENTITY.test(one))).slice(0, KEYS_TRIED_MAX)
   for (const key of keys) {
     const identityOf = (item: unknown): unknown => key === null ? item : (item as Fields | null)?.[key]
-    const places = Map.groupBy(candidate.keys(), at => identityOf(candidate[at]))
+    const places = Map.groupBy(candidate.keys(), index => identityOf(candidate[index]))
     if (key !== null && places.size < old.length) continue
     const order = old.map(item => places.get(identityOf(item))?.shift() ?? -1)
     if (!order.includes(-1)) return order

@@ -33,9 +33,9 @@ const tokensOf = (text: string): Tokens => text.match(TOKENS) ?? []
 /** @returns how many tokens each side must skip until they agree again; null if they do not soon */
 function skipsToAgreement (old: Tokens, candidate: Tokens, from: number, to: number): readonly [number, number] | null {
   const agrees = (one: number, other: number, length: number): boolean => {
-    for (let [at, weight] = [0, 0]; weight < length; at++) {
-      const token = old[from + one + at]
-      if (token !== candidate[to + other + at]) return false
+    for (let [index, weight] = [0, 0]; weight < length; index++) {
+      const token = old[from + one + index]
+      if (token !== candidate[to + other + index]) return false
       weight += (token?.length ?? 0) >= LONG_WORD ? 2 : 1
     }
     return from + one <= old.length && to + other <= candidate.length
