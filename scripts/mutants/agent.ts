@@ -7,8 +7,8 @@ export const AGENT: readonly Mutant[] = [
   {
     id: 'agent-lane-does-not-wait', rows: ['RF1', 'D1'], file: 'storage/log-lane.ts',
     bug: 'a vote or acknowledgement is sent before the write before it is durable',
-    text: '    if (this.#queue.length === 0) return this.#needs.perform(effect)\n    this.#queue.push(',
-    becomes: '    if (this.#queue.length >= 0) return this.#needs.perform(effect)\n    this.#queue.push('
+    text: '    if (this.#queue.length === 0) return this.#options.perform(effect)\n    this.#queue.push(',
+    becomes: '    if (this.#queue.length >= 0) return this.#options.perform(effect)\n    this.#queue.push('
   },
   {
     id: 'agent-lane-one-write-for-all', rows: ['D1', 'RF22'], file: 'storage/log-lane.ts',
@@ -25,7 +25,7 @@ export const AGENT: readonly Mutant[] = [
   {
     id: 'agent-failed-write-is-not-told', rows: ['D2'], file: 'storage/log-lane.ts',
     bug: 'a failed write does not stop the agent',
-    text: '      this.#needs.onFailure(error)\n', becomes: ''
+    text: '      this.#options.onFailure(error)\n', becomes: ''
   },
   {
     id: 'agent-pull-without-the-chain', rows: ['D9', 'RF28'], file: 'replication/log-client.ts',
@@ -52,8 +52,8 @@ export const AGENT: readonly Mutant[] = [
   {
     id: 'agent-serves-what-is-not-applied', rows: ['RF23', 'D1'], file: 'replication/log-server.ts',
     bug: 'entries are sent to members before they are committed',
-    text: 'Math.min(needs.applied(), through, at + LIMITS.appendEntriesMax)',
-    becomes: 'Math.min(needs.wal.last().index, through, at + LIMITS.appendEntriesMax)'
+    text: 'Math.min(options.applied(), through, at + LIMITS.appendEntriesMax)',
+    becomes: 'Math.min(options.wal.last().index, through, at + LIMITS.appendEntriesMax)'
   },
   {
     id: 'agent-serves-other-history', rows: ['RF28', 'D9'], file: 'replication/log-server.ts',

@@ -71,7 +71,6 @@ export const CHANGED_DAYS_WARNING =
 
 /** The cluster is founded by one of the first entries. */
 const FIRST_ENTRIES = [1, 2]
-
 const FOUNDER_ENTRIES_MAX = 1_000
 
 /**
@@ -89,7 +88,7 @@ export async function wasMadeUnseen ({ index }: SecretKey, history: History): Pr
   return founder !== undefined && wasAway(founder, await history.about(founder, FOUNDER_ENTRIES_MAX, index))
 }
 
-/** @param entries - about the founder, the latest first. It deleted its key when it stopped voting */
+/** Whether the founder was unreachable, or had stopped voting and so deleted its key. Its latest entry comes first. */
 function wasAway (founder: string, entries: readonly Entry[]): boolean {
   const own = entries.filter(({ body }) => 'member' in body && body.member === founder).map(({ type }) => type)
   return own.some(type => ['voter-unwanted', 'voter-replaced', 'member-left', 'member-removed'].includes(type)) ||

@@ -15,7 +15,7 @@ import type { Logger } from '../os/logging.ts'
 import { CHANGED_DAYS_WARNING } from '../compat.ts'
 import { draftOf } from '../calls/drafts.ts'
 
-export interface SchedulerOptions {
+interface SchedulerOptions {
   readonly jobs: () => Control['jobs']
   readonly leads: () => boolean
   readonly now: () => WallMs

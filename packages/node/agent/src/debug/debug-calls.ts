@@ -14,7 +14,7 @@ import { authorAt, callerIn } from '../audit/actors.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { DebugSwitches } from './debug-switches.ts'
 
-export interface DebugCallsOptions {
+interface DebugCallsOptions {
   readonly kernel: Readonly<Kernel>
   readonly runtime: Pick<Runtime, 'feed'>
   readonly switches: DebugSwitches

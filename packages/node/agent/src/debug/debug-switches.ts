@@ -10,7 +10,7 @@ import type { Logger } from '../os/logging.ts'
 import type { NodeProblem } from '../monitoring/finding.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 
-export interface DebugSwitchesOptions {
+interface DebugSwitchesOptions {
   readonly log: Pick<Logger, 'level' | 'warn'>
   readonly dataDirectory: string
   /** The file of `agent run --trace`; null without it. */

@@ -15,7 +15,7 @@ const INTERVAL_MS = 60_000
 /** A starting agent does more urgent work first, such as joining. */
 const FIRST_MS = 500
 
-export interface FactCollectorOptions {
+interface FactCollectorOptions {
   readonly log: Pick<Logger, 'warn'>
   readonly publish: (facts: readonly Publication[]) => void
   /** The system to read; by default this one. */

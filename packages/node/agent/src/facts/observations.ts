@@ -18,6 +18,9 @@ export interface Observation {
 
 interface Published { readonly text: string, readonly at: number }
 
+/** The last time that a Date can hold (ECMA-262, time range). */
+const DATE_MS_MAX = 8.64e15
+
 const PREFIX = 'seen/'
 
 /** Keys of facts have no capitals, and ids of resources have no colon. */
@@ -96,10 +99,8 @@ export function readObservations (facts: ReadonlyMap<string, Uint8Array>): reado
   }
   return found
 }
-/** The last time that a Date can hold (ECMA-262, time range). */
-const DATE_MS_MAX = 8.64e15
 
-/** Roles read JSON only; facts in another form are left out. */
+/** Parse the facts of a topic as JSON, the only form that roles read. Facts in another form are left out. */
 export function parseFacts (facts: StoredContents['contents']['facts']): Record<string, unknown> {
   const parsed: Array<[string, unknown]> = []
   for (const { key, value } of facts) {

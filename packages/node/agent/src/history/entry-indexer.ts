@@ -17,7 +17,7 @@ const BUFFERED_ROWS_MAX = 20_000
 /** Time to collect rows for one write. */
 const BATCH_MS = 1_000
 
-export interface IndexerOptions<Row> {
+interface IndexerOptions<Row> {
   readonly index: {
     readonly add: (rows: readonly Row[], through: Index) => Promise<void>
     readonly through: () => Index

@@ -9,7 +9,7 @@ import { type EntryIndexer, eventIndexer } from './entry-indexer.ts'
 import { ObjectIndex, RemovalNames } from './object-index.ts'
 import { SearchIndex } from './search-index.ts'
 
-export interface LogIndexOptions {
+interface LogIndexOptions {
   readonly db: Db
   readonly wal: Wal
   readonly log: Pick<Logger, 'warn'>

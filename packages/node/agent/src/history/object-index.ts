@@ -41,7 +41,7 @@ function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly s
   return [...texts(request, node['id']), ...texts(node['name']).map(nameKey)]
 }
 
-export interface ObjectIndexOptions {
+interface ObjectIndexOptions {
   readonly db: Pick<
     Db,
     'indexObjects' | 'entriesAbout' | 'objectsIndexedThrough' | 'compactObjectIndex' | 'resourceNames'

@@ -3,7 +3,7 @@
  * search reads only the blocks that may have a match.
  *
  * The first search that needs a summary makes it, so writes pay nothing, and logs of any release have an index. A
- * removal names only an ID; its name comes from removal-names.ts, or else from the earlier entries of the resource.
+ * removal names only an ID; its name comes from `RemovalNames`, or else from the earlier entries of the resource.
  */
 import { crc32 } from 'node:zlib'
 import { isActor, isObject, resourceIn, textsIn, type WrittenResource } from '@hivemind/api'
@@ -20,7 +20,7 @@ const READ_BYTES = 128 * 1024
 const TEXT_MAX = 256
 const TEXTS_MAX = 16_384
 
-export interface SearchIndexOptions {
+interface SearchIndexOptions {
   readonly db: Pick<Db, 'blockSummary' | 'putBlockSummary' | 'resourceNames' | 'putResourceNames'>
   readonly wal: Pick<Wal, 'first' | 'read'>
   readonly control: () => Pick<Control, 'resources'>

@@ -14,7 +14,7 @@ import { replaceFileSync } from '@hivemind/system'
 import type { Logger } from '../os/logging.ts'
 import { draftOf } from '../calls/drafts.ts'
 
-export interface JoinTagsOptions {
+interface JoinTagsOptions {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string
   readonly control: () => Pick<Control, 'members'>

@@ -39,6 +39,7 @@ interface Tracked {
   readonly lastMs: number
 }
 
+/** Tracks findings from one check to the next, and lists those that have lasted as problems. */
 export class Debounce {
   readonly #endMs: number
   readonly #tracked = new Map<string, Tracked>()

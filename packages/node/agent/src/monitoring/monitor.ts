@@ -37,7 +37,7 @@ export interface RoleReporter {
   metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>>
 }
 
-export interface MonitorOptions extends AgentContext {
+interface MonitorOptions extends AgentContext {
   readonly wal: Wal
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReporter | null

@@ -35,7 +35,10 @@ export function oldLogFindings (kernel: Kernel): readonly Finding[] {
   return [finding(self, from, `, says ${control.members.get(from)?.name ?? from}, which is no voter in that log`)]
 }
 
-/** The voters may all have been replaced while this node was away, and only one member says so. */
+/**
+ * One member reports voters that this node does not know. They may all have been replaced while it was away, but a
+ * single member is not trusted with that, so an operator must confirm it.
+ */
 function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name }: Kernel): readonly Finding[] {
   const id = [...doubtedPeers].find(id => open.has(id) && !vouchedPeers.has(id))
   const member = id === undefined ? undefined : control.members.get(id)

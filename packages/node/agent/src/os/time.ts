@@ -41,7 +41,7 @@ export class RunningTime {
   /** @param readsEveryMs - how often `ms` is read at least; twice that long without a reading is a pause */
   constructor (readsEveryMs: number) { this.#gapMsMax = 2 * readsEveryMs }
 
-  /** Milliseconds since it was created. */
+  /** The running time since this object was created, in milliseconds. */
   get ms (): number {
     const now = performance.now()
     this.#ms += Math.min(now - this.#readAt, this.#gapMsMax)

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { HivemindError } from '@hivemind/base'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import { run } from '@hivemind/system'
-import { SHARED_DIRECTORIES } from '../storage/data-directory.ts'
+import { SHARED_DIRECTORIES } from '../storage/permissions.ts'
 
 /** Directory for the code of roles, in the data directory. */
 export const CODE_DIRECTORY = 'role-code'

@@ -25,7 +25,7 @@ import {
 } from './state-machine.ts'
 import { open } from 'node:fs/promises'
 
-export interface ProcessSupervisorOptions {
+interface ProcessSupervisorOptions {
   /** Name of this node. */
   readonly node: string
   /** Directory of the process. */
@@ -103,7 +103,7 @@ export class ProcessSupervisor {
     this.#input({ type: 'tick' })
   }
 
-  /** Whether it exited by itself, and waits for a restart or is not started again. */
+  /** Whether the process exited by itself, and waits for a restart or is not started again. */
   get hasFailed (): boolean { return ['pausing', 'spent', 'stuck'].includes(this.#lifecycle.phase) }
 
   /** Send a signal to the process alone. @returns why that failed, or an empty string */

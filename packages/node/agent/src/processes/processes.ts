@@ -11,7 +11,7 @@ import { readOutputLog } from './output-log.ts'
 import { statusKey } from './process-status.ts'
 import { ProcessSupervisor } from './process-supervisor.ts'
 
-export interface ProcessesOptions {
+interface ProcessesOptions {
   readonly self: NodeId
   readonly dataDirectory: string
   readonly control: () => Readonly<Pick<Control, 'resources' | 'children' | 'members' | 'cluster'>>

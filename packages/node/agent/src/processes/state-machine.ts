@@ -100,7 +100,7 @@ function setDesired (lifecycle: Lifecycle, desired: DesiredState, nowMs: number)
     enter(lifecycle, 'off', 'OFFLINE')
   }
   if (lifecycle.phase === 'pausing' && needsRestart(lifecycle)) [lifecycle.ends, lifecycle.deadlineMs] = [0, nowMs]
-  // It did not stop before. Now it is either wanted as it runs, or is signalled again.
+  // The process survived the last attempt to stop it. Under the new request it is either kept or signalled again.
   if (lifecycle.phase === 'stuck') adopt(lifecycle, nowMs, nowMs)
 }
 

@@ -38,7 +38,7 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
 
-export interface RoleLoaderOptions extends AgentContext, Pick<NodeServices, 'storage' | 'problems' | 'backup'> {
+interface RoleLoaderOptions extends AgentContext, Pick<NodeServices, 'storage' | 'problems' | 'backup'> {
   readonly secrets: { readonly ask: AskVoter, readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }

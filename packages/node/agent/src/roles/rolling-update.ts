@@ -17,7 +17,7 @@ import type { AnswerPart, RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import { draftOf } from '../calls/drafts.ts'
 
-export interface RollingUpdateOptions extends AdmissionOptions {
+interface RollingUpdateOptions extends AdmissionOptions {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
 }
@@ -25,6 +25,7 @@ export interface RollingUpdateOptions extends AdmissionOptions {
 /** The local process of a role, and the revision that it runs. */
 export interface SupervisedRole { readonly revision: number, localStatus (): LocalRoleStatus }
 
+/** This node's turn in the update of a role to a revision. */
 interface Turn {
   readonly role: string
   readonly revision: number

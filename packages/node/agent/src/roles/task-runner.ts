@@ -28,7 +28,7 @@ export interface ActionRunner {
   act (action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
 }
 
-export interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 'request'> {
+interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 'request'> {
   /** Directory of saved results. */
   readonly directory: string
   readonly control: () => TaskTables

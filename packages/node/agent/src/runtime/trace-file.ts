@@ -19,7 +19,7 @@ const CHECK_BYTES = 1024 * 1024
 const LINE_START = '{"time":'
 const LINE_BYTES_MAX = 64 * 1024
 
-export interface TraceOptions {
+interface TraceOptions {
   readonly path: string
   readonly bytesMax?: number
   /** The trace ends when the disk has less free space; by default it may use all. */

@@ -80,7 +80,7 @@ export class KeyExchange {
   #isSettled (): boolean {
     const { control, keyring, self } = this.#options
     const state = control()
-    if (!state.members.has(self)) return true // It joins now, or was removed.
+    if (!state.members.has(self)) return true // The node is still joining, or was removed.
     if (!isTrusted(state, self)) return keyring.newest === ''
     keyring.dropUnused(state.secretKeys, presentSecretKey(state))
     return this.#missing().length === 0 && this.#uncompared().length === 0

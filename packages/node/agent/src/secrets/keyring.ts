@@ -97,6 +97,7 @@ export function decodeRecoveryKey (text: string): Buffer {
 const decodeRecoveryKeys = (text: string): readonly Buffer[] =>
   text.trim().split(/\n(?=\s*hmr_)/).map(decodeRecoveryKey)
 
+/** Which secrets of a backup the given recovery keys can decrypt. */
 export interface RestoredSecrets {
   readonly readable: number
   readonly unreadable: readonly string[]

@@ -28,6 +28,7 @@ export type SecretsOptions = KeyExchangeOptions & RotationOptions
 /** Attempts of a write that conflicts with concurrent writes. */
 const TRIES_MAX = 5
 
+/** The part of an answer that shows a recovery key, when a write is the first to use that key. */
 type ShownKey = Pick<SecretWritten, 'recoveryKey' | 'isNewKey'>
 const NO_KEY: ShownKey = { recoveryKey: null }
 

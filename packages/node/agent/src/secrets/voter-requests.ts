@@ -74,7 +74,7 @@ const CHANGES: ReadonlySet<keyof VoterRequests> = new Set(['set', 'rotate', 'fou
 /** Requests that use a value, or change who can. */
 const AUDITED: ReadonlySet<keyof VoterRequests> = new Set(['set', 'rotate', 'unlock', 'read', 'write'])
 
-export interface VoterClientOptions {
+interface VoterClientOptions {
   readonly audit: Pick<AuditLog, 'record'>
   readonly self: NodeId
   readonly control: () => Pick<Control, 'voters' | 'members' | 'settings' | 'epochs'>

@@ -1,15 +1,12 @@
 /**
- * The data directory: its permissions and its small files, each of which is replaced atomically. They are
- * `identity.key`, `agent.pid`, `boots`, `member.json`, `peers.json`, `repair.json`, `last-error.json` and the join
- * token.
+ * The small files of the data directory, each of which is replaced atomically. They are `identity.key`, `agent.pid`,
+ * `boots`, `member.json`, `peers.json`, `repair.json`, `last-error.json` and the join token.
  *
  * `peers.json` names peers to contact when the log is too damaged to name any. It may be damaged as well, so it is
  * validated when it is read.
  */
 import { randomInt } from 'node:crypto'
-import {
-  chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, type Stats, statSync
-} from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   clusterId, decodeText, type ErrorDetails, HivemindError, index as toIndex, LIMITS, nodeId, term as toTerm
@@ -19,6 +16,7 @@ import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hiv
 import type { Repair } from '@hivemind/raft'
 import { replaceFile, replaceFileSync } from '@hivemind/system'
 import { errorOf, isTransient } from '../errors.ts'
+import { closeToOthers } from './permissions.ts'
 
 /** Boot numbers per process start. A million starts fit below the largest incarnation (swim/incarnation.ts). */
 const BOOT_STEP = 4_096
@@ -251,25 +249,3 @@ function peerOf (value: unknown): KnownPeers['peers'][number] | null {
 
 const isText = (value: unknown, bytesMax: number): value is string =>
   typeof value === 'string' && Buffer.byteLength(value) <= bytesMax
-
-/** Directories that the accounts of roles and processes enter to reach their own. */
-export const SHARED_DIRECTORIES: readonly string[] = ['role-code', 'roles', 'processes']
-
-/**
- * Close everything in the data directory to other accounts: LevelDB and Node create directories for everybody. Our own
- * files have mode 0600, so a right of the group was given on purpose, for example to read `agent.log`.
- */
-function closeToOthers (dataDirectory: string): void {
-  for (const name of readdirSync(dataDirectory)) {
-    const path = join(dataDirectory, name)
-    try {
-      const found = lstatSync(path)
-      const mode = found.mode & 0o777
-      const closed = mode & rightsLeft(name, found)
-      if (closed !== mode && !found.isSymbolicLink()) chmodSync(path, closed)
-    } catch { /* It is gone, or belongs to another account. */ }
-  }
-}
-
-const rightsLeft = (name: string, found: Stats): number =>
-  !found.isDirectory() ? 0o770 : SHARED_DIRECTORIES.includes(name) ? 0o711 : 0o700

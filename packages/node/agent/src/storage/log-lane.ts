@@ -9,7 +9,7 @@ import type { Batch, Wal } from '@hivemind/wal'
 
 interface QueueItem { readonly effect: Effect | null, readonly whenDone: (() => void) | null, ready: boolean }
 
-export interface LogLaneOptions {
+interface LogLaneOptions {
   readonly wal: Wal
   readonly perform: (effect: Effect) => void
   readonly onPersisted: (index: Index, term: Term) => void

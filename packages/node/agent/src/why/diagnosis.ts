@@ -21,6 +21,7 @@ export interface Diagnosis {
   readonly objects: readonly string[]
 }
 
+/** An object that the search has reached; `below` are the visits of its dependencies. */
 interface Visit {
   readonly object: string
   readonly type: Dependency['type']

@@ -17,7 +17,10 @@ const CAUSES_MAX = 200
 const FOLLOWED_MAX = 500
 const STEPS_MAX = 8
 
-/** Entries of which each was caused by the next. `lost`: the log no longer has the cause of the last one. */
+/**
+ * Entries of which each was caused by the next. It ends at its `origin`, where the log has `lost` the next cause, or
+ * where it is too `far` to follow.
+ */
 interface Chain { readonly entries: readonly Entry[], readonly end: 'origin' | 'lost' | 'far' }
 
 /** A time in milliseconds since 1970, as people read it. */

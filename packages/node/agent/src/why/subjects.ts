@@ -9,6 +9,7 @@ const SUBJECTS_MAX = 10
 /** The latest entries of an object, among which its stories are chosen. */
 const CHANGES_MAX = 50
 
+/** An object that `hivemind why` is asked about, with the entries from which its stories are told. */
 export interface Subject {
   readonly kind: string
   readonly name: string
@@ -19,7 +20,7 @@ export interface Subject {
   readonly lasting: readonly number[]
   /** In milliseconds since 1970, while it exists. */
   readonly createdAt?: number
-  /** It is gone, and the problems with its name are those of a successor. */
+  /** The object is gone, and the problems with its name are those of a successor. */
   readonly isSuperseded?: boolean
 }
 

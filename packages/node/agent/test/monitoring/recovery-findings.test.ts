@@ -1,4 +1,4 @@
-/** What a node without a leader advises when a single member tells it something. */
+/** The remedies that a node without a leader offers when a single member reports a recovery or other voters. */
 import type { Kernel } from '@hivemind/kernel'
 import t from 'tap'
 import { oldLogFindings } from '../../src/monitoring/recovery-findings.ts'

@@ -1,4 +1,4 @@
-/** What is wanted, and what no node serves, is a critical problem. */
+/** A resource that needs a role, while no node holds that role, is a critical problem. */
 import { type Kind, type Resource, type Role, start } from '@hivemind/control'
 import t from 'tap'
 import { clusterFindings } from '../../src/monitoring/cluster-findings.ts'

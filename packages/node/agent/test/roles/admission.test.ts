@@ -1,4 +1,4 @@
-/** When the turn of a node in a rolling update ends, by what the balancers say about its instances. */
+/** The answers of the balancers decide when the turn of a node in a rolling update ends. */
 import { setImmediate as settled } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import { ADMISSION, type Admission, roleErrorOf } from '@hivemind/role/protocol'

@@ -73,7 +73,9 @@ const READS: ReadonlySet<string> =
 const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
 
 export const hostForAsk = (host: RunnerHost, caller: AskCaller): RunnerHost =>
-  caller.standby === true ? standbyHost(host) : caller.dryRun === true ? dryRunHost(host) : attributingHost(host, caller)
+  caller.standby === true
+    ? standbyHost(host)
+    : caller.dryRun === true ? dryRunHost(host) : attributingHost(host, caller)
 
 /** Wrap the host so that every write carries the caller's name and reason. */
 export const attributingHost = (

@@ -19,7 +19,7 @@ const OTHERS_ASKED_MAX = 8
 const TRANSFER_MS = 600_000
 const PROGRESS_MS = 500
 
-export interface CodeTransferOptions {
+interface CodeTransferOptions {
   readonly self: NodeId
   readonly store: ArchiveStore
   readonly control: () => Pick<Control, 'voters' | 'members'>

@@ -14,7 +14,7 @@ import type { RoleCaller } from '../requests/role-requests.ts'
 
 type Facts = Readonly<Record<string, unknown>>
 
-export interface RoleFactsOptions {
+interface RoleFactsOptions {
   /** Where instances are saved. */
   readonly file: string
   /** Replace all facts of this node on a topic. */
@@ -29,7 +29,7 @@ interface Served {
   /** Revision of the role that offered it last. */
   readonly revision: number
   readonly instance: ServedInstance
-  /** Why it gets no traffic; empty when it does. */
+  /** Why the instance gets no traffic; empty when it does. */
   readonly reason: string
   /** When that began, in wall-clock milliseconds. */
   readonly since: number

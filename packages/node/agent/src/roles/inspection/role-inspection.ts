@@ -11,7 +11,7 @@ import { RoleProcess, type RoleProcessOptions } from '../process/role-process.ts
 import { supportsInitialConfig } from '../../compat.ts'
 import type { NodeServices } from '../process/node-services.ts'
 
-export interface RoleInspectionOptions extends NodeServices {
+interface RoleInspectionOptions extends NodeServices {
   /** The program that role processes run. */
   readonly main: string
   readonly sources: Pick<RoleSources, 'prepare'>
@@ -71,7 +71,7 @@ export class RoleInspection {
     const hello = await new Promise<FromRole | string>(resolve => {
       const process = new RoleProcess({
         role: 'described', main, directory, account, log,
-        limits: { ...DEFAULT_LIMITS, nice: 0 }, // Somebody waits for it.
+        limits: { ...DEFAULT_LIMITS, nice: 0 }, // A caller waits for the result.
         received: message => { resolve(message); process.kill('its manifest was read') },
         exited: reason => resolve([reason, ...process.lastLines].join('; '))
       })

@@ -18,7 +18,7 @@ const IDLE_MS = 60_000
 /** For so long a process that could not load its role is not started again. */
 const FAILED_MS = 10_000
 
-export interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics'> {
+interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics'> {
   /** Answers what a standby process may request: to read a resource, or the role's events. */
   readonly requests: Pick<RoleRequests, 'answer'>
   /** Start a process that loads the code of a role. */
@@ -137,7 +137,7 @@ const COMPARED_MAX = 10_000
 
 type Ask = (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number) => Promise<unknown>
 
-export interface ResourceChecksOptions {
+interface ResourceChecksOptions {
   readonly control: () => Readonly<Control>
   /** The role's process on this node; undefined when the role does not run here. */
   readonly present: (role: string) => { readonly ask: Ask } | undefined

@@ -5,13 +5,13 @@
 import { readFileSync } from 'node:fs'
 
 const SILENCE_LIMITS = {
-  /** It sleeps, as in a deadlock or a synchronous call that does not return. */
+  /** How long a silent process may be blocked, as in a deadlock or a synchronous call that does not return. */
   blockedMs: 10_000,
   /** The same before its first message, while it loads its code. */
   startMs: 30_000,
   /** Processor time without an answer, as in an endless loop. */
   cpuMs: 30_000,
-  /** For any reason. */
+  /** How long a process may be silent for any reason. */
   totalMs: 300_000
 } as const
 

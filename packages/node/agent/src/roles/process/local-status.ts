@@ -30,6 +30,10 @@ export interface LocalRoleStatus {
   readonly words: readonly string[]
 }
 
+/**
+ * The phases of a role's process. `starting`: it loads its code. `idle`: it has loaded it, and waits for a lease or a
+ * quorum. `revoking`: it was told to stop working, and cleans up. `asleep`: it was ended until there is work.
+ */
 export type Phase = 'off' | 'starting' | 'idle' | 'working' | 'revoking' | 'asleep'
 
 export function stateOf (phase: Phase, isFailing: boolean, isReady: boolean): LocalRoleStatus['state'] {

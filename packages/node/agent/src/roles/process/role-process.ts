@@ -30,7 +30,7 @@ export interface RoleProcessOptions {
   readonly limits?: ProcessLimits
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly received: (message: FromRole) => void
-  /** Called when it has read everything after it lagged. */
+  /** Called when a process that lagged has read all its messages. */
   readonly drained?: () => void
   /** @param reason - why it exited, as text */
   readonly exited: (reason: string) => void
@@ -127,7 +127,7 @@ export class RoleProcess {
   get reconcilingMs (): number { return this.#reconcilingMs }
   /** Its last lines of output, oldest first. */
   get lastLines (): readonly string[] { return this.#output.last }
-  /** Whether it reads what it is sent. While it lags, nothing more is sent. */
+  /** Whether the process reads its messages fast enough. While it lags, it is sent no more state. */
   get keepsUp (): boolean { return this.#lines.waiting < ROLE_LINE_MAX }
 
   send (message: FromAgent): void {
@@ -136,7 +136,7 @@ export class RoleProcess {
     this.#lines.write(message)
   }
 
-  /** Tell it how long it may work, by `bootMs`; `Infinity` for a role without a lease. */
+  /** Tell the process how long it may work, by `bootMs`; `Infinity` for a role without a lease. */
   renewLease (untilMs: number): void {
     if (untilMs === this.#leaseMs) return
     if (this.#leaseMs <= bootMs()) this.#lateRenewalMs = bootMs()
@@ -148,7 +148,7 @@ export class RoleProcess {
   /** The reason of the last revocation. */
   get revokedFor (): ReleaseReason | null { return this.#revokedFor }
 
-  /** Whether it does something when it is revoked. */
+  /** Whether the role has a `release` function. */
   get cleansUp (): boolean { return this.#releaseMs > 0 }
 
   /**
@@ -163,7 +163,7 @@ export class RoleProcess {
     this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
   }
 
-  /** Whether its lease has expired: then it ended itself, and that is no crash. */
+  /** Whether the lease has expired. The process then kills itself, which does not count as a crash. */
   get hasLapsed (): boolean { return this.#leaseMs <= bootMs() || bootMs() - this.#lateRenewalMs < ROLE_TIMES.pingMs }
 
   /** Kill it at once. @param reason - reported as the reason of its exit */

@@ -165,6 +165,7 @@ export const resourceRow = (
 
 type Told = Pick<DesiredState, 'fence' | 'degraded'>
 
+/** Sends rows to a supervised process, and remembers what its last `now` message said. */
 export class StateSender {
   readonly #updates = new StateUpdates()
   readonly #notice: (rows: Rows) => void
@@ -213,6 +214,7 @@ export class StateSender {
   forget (): void { this.#told = null }
 }
 
+/** What the applied state and the lease demand of one role on this node. */
 export interface DesiredState {
   readonly role: Role
   /** Fencing token; null when this node does not hold the role. */

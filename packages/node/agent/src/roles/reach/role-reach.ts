@@ -13,7 +13,7 @@ import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
 import { type AnswerPart, type HandlerOptions, roleCallHandlers } from './handlers.ts'
 import { UNSUPPORTED_CALLS } from '../../compat.ts'
 
-export interface RoleReachOptions extends HandlerOptions {
+interface RoleReachOptions extends HandlerOptions {
   readonly calls: Pick<PeerCalls, 'call'>
 }
 

@@ -18,7 +18,7 @@ import type { LocalRoleStatus } from '../process/local-status.ts'
 import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 import type { NodeServices } from '../process/node-services.ts'
 
-export interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls'> {
+interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls'> {
   readonly localStatus: (role: string) => LocalRoleStatus | null
 }
 

@@ -22,6 +22,7 @@ const VIEW_MS = 10_000
 
 type Proposal = FromRole & { readonly type: 'propose' }
 type RoleRequest = FromRole & { readonly type: 'request' }
+/** A request that waits until the role process has been sent the entry at `index`. */
 interface Unseen { readonly index: number, readonly end: (problem: string | null) => void }
 
 export class Proposals {

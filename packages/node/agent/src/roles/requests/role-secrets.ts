@@ -7,7 +7,7 @@ import { type Control, errorFromCode, placingFields, readableBy, type SecretAcce
 import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 import type { NodeServices } from '../process/node-services.ts'
 
-export interface RoleSecretsOptions extends Pick<NodeServices, 'readSecret' | 'writeSecret'> {
+interface RoleSecretsOptions extends Pick<NodeServices, 'readSecret' | 'writeSecret'> {
   readonly self: { readonly id: string }
   readonly control: () => SecretAccess & Pick<Control, 'appliedIndex'>
 }

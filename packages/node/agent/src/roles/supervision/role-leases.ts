@@ -18,7 +18,7 @@ const RENEW_MS = 1_000
 const MARGIN_MS = 300
 const CONFIRM_TIMEOUT_MS = 2_000
 
-export interface RoleLeasesOptions extends Pick<NodeServices, 'endedGrants' | 'catchUp'> {
+interface RoleLeasesOptions extends Pick<NodeServices, 'endedGrants' | 'catchUp'> {
   readonly self: NodeId
   readonly control: () => Pick<Control, 'roles' | 'grants' | 'members'>
   /**

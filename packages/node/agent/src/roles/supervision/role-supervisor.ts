@@ -173,7 +173,7 @@ export class RoleSupervisor {
     }
   }
 
-  /** Whether it should run: this node holds the role, and there is a quorum or the role works without one. */
+  /** Whether the role should run: this node holds the role, and there is a quorum or the role works without one. */
   #mayRun (): boolean {
     const { fence, degraded, role } = this.#desired
     return fence !== null && !(degraded && role.degraded === 'stop')
