@@ -22,7 +22,7 @@ export const KEY = 'k'.repeat(32)
 
 const given = new Set<number>()
 
-/** Never the same twice. */
+/** A free port that no earlier call has returned. */
 export async function unusedPort (): Promise<number> {
   const probe = createServer().listen(0, ADDRESS)
   await once(probe, 'listening')

@@ -41,7 +41,9 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
     const [, name = '', rest] = pathname.split('/')
     answer.end(`${rest ?? headers[name] ?? 'nobody'}`)
   })
-  /** The test answers for this one. Requests that it does not wait for get `other`. */
+  /**
+   * The test itself answers the requests to this instance. Requests that it does not wait for get the answer `other`.
+   */
   const events = new EventEmitter()
   const held = await nginx.serve('held', (_, answer) => void (events.emit('asked', answer) || answer.end('other')))
   await nginx.putInstances({ 'service:app': [app], 'service:held': [held] })
@@ -55,7 +57,7 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
     return (answer.statusCode ?? 0) >= 400 ? `${answer.statusCode}`
       : `${answer.headers['x-cache'] === 'HIT' ? 'kept ' : ''}${body}`
   }
-  /** @returns the answers to requests with these values of the header that the path names */
+  /** @returns the answers to one request for each value; the path says in which header the value is sent */
   const askAs = async (values: readonly string[], path: string, host = 'x.test'): Promise<readonly string[]> => {
     const [, name = ''] = path.split(/[/?]/)
     const answers = []

@@ -1,4 +1,4 @@
-/** The way between two real nginx: certificates, and proxies that they trust. */
+/** Requests between two clusters, each a real nginx: the check of certificates, and trusted proxies. */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -202,7 +202,7 @@ async function overload (cluster: TestCluster, name: string) {
     if (holds && url?.endsWith('/held') === true) held.push(answer)
     else answer.end(JSON.stringify({ cluster: cluster.name, url }))
   })
-  /** As from another cluster, so that it stays. */
+  /** The request is marked as coming from another cluster, so that nginx does not send it away. */
   const add = async (): Promise<void> => {
     const marked = { kind: 'outage', scheme: 'http', client: CLIENT, method: 'GET', path: '/held' } as const
     const mark = markOf(KEY, { ...marked, host: `${name}.test` }, Date.now())

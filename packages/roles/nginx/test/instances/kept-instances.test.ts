@@ -42,7 +42,7 @@ function viewOf (nodes: Nodes, resources: readonly ResourceRow[] = [], more: obj
 
 const nodesIn = (pools: Pools): string => (pools['service:web'] ?? []).map(({ node }) => node).join()
 
-/** @returns what follows a change at a time, and gives the nodes that get traffic */
+/** @returns a function that applies a change at a given time, and returns the nodes that get traffic */
 function follow (kept = new KeptInstances()) {
   let present: Pools = {}
   return (seconds: number, nodes: Nodes, resources?: readonly ResourceRow[]): string => {

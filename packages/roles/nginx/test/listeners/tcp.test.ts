@@ -88,7 +88,7 @@ t.test('a route that release 0.1.1 cannot read is refused while a balancer runs 
 t.test('nginx passes connections on as their route says', { skip }, async t => {
   /** No other test takes ports of this address. */
   const host = `127.48.${process.pid >> 8 & 255}.${process.pid & 255}`
-  /** It says its name at once, and what it has got at the end. */
+  /** A server that sends its name at once, and echoes what it has received when the client ends. */
   const serve = async (name: string): Promise<string> => {
     const server = createServer({ allowHalfOpen: true }, socket => {
       socket.on('error', () => {}).write(name)

@@ -1,4 +1,4 @@
-/** The real nginx behind other proxies: whose word on the client and the scheme counts. */
+/** The real nginx behind other proxies: which of them may name the client's address and scheme. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -9,7 +9,7 @@ import { Nginx, route, skip } from '../nginx.ts'
 const ADDRESS = `127.47.${process.pid >> 8 & 255}.${process.pid & 255}`
 const [PROXY, STRANGER] = ['127.46.0.1', '127.46.0.2']
 
-/** @returns what sends a request from an address, and gives its status and what the instance has seen */
+/** @returns a function that sends a request from an address, and returns the status and what the instance has seen */
 async function start (t: Test, proxyProtocol: boolean) {
   const probe = createServer().listen(0, ADDRESS)
   await once(probe, 'listening')

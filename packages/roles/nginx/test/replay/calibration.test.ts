@@ -1,6 +1,6 @@
 /**
- * Goal: a calibration finds what an instance carries, blames it for nothing else, and spares the users. Method: tables
- * for the decisions, and the real nginx for the reservation.
+ * Goal: a calibration finds the capacity of an instance, does not mistake another limit for it, and harms no users.
+ * Method: tables for the decisions, and the real nginx for the reservation.
  */
 import type { ServerResponse } from 'node:http'
 import type { StepVerdict } from '@hivemind/contracts'

@@ -37,7 +37,7 @@ const definition = fc.record({
   )
 })
 
-/** Those that the grammar accepts, one for each host and path. */
+/** Random routes that pass validation, at most one for each host and path. */
 function randomRoutes (count: number): readonly Route[] {
   const read = fc.sample(definition, { numRuns: count, seed: SEED }).map((definition, at) =>
     readRoute({ id: `R${at}`, name: `route-${at}`, definition }))

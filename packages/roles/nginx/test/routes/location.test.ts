@@ -1,4 +1,7 @@
-/** The text of locations, where no test can have the server: its certificate would have to be trusted. */
+/**
+ * The rendered locations for servers with a certificate. No test can run such a server, since nginx would have to trust
+ * it.
+ */
 import t from 'tap'
 import { locationsOf } from '../../src/nginx/location.ts'
 import { readRoute } from '../../src/routes/route.ts'

@@ -1,4 +1,4 @@
-/** Which routes and instances the role selects from the state of the cluster, and which routes nginx is spared. */
+/** Which routes and instances the role selects from the state of the cluster, and which routes it leaves out. */
 import { ROUTES } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import t from 'tap'

@@ -186,7 +186,7 @@ t.test('a copy is the request that the instance has got, with one more header', 
 /** A clock that never passes midnight: times of two days are not close. */
 const afternoon = (): Date => new Date(Date.UTC(2027, 0, 5, 12) + performance.now())
 
-/** It makes its own sessions and ids. Orders are written slowly, so that a read could overtake them. */
+/** An application that makes its own sessions and IDs. It writes orders slowly, so that a read could overtake them. */
 function orders (): Handler {
   const [sessions, stored] = [new Set<string>(), new Map<string, object>()]
   return ({ method, url = '', headers }, answer, body) => {
