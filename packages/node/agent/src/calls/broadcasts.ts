@@ -1,8 +1,8 @@
 /**
  * Broadcasts: JSON values that a node sends to all others on a topic. They may be lost, so they carry hints only.
  *
- * The network forwards and verifies them (net/src/broadcasts.ts). Here they get a topic, the stamp of the cluster, and
- * limits for the sender.
+ * The network forwards and verifies them (net/src/protocols/broadcasts.ts). Here they get a topic, the stamp of the
+ * cluster, and limits for the sender.
  */
 import { errorOf } from '@hivemind/api'
 import { HivemindError, LIMITS, type NodeId, RateLimit } from '@hivemind/base'

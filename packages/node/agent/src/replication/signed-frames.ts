@@ -1,5 +1,5 @@
 /**
- * Signatures of a log transfer that passes through relays (kernel/replication/log-relay.ts).
+ * Signatures of a log transfer that passes through relays (kernel/upstream/log-relay.ts).
  *
  * The voter signs each frame together with the signature before it, and the first one together with the request, which
  * has a nonce. So a relay can neither change the request, nor change, drop, reorder or replay a frame. Each frame says

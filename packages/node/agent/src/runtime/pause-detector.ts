@@ -1,6 +1,6 @@
 /**
  * Detects pauses of the process (SIGSTOP, a suspended host, a long stall) by comparing ticks with a monotonic clock.
- * Leader leases depend on it (raft/reads/leader-lease.ts).
+ * Leader leases depend on it (raft/replication/leader-lease.ts).
  */
 
 /** Ticks may be this late without a pause. It is half a lease, so a lease is still valid after such a delay. */
