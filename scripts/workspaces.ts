@@ -1,8 +1,8 @@
 /**
  * Where the packages are: `packages/LAYER/FOLDER`.
  *
- * A package's name here is its name on npm without `@hivemind/`. It equals the folder, except that the package in
- * `packages/roles/dns` is `role-dns`.
+ * A package's name here is its name on npm without `@hivemind/`. It equals the folder, except that a role's
+ * package has the prefix `role-`.
  */
 import { globSync } from 'node:fs'
 import { dirname, join } from 'node:path'

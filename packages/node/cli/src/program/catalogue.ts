@@ -4,7 +4,6 @@
  */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import type { AnyCommand } from '@hivemind/command'
-import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import { commandName, commandOf } from '../role-commands/commands.ts'
 import { commands } from './client-commands.ts'
 import { byUse, NOUNS, SUPERSEDED } from './menu.ts'
@@ -14,10 +13,7 @@ type Entry = readonly [name: string, load: () => Promise<AnyCommand>]
 export const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
 
 const ofRoles = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
-  commands.map((command): Entry => {
-    const name = commandName(role, command)
-    return [name, async () => commandOf(role, command, ROLE_CLIENTS.overrideOf(name))]
-  }))
+  commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)]))
 const ENTRIES: readonly Entry[] = [...Object.entries(commands), ...ofRoles]
 
 const sorted = (entries: readonly Entry[]): Entry[] => entries.toSorted(([one], [other]) => byUse(one, other))

@@ -1,4 +1,5 @@
 /** Makes a command of `hivemind` from one of a role, with the options that commands of its kind have in the core. */
+import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import type { RoleCommands, RoleReply } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
@@ -22,9 +23,9 @@ export const commandName = (role: string, { name }: RoleCommand): string =>
 /** A declared command with the changes that the client of a shipped role makes to it. */
 type OverriddenCommand = RoleCommand & CommandOverride
 
-export function commandOf (role: string, declared: RoleCommand, override: CommandOverride = {}): AnyCommand {
+export function commandOf (role: string, declared: RoleCommand): AnyCommand {
   const name = commandName(role, declared)
-  const command = { ...declared, ...override, name }
+  const command = { ...declared, ...ROLE_CLIENTS.overrideOf(role, declared.ask), name }
   const { about, details, examples, fields } = command
   const positional = command.arguments.flatMap(argument => fields.filter(field => field.name === argument))
   const named = nameOptions(fields.filter(field => !positional.includes(field)))

@@ -17,8 +17,12 @@ export const client: RoleClient = {
     'agent stop --guests': async () => (await import('./shutdown.ts')).shutDownGuests
   },
   overrides: {
-    'image import': { send: async (...request) => await (await import('./image.ts')).sendImport(...request) },
-    'image pull': { send: async (...request) => await (await import('./image.ts')).sendPull(...request) }
+    'hypervisor image-import': {
+      send: async (...request) => await (await import('./image.ts')).sendImport(...request)
+    },
+    'hypervisor image-pull': {
+      send: async (...request) => await (await import('./image.ts')).sendPull(...request)
+    }
   },
   generatedSecrets: /^placement\./
 }

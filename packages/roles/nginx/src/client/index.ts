@@ -17,7 +17,7 @@ export const client: RoleClient = {
     'node drain --undo': async () => (await import('./readiness.ts')).waitForBalancer
   },
   overrides: {
-    'shadow start': {
+    'nginx shadow-start': {
       riskyFlag: {
         flag: 'isolated',
         action: 'send every write of the route to a target that hivemind has not isolated. If the target reaches a ' +

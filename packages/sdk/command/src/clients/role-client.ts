@@ -20,7 +20,10 @@ type ClientCommand = Omit<AnyCommand, 'run'> & { readonly run: (given: never, co
 export interface RoleClient {
   /** Commands that run in the client, by their names. */
   readonly commands?: Readonly<Record<string, (core: CoreServices) => Promise<ClientCommand>>>
-  /** Changes to commands that the role declares and answers itself, by their names. */
+  /**
+   * Changes to commands that the role declares and answers itself, by `ROLE ASK`. They also apply where a team runs its
+   * own copy of the role under the same name.
+   */
   readonly overrides?: Readonly<Record<string, CommandOverride>>
   /** The role's part of commands of the core, such as its checks in `doctor`. */
   readonly extends?: { readonly [Point in keyof Extensions]?: Lazy<Extensions[Point]> }
@@ -62,8 +65,8 @@ export class RoleClients {
       .map(([name, load]) => [name, async () => await load(core) as AnyCommand]))
   }
 
-  overrideOf (command: string): CommandOverride | undefined {
-    return this.#clients.flatMap(({ overrides }) => overrides?.[command] ?? [])[0]
+  overrideOf (role: string, ask: string): CommandOverride | undefined {
+    return this.#clients.flatMap(({ overrides }) => overrides?.[`${role} ${ask}`] ?? [])[0]
   }
 
   /** Load what all roles add at one point, in the order of the list. */
