@@ -48,7 +48,7 @@ export function upgradeProblems ({ feeds }: View): readonly string[] {
     : ['no hypervisor can run replicas yet; after an upgrade, run: hivemind upgrade finish']
 }
 
-/** Hypervisors of release 0.1.2 would ignore the newer options of a service. */
+/** Hypervisors of release 0.1.2 do not know the newer options of a service. */
 export const runtimeProblem = (spec: ServiceSpec, view: View): string | null =>
   (isLegacySpec(spec) && newResourceOptions(spec).length === 0) || supportsRuntimeOptions(view)
     ? null

@@ -28,7 +28,7 @@ export const isShadowPhase = (phase: Phase): boolean => SHADOW_PHASES.some(one =
 /** `failed` means that there was no release to go back to, and `shadowed` that no rollout followed the shadow. */
 const OUTCOMES = ['succeeded', 'rolled-back', 'failed', 'shadowed'] as const
 
-export const REASON_MAX = 600
+const REASON_MAX = 600
 
 export const shortReason = (text: string): string => text.slice(0, REASON_MAX).toWellFormed()
 

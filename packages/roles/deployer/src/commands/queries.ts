@@ -41,7 +41,7 @@ function summary (application: Application, context: OrderContext) {
 const NOTE_MAX = 200
 
 /** @param progress - null if no holder answers */
-export function statusOf (application: Application, progress: readonly ServiceProgress[] | null): AppStatus {
+function statusOf (application: Application, progress: readonly ServiceProgress[] | null): AppStatus {
   const { row, app } = application
   const current = servicesOf(application, currentOf(app))
   const specs = new Map([...servicesOf(application, app.wanted), ...current].map(({ name, spec }) => [name, spec]))

@@ -22,7 +22,9 @@ import { carryOut, changeApp, type OrderContext, planOf } from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
 
-export async function apply (request: z.output<typeof applyRequest>, context: OrderContext, at: number): Promise<Plan> {
+export async function apply (
+  request: z.output<typeof applyRequest>, context: OrderContext, now: number
+): Promise<Plan> {
   const { application: { name: app, services }, hashes = {}, expiresSeconds, ...terms } = request
   if (terms.version === undefined && !context.dryRun)
     throw new Error('version: expected that of the plan, which a dry run of this request gives')
@@ -30,10 +32,10 @@ export async function apply (request: z.output<typeof applyRequest>, context: Or
   const wanted = services
     .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
   const application = inventory.applications.get(app)
-  const preview = previewAfter(application, expiresSeconds, at, context.view)
+  const preview = previewAfter(application, expiresSeconds, now, context.view)
   const schedules = schedulesIn(preview === undefined ? services : [])
-  const plan =
-    await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, schedules, preview }, inventory, context)
+  const release: ReleaseRequest = { ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview }
+  const plan = await orderRelease(release, inventory, context)
   if (plan.changed || preview === undefined || application === undefined) return plan
   // An unchanged file extends a preview too. That needs the rights of an order, but leaves the version as it is.
   const { refusals } = await carryOut({ ...plan, changed: true }, context, async () =>
@@ -43,7 +45,7 @@ export async function apply (request: z.output<typeof applyRequest>, context: Or
 
 export async function rollBack (
   { name: app, release: number }: { readonly name: string, readonly release?: number | undefined },
-  context: OrderContext, at: number
+  context: OrderContext, now: number
 ): Promise<Plan> {
   const inventory = inventoryOf(context.view)
   const application = findApplication(app, inventory.applications)
@@ -60,16 +62,13 @@ export async function rollBack (
   const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
   if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
-  return await orderRelease(
-    { ...repeating(release, services, application), origin: 'rollback', at },
-    inventory,
-    context
-  )
+  const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'rollback', at: now }
+  return await orderRelease(request, inventory, context)
 }
 
 export async function restart (
   { name: app, services: names }: { readonly name: string, readonly services: readonly string[] },
-  context: OrderContext, at: number
+  context: OrderContext, now: number
 ): Promise<Plan> {
   const inventory = inventoryOf(context.view)
   const application = findApplication(app, inventory.applications)
@@ -80,7 +79,8 @@ export async function restart (
   for (const name of names) refuseJob(findService(name, all, app))
   const chosen = new Set(names)
   const services = all.map(one => ({ ...one, restarts: !one.spec.job && (names.length === 0 || chosen.has(one.name)) }))
-  return await orderRelease({ ...repeating(release, services, application), origin: 'restart', at }, inventory, context)
+  const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'restart', at: now }
+  return await orderRelease(request, inventory, context)
 }
 
 /** The request for a release that repeats an earlier one. */
@@ -103,8 +103,8 @@ export async function contentOf (
 ): Promise<WantedService[]> {
   const services = servicesOf(application, release.number)
   const parts = await readPrivateParts(context, services)
-  return Object.entries(release.services).map(([name, { replicas }], at) => {
-    const service = services[at]
+  return Object.entries(release.services).map(([name, { replicas }], index) => {
+    const service = services[index]
     const part = service?.name === name ? parts.get(service.secret) : undefined
     if (service !== undefined && part !== undefined)
       return { name, replicas, spec: service.spec, images: service.images, private: part }

@@ -119,7 +119,7 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
 /** A copy is isolated like the clone of a shadow, and has no routes. An external volume becomes an empty own one. */
 function copySpec (spec: ServiceSpec): ServiceSpec {
   const clone = cloneSpec(spec)
-  const volumes = spec.volumes.map((volume, at) => volume.external ? clone.volumes[at] as typeof volume : volume)
+  const volumes = spec.volumes.map((volume, index) => volume.external ? clone.volumes[index] as typeof volume : volume)
   return { ...clone, routes: [], volumes }
 }
 

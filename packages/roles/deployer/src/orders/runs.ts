@@ -65,7 +65,7 @@ function oneOffOf (request: RunRequest, version: ServiceVersion, services: reado
   return { revision, program, readOnly: hasProgram && !writeVolumes ? shared.map(({ path }) => path) : [] }
 }
 
-export async function orderRun (request: RunRequest, context: OrderContext, at: number): Promise<OrderedRun> {
+export async function orderRun (request: RunRequest, context: OrderContext, now: number): Promise<OrderedRun> {
   const { name: app, service, command, entrypoint, detach } = request
   const { view, caller: { author, scope }, resources } = context
   const snapshot = new Snapshot(view)
@@ -74,7 +74,7 @@ export async function orderRun (request: RunRequest, context: OrderContext, at: 
   const key = detach ? undefined : randomBytes(32).toString('hex')
   const runs = snapshot.runsOf(app)
   const run: Run = {
-    app, service, number: nextRunNumber(runs.filter(one => one.service === service)), release, author, at,
+    app, service, number: nextRunNumber(runs.filter(one => one.service === service)), release, author, at: now,
     state: 'waiting', note: '', ...!isJob && { oneOff: oneOffOf(request, version, services) },
     ...key && { attachHash: sha256(key) }
   }
@@ -94,11 +94,11 @@ function crowdRefusals (run: Run, open: readonly Run[]): string[] {
 }
 
 /** An operator may trigger a job: it runs only what the file says, so it reveals no secrets. */
-export async function triggerJob (target: Target, context: OrderContext, at: number): Promise<RunStatus> {
+export async function triggerJob (target: Target, context: OrderContext, now: number): Promise<RunStatus> {
   const { name, service } = target
   if (findServing(target, new Snapshot(context.view)).version.spec.schedule === undefined)
     throw new Error(`${service} has no schedule; hivemind app jobs ${name} lists the services that have one`)
-  return await orderRun({ ...target, command: [], detach: true, writeVolumes: false }, context, at)
+  return await orderRun({ ...target, command: [], detach: true, writeVolumes: false }, context, now)
 }
 
 /** A run that has ended stays as it is. */

@@ -112,7 +112,7 @@ function drafted (wanted: WantedService, replicas: number, current?: Known, serv
 }
 
 /** The names of what differs between two versions of a service; none if its replicas can stay. */
-export function changesOf (before: Content, after: Content): string[] {
+function changesOf (before: Content, after: Content): string[] {
   const changes = [...new Set([
     ...imageDiffers(before, after, 'image') ? ['image'] : [],
     ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],

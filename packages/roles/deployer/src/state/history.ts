@@ -42,7 +42,7 @@ export function pastAfter (app: App): PastRelease[] {
   }
   return [last, ...past]
     .map((one): PastRelease => one.release === serving ? { ...one, outcome: 'served' } : one)
-    .filter((one, at) => at < RELEASES_KEPT - 1 || one.release === serving)
+    .filter((one, index) => index < RELEASES_KEPT - 1 || one.release === serving)
 }
 
 /** A rollback or restart repeats an applied release. This gives the number of that original. */
@@ -65,9 +65,9 @@ export function previousOf (application: Application): Release | undefined {
 
 export function historyOf (application: Application): ReleaseStatus[] {
   const { app } = application
-  return newestFirst(application).map((release, at, all) => {
+  return newestFirst(application).map((release, index, all) => {
     const { number, origin, restores, author } = release
-    const before = all.slice(at + 1).find(one => ['serving', 'retired'].includes(stateOf(app, one.number)))
+    const before = all.slice(index + 1).find(one => ['serving', 'retired'].includes(stateOf(app, one.number)))
     const state = stateOf(app, number)
     const { failure, shadow } = app.rollout?.release === number ? app.rollout : {}
     const past = app.past.find(one => one.release === number)

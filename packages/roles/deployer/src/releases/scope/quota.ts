@@ -79,7 +79,7 @@ export function quotaRefusals (scope: TokenScope, app: string, releases: Release
   })
 }
 
-export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
+const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 
 const ownVolumesOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
