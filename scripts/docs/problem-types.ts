@@ -12,7 +12,7 @@ type Texts = ReadonlyMap<string, string>
 /** An object with `type` and one of these fields is a problem, or a part of one. */
 const FIELDS = ['severity', 'cause', 'remedy']
 /** These explain or pass on problems that others have found. */
-const COPYING = /^packages\/(node\/agent\/src\/why\/|roles\/notifier\/src\/message\.ts)/
+const COPYING = /^packages\/(node\/agent\/src\/why\/|roles\/notifier\/src\/notices\.ts)/
 
 /**
  * @returns each as `PACKAGE TYPE`, such as `nginx no-instance`; the SDK counts as `agent`
