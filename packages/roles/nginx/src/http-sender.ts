@@ -1,6 +1,5 @@
 /**
- * Sends every HTTP request that the role makes itself: tests of instances, probes of other clusters, copies for
- * shadows, load tests, and calls to the control socket of nginx.
+ * Sends the role's own HTTP requests: tests of instances, probes of other clusters, copies for shadows, and load tests.
  *
  * It is built on `node:http`, which sends the headers in the given order and adds only those that HTTP needs. That
  * matters because a copied or replayed request must reach an instance as the original did.
