@@ -20,7 +20,7 @@ const BY_LAYER: Readonly<Record<string, Names>> = {
   core: ['base'],
   sdk: ['base', ...SDK],
   roles: ['base', ...SDK],
-  tools: ['base', ...SDK],
+  tools: ['base', ...SDK, ...ROLES],
   node: ['base', ...SDK]
 }
 
