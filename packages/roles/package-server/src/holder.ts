@@ -70,7 +70,9 @@ export class PackageHolder {
     store.prune(wanted?.sha256, Date.now())
     if (wanted === null) return null
     const path = store.pathOf(wanted.sha256)
-    if (store.find(wanted.sha256) !== null) return path
+    // The package that is being served has been hashed already. Any other may be damaged, and a fetch replaces it then.
+    const isStored = served === wanted.sha256 ? store.find(served) !== null : await store.isIntact(wanted.sha256)
+    if (isStored) return path
     const sources = others.filter(({ sha256 }) => sha256 === wanted.sha256)
     report(`fetches the package ${wanted.sha256} from ${sources.map(({ node }) => node).join(' or ') || 'nobody yet'}`)
     await store.fetch(wanted, sources.flatMap(({ urls }) => urls), signal)

@@ -2,10 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import { createWriteStream, existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs'
-import { copyFile, rename, rm, stat } from 'node:fs/promises'
+import { copyFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { PACKAGE_BYTES_MAX } from '@hivemind/contracts'
+import { syncFile } from '@hivemind/system'
 import type { PackageFile } from './server.ts'
 import type { WantedPackage } from './view.ts'
 import { fetchFromAny, fileSize, hashFile, limitBytes, PartialFile } from '@hivemind/system/transfer'
@@ -27,11 +28,17 @@ export class PackageStore {
 
   pathOf (sha256: string): string { return join(this.#directory, `${sha256}.deb`) }
 
-  /** A package that is complete. */
+  /** The file that is stored under a hash. Its content is not read; `isIntact` checks that. */
   find (sha256: string): PackageFile | null {
     const path = this.pathOf(sha256)
     const bytes = fileSize(path)
     return bytes === 0 ? null : { path, sha256, bytes }
+  }
+
+  /** Whether a package is stored, and its content has the hash in its name. This reads the whole file. */
+  async isIntact (sha256: string): Promise<boolean> {
+    const file = this.find(sha256)
+    return file !== null && (await hashFile(file.path)).sha256 === sha256
   }
 
   /** Keep a package that is not wanted any more for a while. */
@@ -50,7 +57,7 @@ export class PackageStore {
       await copyFile(file, copy)
       const { sha256, bytes } = await readPackage(copy)
       const path = this.pathOf(sha256)
-      await rename(copy, path)
+      await commitDurably(new PartialFile(path, copy))
       return { path, sha256, bytes }
     } finally { await rm(copy, { force: true }) }
   }
@@ -67,7 +74,7 @@ export class PackageStore {
         if (part.receivedBytes < wanted.bytes) await download(url, part, wanted.bytes, signal)
         const { isIntact, sha256 } = await part.verify(wanted.sha256)
         if (!isIntact) throw new Error(`it sent something else, with the SHA-256 ${sha256}`)
-        await part.commit({ durable: false })
+        await commitDurably(part)
       },
       describeFailure (url, error) {
         signal.throwIfAborted()
@@ -77,13 +84,21 @@ export class PackageStore {
     })
   }
 
-  prune (sha256: string | undefined, now: number): void {
+  /** Delete the files that are older than `KEEP_MS`, except the wanted package and its partial download. */
+  prune (wantedSha256: string | undefined, now: number): void {
     if (!existsSync(this.#directory)) return
-    for (const name of readdirSync(this.#directory).filter(name => sha256 === undefined || !name.startsWith(sha256))) {
+    for (const name of readdirSync(this.#directory)) {
+      if (wantedSha256 !== undefined && name.startsWith(wantedSha256)) continue
       const path = join(this.#directory, name)
       if (now - statSync(path).mtimeMs > KEEP_MS) rmSync(path, { force: true })
     }
   }
+}
+
+/** Sync the content before the rename. Otherwise a power cut could leave a truncated file under the final name. */
+async function commitDurably (file: PartialFile): Promise<void> {
+  await syncFile(file.path)
+  await file.commit({ durable: true })
 }
 
 async function download (url: string, part: PartialFile, bytes: number, signal: AbortSignal): Promise<void> {

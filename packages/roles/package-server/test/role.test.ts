@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SERVED_PACKAGE } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { role } from '../src/index.ts'
 import { PackageServer } from '../src/server.ts'
 import { readPackage } from '../src/store.ts'
@@ -63,14 +63,14 @@ t.test('the node where a package is added serves a copy', async t => {
   await node.revoke()
 })
 
-t.test('another node fetches the package, and serves it too', async t => {
+/** Tell a node that the log names the package, and that the node `a` serves it. */
+async function offerPackage (t: Test, node: Awaited<ReturnType<typeof enable>>['node']): Promise<void> {
   writeFileSync(file, BYTES)
   const source = new PackageServer({
     file: await readPackage(file), port: 0, address: '127.0.0.1', downloads: 1, bytesPerSecond: Infinity
   })
   await source.listen()
   t.teardown(() => source.close())
-  const { node, load } = await enable('b')
   node.apply({
     members: [{ id: 'M-a', name: 'a', addresses: [], reachable: true }],
     feeds: [{
@@ -83,6 +83,20 @@ t.test('another node fetches the package, and serves it too', async t => {
     }]
   })
   await node.settled()
+}
+
+t.test('another node fetches the package, and serves it too', async t => {
+  const { node, load } = await enable('b')
+  await offerPackage(t, node)
   t.ok((await load()).equals(BYTES))
   t.match(await node.ask('package-list'), [{ state: 'ready' }, { node: 'a', state: 'ready' }])
+  await node.revoke()
+})
+
+t.test('a stored package that a power cut has truncated is fetched again', async t => {
+  const { node, load } = await enable('c')
+  mkdirSync('packages')
+  writeFileSync(join('packages', `${SHA256}.deb`), BYTES.subarray(0, 4_096))
+  await offerPackage(t, node)
+  t.ok((await load()).equals(BYTES))
 })
