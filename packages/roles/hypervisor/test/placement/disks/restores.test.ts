@@ -120,6 +120,12 @@ t.test('while a node is away, an import replaces its guest, and after a fence on
   t.match(await cluster.run('undefine', { names: ['db'] }), [{ state: 'undefined', note: /until discarded/ }])
 })
 
+t.test('an import on an unknown node says that there is no such hypervisor', async t => {
+  const cluster = await running(t)
+  const archive = { node: 'zz', id: randomUUID(), guest: { name: 'w', tags: {}, definition: {}, volumes: [] } }
+  await t.rejects(follow(cluster, 'vm-import', archive), /no node "zz" with the role hypervisor.*Nothing was imported/)
+})
+
 t.test('an archive takes effect only on a node that can run the replicas of its volumes', async t => {
   const cluster = await running(t)
   const tags = { 'hivemind-app': 'shop' }

@@ -117,8 +117,9 @@ function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: Placem
     vms: new Map([...view.vms, ...planned.map(one => [one.id, one] as const)])
   })
   const found = capacity.rank(planned.at(-1) ?? vm).find(({ id }) => id === node)
-  if (typeof found?.score !== 'number')
-    throw refusal(`${found?.name ?? node} cannot run ${vm.name}: ${found?.reasons.join(', ')}; choose a node with --on`)
+  if (found === undefined) throw refusal(`there is no node "${node}" with the role hypervisor; choose a node with --on`)
+  if (found.score === null)
+    throw refusal(`${found.name} cannot run ${vm.name}: ${found.reasons.join(', ')}; choose a node with --on`)
 }
 
 /** The cluster without the guest and the volumes that an archive replaces. */
