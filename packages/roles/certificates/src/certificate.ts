@@ -29,6 +29,9 @@ export function readCertificate (
   return wrong === undefined ? { ...read, id, name, version, tags, index: changedIndex } : nameProblem(wrong) ?? ''
 }
 
+/** Whether a certificate was ever issued or imported. It may have expired since. */
+export const wasIssued = ({ fingerprint }: Pick<Certificate, 'fingerprint'>): boolean => fingerprint !== ''
+
 /** The names below which a certificate has wildcards. */
 export const wildcardBases = (names: readonly string[]): readonly string[] =>
   names.filter(name => name.startsWith('*.')).map(name => name.slice(2))
@@ -37,8 +40,8 @@ export const wildcardBases = (names: readonly string[]): readonly string[] =>
  * Whether a certificate was created for a wildcard route, and was never issued. That is no problem by itself: many such
  * routes do without, because their DNS is elsewhere or the CA cannot see it.
  */
-export const isOptional = ({ automatic, names, fingerprint }: CertificateDefinition): boolean =>
-  automatic && fingerprint === '' && wildcardBases(names).length > 0
+export const isOptionalWildcard = (certificate: CertificateDefinition): boolean =>
+  certificate.automatic && !wasIssued(certificate) && wildcardBases(certificate.names).length > 0
 
 /** After this many refusals, the hosts below a wildcard stop waiting for it. */
 export const REFUSALS_MAX = 3
@@ -53,15 +56,14 @@ export const ZONES_UNKNOWN = 'the zones of the role dns are not known: it has no
 
 /** Whether a certificate is not ordered again until somebody runs `certificate renew`. */
 export const isGivenUp = (one: CertificateDefinition): boolean =>
-  isOptional(one) && one.failures >= REFUSALS_MAX && one.nextAt === ''
+  isOptionalWildcard(one) && one.failures >= REFUSALS_MAX && one.nextAt === ''
 
 /** What a certificate is now, in a word. */
-export function stateOf (
-  { source, fingerprint, expiresAt, ordering, failures, problem }: Certificate, agreed: boolean, now: number
-): string {
-  const isValid = fingerprint !== '' && Date.parse(expiresAt) > now
+export function stateOf (certificate: Certificate, agreed: boolean, now: number): string {
+  const { source, expiresAt, ordering, failures, problem } = certificate
+  const isValid = wasIssued(certificate) && Date.parse(expiresAt) > now
   if (isValid) return failures > 0 || problem !== '' ? 'valid, renewal fails' : 'valid'
-  if (fingerprint !== '') return 'expired'
+  if (wasIssued(certificate)) return 'expired'
   if (source === 'acme' && !agreed) return 'not ordered'
   return failures > 0 ? 'failed' : problem !== '' ? 'needs DNS' : ordering ? 'ordering' : 'waiting'
 }

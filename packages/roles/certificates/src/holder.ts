@@ -2,7 +2,7 @@
 import type { Sleep } from '@hivemind/role'
 import { followAuthority } from './transitions.ts'
 import { certificateNameFor, replacementNameFor } from './certificate.ts'
-import { forgetRefusal } from './compat.ts'
+import { clearLegacyFailure } from './compat.ts'
 import type { Config } from './config.ts'
 import { Orders } from './orders.ts'
 import { certificateProblems } from './problems.ts'
@@ -85,7 +85,7 @@ function matchRoutes (view: View, context: CertificatesContext): ReadonlyArray<P
 
 const reviseAll = (context: CertificatesContext): ReadonlyArray<Promise<unknown>> => context.view.certificates
   .flatMap(one => {
-    const revision = followAuthority(one, context.config.directory) ?? forgetRefusal(one)
+    const revision = followAuthority(one, context.config.directory) ?? clearLegacyFailure(one)
     return revision === null ? [] : [{ one, revision }]
   })
   .slice(0, CHANGES_MAX).map(async ({ one, revision }) =>

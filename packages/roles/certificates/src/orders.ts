@@ -15,7 +15,8 @@ import {
   isGivenUp,
   keySecret,
   orderSecret,
-  ZONES_UNKNOWN
+  ZONES_UNKNOWN,
+  wasIssued
 } from './certificate.ts'
 import { findRecordNames, type RecordNames, sharedZones } from './challenges/delegation.ts'
 import { prepareAnswers } from './challenges/readiness.ts'
@@ -144,7 +145,7 @@ export class Orders {
     if (ordering && Date.parse(nextAt) > now) return null
     const { client, thumbprint } = await this.#openAccount(context)
     const replaces = await this.#renewals.predecessorOf(certificate, context).catch(() => null) // Only a courtesy.
-    const isRenewal = certificate.fingerprint !== '' && nextAt !== '' && certificate.failures === 0
+    const isRenewal = wasIssued(certificate) && nextAt !== '' && certificate.failures === 0
     const grounds = isRenewal
       ? { reason: `it is ordered again, because it expires at ${certificate.expiresAt}` }
       : nextStep(certificate, context, 'it is ordered')

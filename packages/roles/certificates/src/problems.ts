@@ -1,6 +1,6 @@
 /** The problems and metrics of certificates: those that are missing, have expired, or soon will. Pure. */
 import { gauge, type Metric, type Problem } from '@hivemind/role'
-import { type Certificate, covers, isOptional, wildcardBases } from './certificate.ts'
+import { type Certificate, covers, isOptionalWildcard, wildcardBases, wasIssued } from './certificate.ts'
 import { OVERDUE } from './timing.ts'
 import type { View } from './view.ts'
 
@@ -25,7 +25,7 @@ export function problemOf (one: Certificate, view: Known, agreed: boolean, now: 
   if (found === null || isReplaced(one, view, agreed, now)) return null
   const { name, names } = one
   // Until a wildcard is issued, the hosts below it get certificates of their own.
-  const needed = one.fingerprint === '' ? names.filter(name => !name.startsWith('*.')) : names
+  const needed = !wasIssued(one) ? names.filter(name => !name.startsWith('*.')) : names
   const isUsed = view.hosts.some(host => needed.some(name => covers(name, host)))
   const isUsable = Date.parse(one.expiresAt) > now
   return {
@@ -35,11 +35,11 @@ export function problemOf (one: Certificate, view: Known, agreed: boolean, now: 
 }
 
 function findingOf (one: Certificate, agreed: boolean, now: number): Pick<Problem, 'type' | 'cause'> | null {
-  const { name, source, fingerprint, issuedAt, expiresAt, failures, problem, automatic } = one
+  const { name, source, issuedAt, expiresAt, failures, problem, automatic } = one
   const isOrdered = source === 'acme' && agreed
   const hasFailed = isOrdered && (failures > 0 || problem !== '')
-  if (isOptional(one) && failures === 0) return null
-  if (fingerprint === '') {
+  if (isOptionalWildcard(one) && failures === 0) return null
+  if (!wasIssued(one)) {
     if (hasFailed) return { type: 'order-failed', cause: `the order for ${name} has failed: ${problem}` }
     return isOrdered || automatic ? null : { type: 'order-failed', cause: `${name} is not ordered: ${AGREE}` }
   }
@@ -55,7 +55,7 @@ function findingOf (one: Certificate, agreed: boolean, now: number): Pick<Proble
 /** Whether healthy certificates cover all names of this one, as when one was ordered to follow an imported one. */
 function isReplaced ({ names }: Certificate, { certificates }: Known, agreed: boolean, now: number): boolean {
   return names.every(host => certificates.some(other => other.names.some(name => covers(name, host)) &&
-    other.fingerprint !== '' && findingOf(other, agreed, now) === null))
+    wasIssued(other) && findingOf(other, agreed, now) === null))
 }
 
 function remedyOf ({ name, names, source }: Certificate, agreed: boolean): string {

@@ -4,7 +4,7 @@
  * The CA is kept in tags of the resource, because a cluster that began with release 0.1.1 refuses new fields until all
  * its nodes are upgraded.
  */
-import { type Certificate, isOptional, REFUSALS_MAX, refusalsOf, shortened } from './certificate.ts'
+import { type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, shortened, wasIssued } from './certificate.ts'
 import { type Change, type Stored, timeText } from './store.ts'
 import { renewalTime, retryDelayMs } from './timing.ts'
 import { AuthorityError, UNREACHABLE } from './acme/authority.ts'
@@ -12,8 +12,8 @@ import { AuthorityError, UNREACHABLE } from './acme/authority.ts'
 /** A directory as the value of a tag. */
 export const authorityTag = (directory: string): string => shortened(directory.replace(/[^\w.:/@+-]/g, '_'), 128)
 
-export const isFrom = ({ source, fingerprint, tags }: Certificate, directory: string): boolean =>
-  source === 'acme' && fingerprint !== '' && tags['ca'] === authorityTag(directory)
+export const isFrom = (certificate: Certificate, directory: string): boolean =>
+  certificate.source === 'acme' && wasIssued(certificate) && certificate.tags['ca'] === authorityTag(directory)
 
 /** As in `acme-staging-v02.api.letsencrypt.org`, and the issuer `(STAGING) Counterfeit Cashew R10`. */
 const isStaging = (text: string): boolean => /\bstaging\b/i.test(text)
@@ -27,10 +27,10 @@ const FRESH = { failures: 0, problem: '', ordering: false } as const
  * @returns null if nothing needs to change
  */
 export function followAuthority (certificate: Certificate, directory: string): Change | null {
-  const { source, fingerprint, issuer, tags: { ca, 'next-ca': next } } = certificate
+  const { source, issuer, tags: { ca, 'next-ca': next } } = certificate
   if (source !== 'acme') return null
   const present = authorityTag(directory)
-  if (fingerprint === '')
+  if (!wasIssued(certificate))
     return next === undefined || next === present ? null : { ...FRESH, nextAt: '', tags: { 'next-ca': undefined } }
   // Release 0.1.1 did not record the CA. Most likely it is the present one.
   if (ca === undefined) return { tags: { ca: isStaging(issuer) === isStaging(directory) ? present : 'unknown' } }
@@ -58,7 +58,8 @@ export function afterFailure (present: Stored, error: Error, directory: string, 
   const waitMs = Math.max(askedMs, retryDelayMs(isRefused ? refusals : failures, isAnswer(error)))
   return {
     problem: error.message.slice(0, 512), failures, ordering: present.ordering && !isAnswer(error),
-    nextAt: isOptional(present) && refusals >= REFUSALS_MAX ? '' : timeText(now + waitMs), challenges: undefined,
-    tags: { refusals: `${refusals}`, ...present.fingerprint === '' ? { 'next-ca': authorityTag(directory) } : {} }
+    nextAt: isOptionalWildcard(present) && refusals >= REFUSALS_MAX ? '' : timeText(now + waitMs),
+    challenges: undefined,
+    tags: { refusals: `${refusals}`, ...!wasIssued(present) ? { 'next-ca': authorityTag(directory) } : {} }
   }
 }

@@ -13,9 +13,10 @@ import {
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import {
   type Certificate, covers, isPrivate, nameProblem, readCertificate, REFUSALS_MAX, refusalsOf, wildcardBases,
-  ZONES_UNKNOWN
+  ZONES_UNKNOWN,
+  wasIssued
 } from './certificate.ts'
-import { wasDeclined } from './compat.ts'
+import { hasLegacyFailure } from './compat.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'
 import { overdueTime, renewalTime } from './timing.ts'
 
@@ -100,11 +101,15 @@ const WAIT_MS_MAX = 3_600_000
 function isStuck (one: Certificate, now: number): boolean {
   const { names, problem, failures, nextAt } = one
   if (problem === '' || wildcardBases(names).length === 0 || overdueTime(one) > now) return false
-  if (problem === ZONES_UNKNOWN || wasDeclined(one)) return false
+  if (problem === ZONES_UNKNOWN || hasLegacyFailure(one)) return false
+  // `orders.ts` records a missing CNAME or zone as a problem without a failure, because it never asked the CA.
   const needsDns = failures === 0
   return needsDns || refusalsOf(one) >= REFUSALS_MAX || failures > TEMPORARY_FAILURES_MAX ||
     Date.parse(nextAt) > now + WAIT_MS_MAX
 }
+
+/** Whether the setting `directory` has changed, and the new CA has yet to replace a certificate (`transitions.ts`). */
+const awaitsOtherCa = ({ tags }: Certificate): boolean => tags['next-ca'] !== undefined
 
 export const isFor = (host: string, { names }: Certificate): boolean => names.some(name => covers(name, host))
 
@@ -126,11 +131,11 @@ export function uncovered ({ hosts, certificates }: Rows, now: number): readonly
  */
 export function unneeded ({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
   const wildcards = certificates.filter(one => one.source === 'acme' && one.problem === '' && renewalTime(one) > now &&
-    one.tags['next-ca'] === undefined && wildcardBases(one.names).length > 0)
+    !awaitsOtherCa(one) && wildcardBases(one.names).length > 0)
   const isNeeded = (name: string): boolean => hosts.includes(name) &&
     (name.startsWith('*.') || !wildcards.some(({ names }) => names.some(other => covers(other, name))))
   const isServing = (one: Certificate): boolean => wildcardBases(one.names).length > 0 &&
     hosts.some(host => isFor(host, one)) && (Date.parse(one.expiresAt) > now || !isStuck(one, now))
   return certificates.filter(one => one.automatic && !one.names.some(isNeeded) &&
-    (one.fingerprint === '' || !(Date.parse(one.nextAt) > now || isServing(one))))
+    (!wasIssued(one) || !(Date.parse(one.nextAt) > now || isServing(one))))
 }

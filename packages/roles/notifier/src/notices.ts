@@ -22,7 +22,8 @@ export interface ClusterHealth {
 type Identity = Pick<ClusterProblem, 'role' | 'type' | 'object'>
 export const keyOf = ({ role, type, object }: Identity): string => `${role} ${type} ${object}`
 
-const RANKS: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
+/** A higher number is more urgent. */
+const URGENCY: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
 /** A role, node or cluster with one of these problems cannot report fully, so its other problems may only seem over. */
 const SILENCING: ReadonlySet<string> = new Set([
   'no-holder',
@@ -42,7 +43,7 @@ export function unsent (
   const isNewOrWorse = (problem: ClusterProblem): boolean => {
     if (problem.muted !== undefined) return false
     const before = sent.get(keyOf(problem))
-    return RANKS[problem.severity] >= (before === undefined ? RANKS[least] : RANKS[before.severity] + 1)
+    return URGENCY[problem.severity] >= (before === undefined ? URGENCY[least] : URGENCY[before.severity] + 1)
   }
   // Without a quorum, only that is sent. This node may be the one that is cut off, while another holds the role.
   const began = problems.filter(problem => isNewOrWorse(problem) && (!degraded || problem.type === 'no-quorum'))

@@ -8,7 +8,7 @@ import type { OrderContext } from '../orders/order.ts'
 import { progressOf, type ServiceProgress, shadowStatusOf } from '../rollout/progress.ts'
 import { restoreOf } from '../rollout/resources/restores.ts'
 import { type Application, findApplication, readApplications, servicesOf } from '../state/applications.ts'
-import { currentOf, historyOf, stateOf } from '../state/history.ts'
+import { currentRelease, historyOf, releaseState } from '../state/history.ts'
 import { Snapshot } from '../state/snapshot.ts'
 
 export const appInput = z.strictObject({ name: applicationName.describe('Name of the application.') })
@@ -16,7 +16,7 @@ export const appInput = z.strictObject({ name: applicationName.describe('Name of
 export const scoped = { app: ({ name }: z.output<typeof appInput>): string => name }
 
 const status = (application: Application, { view, isHolder }: OrderContext) =>
-  statusOf(application, isHolder ? progressOf(view, application.row.name) : null)
+  appStatus(application, isHolder ? progressOf(view, application.row.name) : null)
 
 function details (application: Application, context: OrderContext): AppStatus {
   const { row: { name }, app: { shadow, wanted } } = application
@@ -41,9 +41,9 @@ function summary (application: Application, context: OrderContext) {
 const NOTE_MAX = 200
 
 /** @param progress - null if no holder answers */
-function statusOf (application: Application, progress: readonly ServiceProgress[] | null): AppStatus {
+function appStatus (application: Application, progress: readonly ServiceProgress[] | null): AppStatus {
   const { row, app } = application
-  const current = servicesOf(application, currentOf(app))
+  const current = servicesOf(application, currentRelease(app))
   const specs = new Map([...servicesOf(application, app.wanted), ...current].map(({ name, spec }) => [name, spec]))
   const services = progress ?? current.map(({ name: service, replicas: wanted }) =>
     ({ service, state: 'unknown', ready: 0, wanted, note: '', replicas: [] }))
@@ -63,7 +63,7 @@ function statusOf (application: Application, progress: readonly ServiceProgress[
 function overallState (app: App, progress: readonly ServiceProgress[] | null): AppStatus['state'] {
   const { removing = false, wanted, rollout } = app
   if (removing) return 'removing'
-  const state = stateOf(app, wanted)
+  const state = releaseState(app, wanted)
   if (state === 'canary' || state === 'shadow') return state
   if (rollout?.release !== wanted) return 'rolling'
   if (rollout.phase !== 'done') return rollout.phase === 'returning' ? 'rolling-back' : 'rolling'

@@ -13,12 +13,14 @@ import { SharedNetworks } from '../releases/shared-networks.ts'
 import {
   type Application, findApplication, findService, scaleMaxOf, servicesOf, type ServiceVersion
 } from '../state/applications.ts'
-import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from '../state/history.ts'
+import {
+  currentRelease, hasFailed, isUnderway, originalRelease, releaseState, rollbackTarget
+} from '../state/history.ts'
 import { inventoryOf } from '../state/inventory.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import { orderRelease, type ReleaseRequest, withReplicas } from './new-release.ts'
-import { carryOut, changeApp, type OrderContext, planOf } from './order.ts'
+import { commitOrder, changeApp, type OrderContext, planWithoutRelease } from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
 
@@ -38,7 +40,7 @@ export async function apply (
   const plan = await orderRelease(release, inventory, context)
   if (plan.changed || preview === undefined || application === undefined) return plan
   // An unchanged file extends a preview too. That needs the rights of an order, but leaves the version as it is.
-  const { refusals } = await carryOut({ ...plan, changed: true }, context, async () =>
+  const { refusals } = await commitOrder({ ...plan, changed: true }, context, async () =>
     await changeApp(application, app => ({ ...app, preview }), context, { reason: 'the preview is extended' }))
   return { ...plan, refusals }
 }
@@ -53,13 +55,14 @@ export async function rollBack (
   const advice = `hivemind app history ${app} shows those that are kept`
   if (number === undefined && hasFailed(application.app) && serving > 0)
     throw new Error(`release ${wanted} has failed, and ${serving} serves again. To go further back, name a release: ${advice}`)
-  if (number === undefined && stateOf(application.app, wanted) === 'shadowed')
+  if (number === undefined && releaseState(application.app, wanted) === 'shadowed')
     throw new Error(`release ${wanted} was only a shadow, and ${serving} serves. To go further back, name a release: ${advice}`)
-  const release = number === undefined ? previousOf(application) : application.releases.get(number)
+  const release = number === undefined ? rollbackTarget(application) : application.releases.get(number)
   const sought = number === undefined ? 'earlier release that has served other content' : `release ${number}`
   if (release === undefined) throw notFound(`${app} has no ${sought}; ${advice}`)
-  const services = await contentOf(application, release, context)
-  const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
+  const services = await readServices(application, release, context)
+  const state = releaseState(application.app, release.number)
+  const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(state)
   if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
   const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'rollback', at: now }
@@ -75,7 +78,7 @@ export async function restart (
   const release = application.releases.get(application.app.serving)
   if (release === undefined || isUnderway(application.app))
     throw new Error(`${app} has ${release === undefined ? 'no release that serves' : 'a rollout underway'}: hivemind app show ${app}`)
-  const all = await contentOf(application, release, context)
+  const all = await readServices(application, release, context)
   for (const name of names) refuseJob(findService(name, all, app))
   const chosen = new Set(names)
   const services = all.map(one => ({ ...one, restarts: !one.spec.job && (names.length === 0 || chosen.has(one.name)) }))
@@ -87,9 +90,9 @@ export async function restart (
 function repeating (
   release: Release, services: readonly WantedService[], application: Application
 ): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules'> {
-  const present = servicesOf(application, currentOf(application.app))
+  const present = servicesOf(application, currentRelease(application.app))
   const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
-  return { app: release.app, restores: sourceOf(release), services, schedules }
+  return { app: release.app, restores: originalRelease(release), services, schedules }
 }
 
 function refuseJob ({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>): void {
@@ -98,7 +101,7 @@ function refuseJob ({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>): void
 }
 
 /** Read the services of a release back from the log, together with their secrets. */
-export async function contentOf (
+export async function readServices (
   application: Application, release: Release, context: OrderContext
 ): Promise<WantedService[]> {
   const services = servicesOf(application, release.number)
@@ -120,7 +123,7 @@ export async function scale (
 ): Promise<Plan> {
   const inventory = inventoryOf(context.view)
   const application = findApplication(name, inventory.applications)
-  const present = servicesOf(application, currentOf(application.app))
+  const present = servicesOf(application, currentRelease(application.app))
   const wanted = new Map(Object.entries(counts))
   const scaled = [...wanted.keys()].map(service => findService(service, present, name))
   for (const service of scaled) refuseJob(service)
@@ -130,7 +133,7 @@ export async function scale (
       ? { service, action: 'keep', replicas, changes: [] }
       : { service, action: 'scale', replicas, changes: [`replicas (${before} before)`] }
   })
-  const plan = planOf(application, inventory, services.some(({ action }) => action === 'scale'))
+  const plan = planWithoutRelease(application, inventory, services.some(({ action }) => action === 'scale'))
   const scale = { ...application.app.scale, ...counts }
   const growing = scaled.filter(one => (wanted.get(one.name) ?? 0) > one.replicas)
   const refusals = [
@@ -139,7 +142,7 @@ export async function scale (
     ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
     ...clashesOf(context.view, name, growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0)))
   ]
-  return await carryOut({ ...plan, services, refusals }, context, async () =>
+  return await commitOrder({ ...plan, services, refusals }, context, async () =>
     await changeApp(application, app => ({ ...ordered(app), scale }), context))
 }
 
@@ -148,7 +151,7 @@ function sharingRefusal ({ name, spec }: ServiceVersion, replicas: number, { app
     return [`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`]
   if (replicas > 1 && spec.runtime?.networkOf !== undefined)
     return [`${name} shares a network namespace with another service, so it has one replica`]
-  return replicas > scaleMaxOf({ spec, replicas: releases.get(currentOf(app))?.services[name]?.replicas ?? 0 })
+  return replicas > scaleMaxOf({ spec, replicas: releases.get(currentRelease(app))?.services[name]?.replicas ?? 0 })
     ? [`the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`]
     : []
 }
@@ -158,9 +161,10 @@ export async function promote ({ name }: { readonly name: string }, context: Ord
   const application = findApplication(name, inventory.applications)
   const { app } = application
   if (hasFailed(app)) throw new Error(`release ${app.wanted} has failed: hivemind app history ${name}`)
-  if (currentOf(app) !== app.wanted)
+  if (currentRelease(app) !== app.wanted)
     throw new Error(`release ${app.wanted} is a shadow, and no canary; to roll it out, run hivemind apply without --shadow`)
-  return await carryOut(planOf(application, inventory, isUnderway(app) && app.canaryPercent !== undefined), context,
+  const hasCanary = isUnderway(app) && app.canaryPercent !== undefined
+  return await commitOrder(planWithoutRelease(application, inventory, hasCanary), context,
     async () => await changeApp(application, ({ canaryPercent: _ended, ...app }) => ordered(app), context, {
       reason: 'its canary is promoted'
     }))
@@ -169,12 +173,12 @@ export async function promote ({ name }: { readonly name: string }, context: Ord
 export async function removeApplication ({ name }: { readonly name: string }, context: OrderContext): Promise<Plan> {
   const inventory = inventoryOf(context.view)
   const application = findApplication(name, inventory.applications)
-  const plan = planOf(application, inventory, application.app.removing !== true)
+  const plan = planWithoutRelease(application, inventory, application.app.removing !== true)
   const snapshot = new Snapshot(context.view)
   const { deleted, kept: volumes } = volumesAtRemoval(name, snapshot)
   const refusals = new SharedNetworks(name, snapshot, context.caller.scope).refusals([], inventory.running)
   const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
-  return await carryOut({
+  return await commitOrder({
     ...plan, exposed: [], refusals,
     services: plan.services.map(({ service }) => ({ service, action: 'remove', replicas: 0, changes: [] })),
     notes: [

@@ -23,11 +23,11 @@ import { limitNotes, withDefaultLimits } from '../releases/scope/quota.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
 import { type Application, inStartOrder, ownValue, servicesOf, withDependencies } from '../state/applications.ts'
-import { currentOf, isUnderway, pastAfter, stateOf } from '../state/history.ts'
+import { currentRelease, isUnderway, pastAfter, releaseState } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { carryOut, changeApp, type OrderContext, overtaken, REFUSALS_MAX, stateRefusals } from './order.ts'
+import { commitOrder, changeApp, type OrderContext, conflictMessage, REFUSALS_MAX, stateRefusals } from './order.ts'
 import { type Preview, previewNotes } from './previews.ts'
 import { readPrivateParts, SecretNames } from './private-parts.ts'
 
@@ -47,7 +47,7 @@ export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restor
 function draftFor (request: ReleaseRequest, application: Application | undefined, parts: PrivateParts): Draft {
   const { app } = application ?? {}
   const { unscaled: _unscaled, ...terms } = app?.shadow ?? {}
-  const isRepeated = app !== undefined && stateOf(app, app.wanted) === 'shadow' &&
+  const isRepeated = app !== undefined && releaseState(app, app.wanted) === 'shadow' &&
     isDeepStrictEqual(terms, request.shadow) && app.canaryPercent === request.canaryPercent
   const repeated = isRepeated ? draftOf(application, request, parts, app.wanted) : undefined
   return repeated?.changed === false ? repeated : draftOf(application, request, parts)
@@ -65,7 +65,7 @@ export async function orderRelease (
   const { app } = application ?? {}
 
   // Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks.
-  const present = servicesIn(application, app => [currentOf(app), app.serving])
+  const present = servicesIn(application, app => [currentRelease(app), app.serving])
   const mounted = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
   const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
   const isLimited = scope !== undefined || app?.limited === true
@@ -89,13 +89,13 @@ export async function orderRelease (
     ...draft.changed ? networks.refusals(services, inventory.running) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
-    ...changed && version !== undefined && version !== (app?.version ?? 0) ? [overtaken(head.app)] : [],
+    ...changed && version !== undefined && version !== (app?.version ?? 0) ? [conflictMessage(head.app)] : [],
     ...draft.changed ? draftRefusals(head.app, draft, inventory, context) : [],
     ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory) : [],
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context.view) : []
   ]
   const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
-  return await carryOut({
+  return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
     exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),

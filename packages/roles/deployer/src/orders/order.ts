@@ -7,7 +7,7 @@ import type { AskContext, RoleState, WriteOptions } from '@hivemind/role'
 import { type App, APP } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
-import { currentOf } from '../state/history.ts'
+import { currentRelease } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
 
@@ -16,7 +16,7 @@ export type OrderContext = AskContext<unknown, RoleState>
 export const REFUSALS_MAX = 50
 
 /** Write an order unless something refuses it. A dry run lists the refusals in its plan; a real order throws them. */
-export async function carryOut (plan: Plan, context: OrderContext, write: () => Promise<void>): Promise<Plan> {
+export async function commitOrder (plan: Plan, context: OrderContext, write: () => Promise<void>): Promise<Plan> {
   const { app, changed, needsAdmin } = plan
   const isForbidden = changed && needsAdmin.length > 0 && !context.caller.isAdmin
   const refusals = [...isForbidden ? [`only an admin may change ${app}: ${someOf(needsAdmin)}`] : [], ...plan.refusals]
@@ -31,11 +31,11 @@ export async function carryOut (plan: Plan, context: OrderContext, write: () => 
 }
 
 /** The plan of an order that makes no release. */
-export function planOf (application: Application, inventory: Inventory, changed: boolean): Plan {
+export function planWithoutRelease (application: Application, inventory: Inventory, changed: boolean): Plan {
   const { row: { name }, app } = application
-  const services = servicesOf(application, currentOf(app))
+  const services = servicesOf(application, currentRelease(app))
   return {
-    app: name, version: app.version, release: currentOf(app), changed, exposed: exposuresOf(services), notes: [],
+    app: name, version: app.version, release: currentRelease(app), changed, exposed: exposuresOf(services), notes: [],
     services: services.map(({ name: service, replicas }) => ({ service, action: 'keep', replicas, changes: [] })),
     needsAdmin: adminReasons(application, inventory.running), refusals: stateRefusals(name, inventory)
   }
@@ -59,10 +59,10 @@ export async function changeApp (
 ): Promise<void> {
   await resources.change(row, ({ definition }) => {
     const app = APP.schema.parse(definition)
-    if (app.version !== version) throw new Error(overtaken(row.name))
+    if (app.version !== version) throw new Error(conflictMessage(row.name))
     return { definition: revise(app) }
   }, grounds)
 }
 
-export const overtaken = (name: string): string =>
+export const conflictMessage = (name: string): string =>
   `somebody else has changed ${name} since this was planned: see hivemind app history ${name}, and try again`

@@ -7,7 +7,7 @@ import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import type * as z from 'zod'
 import { someOf } from '../lists.ts'
-import { disksOf } from '../rollout/resources/restores.ts'
+import { diskReportOf } from '../rollout/resources/restores.ts'
 import type { ServiceVersion } from '../state/applications.ts'
 import { TAGS, volumeName, volumeResource } from '../state/names.ts'
 import type { Snapshot } from '../state/snapshot.ts'
@@ -109,7 +109,7 @@ export class AppVolumes {
       named.length > 0 ? named.includes(name) : replaced?.at === lastAt && replaced.last !== undefined)
     if (chosen.length === 0) throw notFound(`no restore has replaced data of ${this.#app}`)
     const keepersOf = (id: string): string[] => this.#cluster.view.members.map(member => member.id)
-      .filter(parent => disksOf({ id, parent }, this.#cluster)?.kept !== undefined)
+      .filter(parent => diskReportOf({ id, parent }, this.#cluster)?.kept !== undefined)
     return {
       volumes: chosen.map(({ name, row }) =>
         ({ draft: undoDraft(row, volumeLike(row), { ...terms, keepersOf }), shown: { name, from: 'kept disk' } }))

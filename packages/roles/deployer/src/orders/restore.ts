@@ -14,9 +14,9 @@ import { isUnderway } from '../state/history.ts'
 import { type Inventory, inventoryOf } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { contentOf } from './applications.ts'
+import { readServices } from './applications.ts'
 import { orderRelease } from './new-release.ts'
-import { carryOut, type OrderContext, planOf } from './order.ts'
+import { commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
 import { AppVolumes, ownVolumes, type Request, type Selection } from './restore-volumes.ts'
 
 interface Order {
@@ -72,7 +72,7 @@ async function writeVolumes ({ volumes }: Selection, { context, set, now }: Orde
 async function cancel ({ request: { name }, application, inventory, snapshot, context }: Order): Promise<RestorePlan> {
   const { id, head } = snapshot.restoresOf(name).at(-1) ?? {}
   if (id === undefined || head === undefined) throw notFound(`no restore of ${name} is underway`)
-  const plan = await carryOut(planOf(application, inventory, true), context, async () => {
+  const plan = await commitOrder(planWithoutRelease(application, inventory, true), context, async () => {
     await context.resources.change(head.row, now => ({ definition: cancelledReplacement(now) }))
   })
   return answer({ ...plan, version: application.app.version }, { volumes: [] }, id)
@@ -94,8 +94,8 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   const restarted = usersOf(replaced).filter(user => services.some(one => one.name === user && !one.spec.job))
   const followers = services.filter(one => !restarted.includes(one.name) &&
     one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service)))
-  const base = planOf(application, inventory, true)
-  const plan = await carryOut({
+  const base = planWithoutRelease(application, inventory, true)
+  const plan = await commitOrder({
     ...base,
     services: base.services.map((one): ServiceChange =>
       restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one),
@@ -128,7 +128,7 @@ async function restoreCopy (app: string, release: Release, order: Order): Promis
   const { request, application, inventory, snapshot, context, set, now } = order
   if (snapshot.find(APP.name, app) !== undefined || snapshot.ownedBy(app, GUEST_KINDS.guest).length > 0)
     throw new Error(`the application ${app} exists already, or its volumes do: choose another name. Nothing was changed`)
-  const content = (await contentOf(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
+  const content = (await readServices(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
   const selection = new AppVolumes(request.name, content, snapshot).fromBackup(request, now)
   const isAdminOnly = selection.backup?.isAdminOnly === true || adminReasons(application, inventory.running).length > 0
   const copy = { of: request.name, isAdminOnly, isTemporary: request.temporary }

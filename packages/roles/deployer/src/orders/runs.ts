@@ -7,13 +7,13 @@ import { notFound } from '@hivemind/role'
 import { supportsJobs, supportsRuntimeOptions } from '../compat.ts'
 import { type OneOff, type Run, RUN, runName } from '../kinds.ts'
 import { runRefusals } from '../releases/scope/admission.ts'
-import { isOfJob, nextRunNumber } from '../rollout/runs/history.ts'
+import { isJobRun, nextRunNumber } from '../rollout/runs/history.ts'
 import { runStatus } from '../rollout/runs/status.ts'
 import { findApplication, findService, servicesOf, type ServiceVersion } from '../state/applications.ts'
 import { inventoryOf } from '../state/inventory.ts'
 import { sha256 } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { carryOut, type OrderContext, planOf } from './order.ts'
+import { commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
 
 /** The most commands of `app run` that one application runs at a time. */
 const ONE_OFFS_MAX = 16
@@ -40,8 +40,8 @@ function findServing ({ name, service }: Target, snapshot: Snapshot) {
 /** Writing a run needs the same rights as any other change of the application. */
 async function write (app: string, refusals: readonly string[], context: OrderContext, work: () => Promise<unknown>) {
   const inventory = inventoryOf(context.view)
-  const plan = planOf(findApplication(app, inventory.applications), inventory, true)
-  await carryOut({ ...plan, refusals: [...plan.refusals, ...refusals] }, context, async () => { await work() })
+  const plan = planWithoutRelease(findApplication(app, inventory.applications), inventory, true)
+  await commitOrder({ ...plan, refusals: [...plan.refusals, ...refusals] }, context, async () => { await work() })
 }
 
 /**
@@ -85,11 +85,11 @@ export async function orderRun (request: RunRequest, context: OrderContext, now:
 
 function crowdRefusals (run: Run, open: readonly Run[]): string[] {
   const { app, service } = run
-  if (isOfJob(run)) {
-    return open.filter(one => one.service === service && isOfJob(one)).map(({ number, state }) =>
+  if (isJobRun(run)) {
+    return open.filter(one => one.service === service && isJobRun(one)).map(({ number, state }) =>
       `run ${number} of ${service} is still ${state}. Wait, or end it: hivemind app cancel ${app} ${service} ${number}`)
   }
-  const isFull = open.filter(one => !isOfJob(one)).length >= ONE_OFFS_MAX
+  const isFull = open.filter(one => !isJobRun(one)).length >= ONE_OFFS_MAX
   return isFull ? [`${app} runs ${ONE_OFFS_MAX} commands, and no more are possible: hivemind app runs ${app}`] : []
 }
 

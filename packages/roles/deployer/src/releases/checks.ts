@@ -8,7 +8,7 @@ import { type App, APP, type Release, RELEASE, type Revision, REVISION } from '.
 import { someOf } from '../lists.ts'
 import { routesToShadow } from '../rollout/shadows/comparisons.ts'
 import { type Application, type NamedSpec, ownValue, readRow } from '../state/applications.ts'
-import { isUnderway, stateOf } from '../state/history.ts'
+import { isUnderway, releaseState } from '../state/history.ts'
 import { BUDGET, type Inventory, Usage } from '../state/inventory.ts'
 import type { View } from '../view.ts'
 import type { Content, Draft } from './draft.ts'
@@ -117,7 +117,7 @@ export function shadowRefusals (
 ): string[] {
   if (application === undefined || application.app.serving === 0) return [NOTHING_TO_SHADOW]
   const { row: { name }, app } = application
-  if (isUnderway(app) && stateOf(app, app.wanted) !== 'shadow')
+  if (isUnderway(app) && releaseState(app, app.wanted) !== 'shadow')
     return [`release ${app.wanted} is being rolled out: wait for that, promote it, or run hivemind app rollback ${name}`]
   const routes = routesToShadow(view, name, services.map(one => ({ ...one, replicas: one.change.replicas })))
   if (routes.length === 0)

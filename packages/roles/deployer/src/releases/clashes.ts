@@ -5,7 +5,7 @@
 import { GUEST_KINDS, matchText, POOL, ROUTE, routeClaimProblem } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { runtimeProblem, upgradeProblems } from '../compat.ts'
-import { hadData } from '../rollout/resources/restores.ts'
+import { needsRestore } from '../rollout/resources/restores.ts'
 import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
 import type { NamedSpec } from '../state/applications.ts'
@@ -45,7 +45,7 @@ const missingVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): r
   .map(({ name }) => `there is no volume ${name}, which is external; add it first: hivemind volume define ${name}`)
 
 const removedVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): readonly string[] => spec.volumes
-  .filter(volume => spec.replicas > 0 && !volume.external && hadData(volume.name, app, snapshot))
+  .filter(volume => spec.replicas > 0 && !volume.external && needsRestore(volume.name, app, snapshot))
   .map(volume => ({ name: volume.name, resource: volumeResource(app, volume) }))
   .filter(({ resource }) => snapshot.find(GUEST_KINDS.guest, resource) === undefined)
   .map(({ name, resource }) => `its volume ${name} is gone. Bring it back (hivemind vm adopt ${resource}, or hivemind ` +

@@ -10,7 +10,7 @@ import { someOf } from '../lists.ts'
 import {
   type Application, needsConversion, ownValue, scaleMaxOf, servicesOf, type ServiceVersion
 } from '../state/applications.ts'
-import { currentOf } from '../state/history.ts'
+import { currentRelease } from '../state/history.ts'
 import { type Schedules, schedulesOf } from './protection.ts'
 
 /** What a replica is made from. */
@@ -57,7 +57,7 @@ export function draftOf (
   application: Application | undefined,
   { services: wanted, schedules }: { readonly services: readonly WantedService[], readonly schedules: Schedules },
   parts: PrivateParts,
-  number = application === undefined ? 0 : currentOf(application.app)
+  number = application === undefined ? 0 : currentRelease(application.app)
 ): Draft {
   const knownIn = (release: number): ReadonlyMap<string, Known> =>
     new Map((application === undefined ? [] : servicesOf(application, release))
@@ -116,7 +116,7 @@ function changesOf (before: Content, after: Content): string[] {
   const changes = [...new Set([
     ...imageDiffers(before, after, 'image') ? ['image'] : [],
     ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],
-    ...differing(settingsOf(before.spec), settingsOf(after.spec)),
+    ...differing(comparedFields(before.spec), comparedFields(after.spec)),
     ...needsConversion(before.spec, after.spec) ? ['volumes'] : [],
     ...differing(...comparableRuntimes(before.spec, after.spec)),
     ...privateChanges(before.private, after.private)
@@ -131,7 +131,7 @@ const differing = (one: Readonly<Record<string, unknown>>, other: Readonly<Recor
     .sort()
 
 /** The fields that are compared as they are: not images and runtime options, nor what does not affect a replica. */
-function settingsOf (spec: ServiceSpec): Readonly<Record<string, unknown>> {
+function comparedFields (spec: ServiceSpec): Readonly<Record<string, unknown>> {
   const {
     container, image: _image, filesImage: _files, imageSource: _source, replicas: _replicas, runtime: _runtime,
     ...fields

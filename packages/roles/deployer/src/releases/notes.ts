@@ -7,7 +7,7 @@ import { isLegacySpec } from '../compat.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
 import { type Application, servicesOf, type ServiceVersion, sharesNetwork } from '../state/applications.ts'
-import { currentOf, isUnderway } from '../state/history.ts'
+import { currentRelease, isUnderway } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import type { Draft, DraftedService } from './draft.ts'
 import { unmountedPaths } from './image-volumes.ts'
@@ -69,7 +69,7 @@ export function notesOf (
   { services, changed }: Draft, application: Application | undefined, members: readonly MemberRow[], isCanary: boolean
 ): string[] {
   const { app } = application ?? {}
-  const present = application === undefined ? [] : servicesOf(application, currentOf(application.app))
+  const present = application === undefined ? [] : servicesOf(application, currentRelease(application.app))
   const before = volumesOf(present)
   const mounted = volumesOf(services)
   const isExposed = services.some(({ spec }) => spec.routes.length + spec.ports.length > 0)

@@ -7,7 +7,7 @@ import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { type Application, isProtected, type NamedSpec, ownValue, protectionOf } from '../state/applications.ts'
-import { currentOf, type ScaledService } from '../state/history.ts'
+import { currentRelease, type ScaledService } from '../state/history.ts'
 import { TAGS } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
@@ -19,11 +19,11 @@ export interface Schedules {
   readonly standbys: Readonly<Record<string, number>>
 }
 
-const volumesOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
+const ownMountsOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
 
 export function schedulesIn (services: readonly NamedSpec[]): Schedules {
-  const volumes = volumesOf(services)
+  const volumes = ownMountsOf(services)
   return {
     backups: Object.fromEntries(volumes.flatMap(({ name, backup }) => backup ? [[name, backup]] : [])),
     standbys: Object.fromEntries(volumes.flatMap(one => one.standbySeconds ? [[one.name, one.standbySeconds]] : []))
@@ -34,7 +34,7 @@ export const schedulesOf = (release?: Release): Schedules =>
   ({ backups: release?.backups ?? {}, standbys: release?.standbys ?? {} })
 
 export const presentSchedules = (application: Application | undefined): Schedules =>
-  schedulesOf(application?.releases.get(currentOf(application.app)))
+  schedulesOf(application?.releases.get(currentRelease(application.app)))
 
 /**
  * A rollback or restart keeps today's schedules, because going back to old code must not end backups or standbys.
@@ -42,7 +42,7 @@ export const presentSchedules = (application: Application | undefined): Schedule
  * @param present - the services of the current release
  */
 export function repeatedSchedules (earlier: Schedules, today: Schedules, present: readonly NamedSpec[]): Schedules {
-  const mounted = new Set(volumesOf(present).map(({ name }) => name))
+  const mounted = new Set(ownMountsOf(present).map(({ name }) => name))
   const unmounted = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !mounted.has(name)))
   return {
@@ -66,14 +66,14 @@ export function backupNotes (
   services: readonly NamedSpec[], schedules: Schedules, present: readonly NamedSpec[], before: Schedules
 ): string[] {
   const { backups } = schedules
-  const names = [...new Set(volumesOf(services).map(({ name }) => name))]
-  const unconverted = new Set(volumesOf(present).filter(volume => !isProtected(volume)).map(({ name }) => name))
+  const names = [...new Set(ownMountsOf(services).map(({ name }) => name))]
+  const unconverted = new Set(ownMountsOf(present).filter(volume => !isProtected(volume)).map(({ name }) => name))
   const { saved = [], unsaved = [] } = Object.groupBy(names, name => ownValue(backups, name) ? 'saved' : 'unsaved')
   const changed = saved.filter(name => backups[name] !== ownValue(before.backups, name))
   const converted = names.filter(name =>
     unconverted.has(name) && isProtected(protectionOf(name, schedules)) && !isProtected(protectionOf(name, before)))
   const halved = services.filter(service => {
-    const own = volumesOf([service]).map(({ name }) => name)
+    const own = ownMountsOf([service]).map(({ name }) => name)
     return own.some(name => saved.includes(name)) && own.some(name => unsaved.includes(name))
   })
   const notes = {
@@ -95,7 +95,7 @@ const tiesOf = ({ volumes, runtime }: ServiceSpec): readonly string[] => [
 ]
 
 /** Services that share volumes or a network namespace run on one node. */
-function groupsOf (services: readonly ScaledService[]): ReadonlyArray<readonly ScaledService[]> {
+function colocatedGroups (services: readonly ScaledService[]): ReadonlyArray<readonly ScaledService[]> {
   let groups: ScaledService[][] = []
   for (const service of services) {
     const ties = new Set(tiesOf(service.spec))
@@ -111,7 +111,7 @@ const volumeNamesOf = (group: readonly ScaledService[]): readonly string[] =>
 /** A service cannot fail over with a part of its volumes, so all that run together get their shortest interval. */
 export const spreadStandbys = (standbys: Standbys, services: readonly ScaledService[]): Standbys => ({
   ...standbys,
-  ...Object.fromEntries(groupsOf(services).map(volumeNamesOf).flatMap(names => {
+  ...Object.fromEntries(colocatedGroups(services).map(volumeNamesOf).flatMap(names => {
     const intervals = names.flatMap(name => ownValue(standbys, name) ?? [])
     return intervals.length === 0 ? [] : names.map(name => [name, Math.min(...intervals)])
   }))
@@ -134,7 +134,7 @@ export function standbyNotes (
     ownValue(standbys, name) ? 'kept' : 'none'
   )
   const changed = kept.filter(name => standbys[name] !== ownValue(before, name))
-  const crowded = groupsOf(services).filter(group =>
+  const crowded = colocatedGroups(services).filter(group =>
     volumeNamesOf(group).some(name => kept.includes(name)) && countFittingNodes(app, group, new Snapshot(view)) < 2)
   return [
     ...listed('these volumes get a standby on another node', changed.map(name => `${name} (every ${standbys[name]}s)`)),

@@ -29,13 +29,13 @@ export interface ServiceVersion extends Pick<Revision, 'number' | 'images' | 'se
 }
 
 /** Parsed rows are cached, because the view changes with every fact about a guest while the rows stay the same. */
-const known = new WeakMap<ResourceRow, object | undefined>()
+const cache = new WeakMap<ResourceRow, object | undefined>()
 
 /** @returns undefined for a row of another kind, or one that cannot be read */
 export function readRow<Of extends Kind> ({ name, schema }: Of, row: ResourceRow): DefinitionOf<Of> | undefined {
   if (row.kind !== name) return undefined
-  if (!known.has(row)) known.set(row, schema.safeParse(row.definition).data)
-  return known.get(row) as DefinitionOf<Of> | undefined
+  if (!cache.has(row)) cache.set(row, schema.safeParse(row.definition).data)
+  return cache.get(row) as DefinitionOf<Of> | undefined
 }
 
 /** A release that its application does not list is about to be pruned: it is old, or its order was interrupted. */

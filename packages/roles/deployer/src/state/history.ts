@@ -9,7 +9,7 @@ const RELEASES_KEPT = 10
 /** The reasons of all past releases must fit into the application's definition. */
 const PAST_REASON_MAX = 200
 
-export function stateOf (
+export function releaseState (
   { wanted, serving, canaryPercent, shadow, past, rollout }: App, release: number
 ): ReleaseState {
   if (release === serving) return 'serving'
@@ -24,17 +24,17 @@ export function stateOf (
   return rollout.phase === 'canary' && canaryPercent !== undefined ? 'canary' : 'rolling'
 }
 
-export const hasFailed = (app: App): boolean => stateOf(app, app.wanted) === 'failed'
-export const isUnderway = (app: App): boolean => ['shadow', 'rolling', 'canary'].includes(stateOf(app, app.wanted))
+export const hasFailed = (app: App): boolean => releaseState(app, app.wanted) === 'failed'
+export const isUnderway = (app: App): boolean => ['shadow', 'rolling', 'canary'].includes(releaseState(app, app.wanted))
 
 /** The release that serves when the rollout has ended, as far as is known; 0 for none. */
-export const currentOf = (app: App): number =>
-  ['failed', 'shadow', 'shadowed'].includes(stateOf(app, app.wanted)) ? app.serving : app.wanted
+export const currentRelease = (app: App): number =>
+  ['failed', 'shadow', 'shadowed'].includes(releaseState(app, app.wanted)) ? app.serving : app.wanted
 
 /** The field `past` once another release is ordered. The serving release stays, however many have failed since. */
 export function pastAfter (app: App): PastRelease[] {
   const { wanted: release, serving, past, rollout } = app
-  const [state, { failure, shadow }] = [stateOf(app, release), rollout?.release === release ? rollout : {}]
+  const [state, { failure, shadow }] = [releaseState(app, release), rollout?.release === release ? rollout : {}]
   const reason = (failure ?? shadow)?.reason.slice(0, PAST_REASON_MAX).toWellFormed()
   const last: PastRelease = {
     release, outcome: state === 'failed' || state === 'shadowed' ? state : 'replaced',
@@ -46,7 +46,7 @@ export function pastAfter (app: App): PastRelease[] {
 }
 
 /** A rollback or restart repeats an applied release. This gives the number of that original. */
-export const sourceOf = ({ number, restores }: Release): number => restores ?? number
+export const originalRelease = ({ number, restores }: Release): number => restores ?? number
 
 const newestFirst = ({ releases }: Application): Release[] =>
   [...releases.values()].sort((one, other) => other.number - one.number)
@@ -55,20 +55,20 @@ const newestFirst = ({ releases }: Application): Release[] =>
  * The release that a rollback without a number means. Repeated rollbacks go further back, and never to what was
  * rolled back before.
  */
-export function previousOf (application: Application): Release | undefined {
+export function rollbackTarget (application: Application): Release | undefined {
   const { app, releases } = application
   const serving = releases.get(app.serving)
   if (serving === undefined || isUnderway(app)) return serving
-  return newestFirst(application)
-    .find(release => stateOf(app, release.number) === 'retired' && sourceOf(release) < sourceOf(serving))
+  return newestFirst(application).find(release =>
+    releaseState(app, release.number) === 'retired' && originalRelease(release) < originalRelease(serving))
 }
 
 export function historyOf (application: Application): ReleaseStatus[] {
   const { app } = application
   return newestFirst(application).map((release, index, all) => {
     const { number, origin, restores, author } = release
-    const before = all.slice(index + 1).find(one => ['serving', 'retired'].includes(stateOf(app, one.number)))
-    const state = stateOf(app, number)
+    const before = all.slice(index + 1).find(one => ['serving', 'retired'].includes(releaseState(app, one.number)))
+    const state = releaseState(app, number)
     const { failure, shadow } = app.rollout?.release === number ? app.rollout : {}
     const past = app.past.find(one => one.release === number)
     return {

@@ -93,11 +93,11 @@ function offerName (app: string, service: string, suffix: string): string {
   return isPlain ? name : withDigest(name, `${app}/${service}/${suffix}`)
 }
 
-const known = new WeakMap<ServiceSpec, readonly Ingress[]>()
+const cache = new WeakMap<ServiceSpec, readonly Ingress[]>()
 
 /** The HTTP routes come first. No name depends on a port of the container, so that a release can change that port. */
 export function ingressesOf (app: string, { name, spec }: { name: string, spec: ServiceSpec }): readonly Ingress[] {
-  const present = known.get(spec)
+  const present = cache.get(spec)
   if (present !== undefined) return present
   const httpPorts = [...new Set(spec.routes.map(({ port }) => port))]
   const ingress = (match: Match, suffix: string) =>
@@ -112,6 +112,6 @@ export function ingressesOf (app: string, { name, spec }: { name: string, spec: 
       port: one.target, test: '', isHttp: false, isPublic: one.public
     }))
   ]
-  known.set(spec, ingresses)
+  cache.set(spec, ingresses)
   return ingresses
 }

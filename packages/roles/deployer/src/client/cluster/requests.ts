@@ -15,7 +15,7 @@ export const askDeployer = async <Answer>(
 ): Promise<Answer> => await askHolder<Answer>(context, DEPLOYER, ask, input, options)
 
 /** @returns null if there is no such application */
-export async function statusOf (context: Context, name: string): Promise<AppStatus | null> {
+export async function fetchStatus (context: Context, name: string): Promise<AppStatus | null> {
   return await askDeployer<AppStatus>(context, 'app-show', { name }, { reads: true }).catch((error: unknown) => {
     const { code, exit } = error instanceof HivemindError ? error.details : {}
     if (code === 'HIVE_ROLE_DECLINED' && exit === EXIT.notFound) return null

@@ -11,7 +11,7 @@ import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import { DEPLOYER, type Plan } from '@hivemind/contracts'
-import { askDeployer, statusOf } from '../cluster/requests.ts'
+import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 
 const POLL_MS = 250
@@ -31,7 +31,7 @@ async function order (
   return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict
 }
 
-function countOf (text: string): readonly [string, number] {
+function parseScale (text: string): readonly [string, number] {
   const [, service, count] = /^([^=]+)=(\d{1,9})$/.exec(text) ?? []
   if (service !== undefined) return [service, Number(count)]
   throw usageError(`"${text}": expected SERVICE=COUNT`, 'For example: hivemind app scale shop web=5')
@@ -44,7 +44,7 @@ export const appScale = defineCommand({
   examples: ['hivemind app scale shop web=5 worker=2'],
   operands: [NAME, { name: 'SERVICE=COUNT', about: 'A service and its replicas; 0 stops it.', many: true }],
   run: async ({ operands: [name, ...counts], options }, context) =>
-    await order(context, 'app-scale', { name, replicas: Object.fromEntries(counts.map(countOf)) }, options)
+    await order(context, 'app-scale', { name, replicas: Object.fromEntries(counts.map(parseScale)) }, options)
 })
 
 export const appRestart = defineCommand({
@@ -101,7 +101,7 @@ const followRemoval: typeof followRollout = async (context, plan, { detach = fal
   const hint = 'The cluster goes on with it: hivemind app list.'
   for (const beganMs = performance.now(); !detach; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
-    const status = await withRetries(context, hint, async () => await statusOf(context, app))
+    const status = await withRetries(context, hint, async () => await fetchStatus(context, app))
     // An application that is not being removed was created again under the same name. But if it has the version just
     // before the removal, the answer comes from a stale copy of the log.
     if (status === null || (status.state !== 'removing' && status.version !== version - 1)) break

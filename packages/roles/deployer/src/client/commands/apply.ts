@@ -21,7 +21,7 @@ import { BUILDERS, chooseBuilder } from '../images/builder.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
-import { canaryOption, expiresOption, lifetimeOf, percentOf, shadowOf, shadowOptions } from './release-options.ts'
+import { canaryOption, expiresOption, parseLifetime, parseCanary, shadowOf, shadowOptions } from './release-options.ts'
 
 export const applyCommand = (core: CoreServices) => defineCommand({
   name: 'apply',
@@ -55,7 +55,9 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     const files = findConfiguration(options)
     if (files !== null)
       return await (await core.configuration()).applyConfiguration(context, { ...options, files })
-    const strategy = { canaryPercent: percentOf(options.canary), shadow, expiresSeconds: lifetimeOf(options.expires) }
+    const strategy = {
+      canaryPercent: parseCanary(options.canary), shadow, expiresSeconds: parseLifetime(options.expires)
+    }
     const project = await readComposeProject(context, options)
     if (project.services.some(({ image }) => image.kind === 'build'))
       chooseBuilder(options.builder, context.io.env['PATH'])
@@ -132,7 +134,9 @@ export const planCommand = (core: CoreServices) => defineCommand({
     const files = findConfiguration(options)
     if (files !== null)
       return await (await core.configuration()).planConfiguration(context, { ...options, files })
-    const strategy = { canaryPercent: percentOf(options.canary), shadow, expiresSeconds: lifetimeOf(options.expires) }
+    const strategy = {
+      canaryPercent: parseCanary(options.canary), shadow, expiresSeconds: parseLifetime(options.expires)
+    }
     const project = await readComposeProject(context, options)
     const missing = await findMissingRoles(context, project.services)
     const found = missing.some(({ name }) => name === DEPLOYER)

@@ -9,7 +9,7 @@ export const canaryOption = {
 } as const
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
-export function percentOf (text: string | undefined): number | undefined {
+export function parseCanary (text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (!/^[1-9]\d?%?$/.test(text)) throw usageError(`--canary must be 1% to 99%; found "${text}"`)
   return Number.parseInt(text, 10)
@@ -21,7 +21,7 @@ export const expiresOption = {
 } as const
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
-export function lifetimeOf (ms: number | undefined): number | undefined {
+export function parseLifetime (ms: number | undefined): number | undefined {
   if (ms === undefined) return undefined
   if (ms > 1_000 * PREVIEW_SECONDS_MAX) throw usageError('--expires must be at most 365d')
   return Math.ceil(ms / 1_000)

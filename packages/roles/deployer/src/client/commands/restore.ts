@@ -15,7 +15,7 @@ import {
   APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { askDeployer, lastLinesOf, statusOf, throwIfRefused } from '../cluster/requests.ts'
+import { askDeployer, lastLinesOf, fetchStatus, throwIfRefused } from '../cluster/requests.ts'
 import { planText } from '../rollout/result.ts'
 
 const ASK = 'app-restore'
@@ -75,7 +75,9 @@ export const appRestore = defineCommand({
     // The order names the backup that was shown, since a newer one may have been recorded while the user was reading.
     const order = { ...request, record: planned.restore.record }
     const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
-    const end = cancel ? resultOf('cancelled') : detach ? resultOf('ordered') : await awaitRestore(context, plan, wait)
+    const end = cancel
+      ? restoreResult('cancelled')
+      : detach ? restoreResult('ordered') : await awaitRestore(context, plan, wait)
     return showResult(context, plan, end, sentenceOf(end, plan, as !== undefined))
   }
 })
@@ -114,7 +116,7 @@ interface RestoreResult {
   readonly lastLines: readonly string[]
 }
 
-const resultOf = (outcome: RestoreResult['outcome'], reason = ''): RestoreResult =>
+const restoreResult = (outcome: RestoreResult['outcome'], reason = ''): RestoreResult =>
   ({ outcome, reason, lastLines: [] })
 
 function restorePlanText (plan: RestorePlan, style: Style): string {
@@ -145,20 +147,21 @@ async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number
   let isAdvised = false
   for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
-    const status = await withRetries(context, hint, async () => await statusOf(context, plan.app))
+    const status = await withRetries(context, hint, async () => await fetchStatus(context, plan.app))
     const nowMs = performance.now()
     if (status?.restore?.id !== plan.restore.id) {
-      if (nowMs - seenMs > ARRIVAL_MS) return resultOf('cancelled', 'somebody has cancelled it, or ordered another one')
+      if (nowMs - seenMs > ARRIVAL_MS)
+        return restoreResult('cancelled', 'somebody has cancelled it, or ordered another one')
       continue
     }
     seenMs = nowMs
     const failed = status.releases.find(({ release, state }) => release === plan.release && state === 'failed')
     if (failed !== undefined)
-      return { ...resultOf('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
+      return { ...restoreResult('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
     const wait = waitingFor(plan, status)
-    if (wait === null) return resultOf('restored')
-    if (isStalled(status.restore.obstacle, nowMs)) return resultOf('stalled', wait)
-    if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return resultOf('failed', wait)
+    if (wait === null) return restoreResult('restored')
+    if (isStalled(status.restore.obstacle, nowMs)) return restoreResult('stalled', wait)
+    if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
       context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)
       isAdvised = true

@@ -58,7 +58,7 @@ async function attach (context: Context, name: string, ordered: OrderedRun): Pro
       throw new HivemindError({ ...error, exit: (exitCode || error.exit) as ExitCode })
     }
     const code = await runPipe(context, 'hypervisor', ATTACH, { vm: guest.vm, key }, guest.on)
-    const result = await awaitResult(context, name, ordered)
+    const result = await awaitRunEnd(context, name, ordered)
     if (code > SIGNALLED && result !== undefined) context.progress.hint(`run ${run} of ${service}: ${result.note}`)
     return code
   } catch (error) {
@@ -91,7 +91,7 @@ async function awaitContainer (context: Context, name: string, ordered: RunStatu
  * Wait until the deployer has recorded the result. Until then the run blocks its job and counts against a quota, so the
  * next line of a script could be refused. Errors are ignored, so that they do not replace the program's exit code.
  */
-async function awaitResult (context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
+async function awaitRunEnd (context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
   for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs;) {
     const status = await lookUp(context, name, ordered).catch(() => undefined)
     if (status === undefined || !isOpenRun(status)) return status

@@ -10,7 +10,7 @@ import { withRetries } from '@hivemind/command/roles'
 import type { Build, Project, ProjectService, Pull } from '@hivemind/compose'
 import { type AppStatus, type CompiledApplication, imageNameOf, needsAdmin, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import { fitToCluster } from '../cluster/compat.ts'
-import { NOT_ORDERED, statusOf } from '../cluster/requests.ts'
+import { NOT_ORDERED, fetchStatus } from '../cluster/requests.ts'
 import { buildImage, chooseBuilder } from './builder.ts'
 import { listImages, type NamedImage, pullImage, uploadArchive, uploadLayout } from './cluster-images.ts'
 import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
@@ -145,7 +145,7 @@ async function inWorkDirectory<Result> (beside: string, use: (work: string) => P
 export async function findImages (context: Context, project: Project, pull: boolean): Promise<ProjectImages> {
   const [fitted, present, status] = await withRetries(context, NOT_ORDERED, async () =>
     await Promise.all([
-      fitToCluster(context, project), listImages(context), pull ? null : statusOf(context, project.name)
+      fitToCluster(context, project), listImages(context), pull ? null : fetchStatus(context, project.name)
     ]))
   // The image of a first release that has failed may have been repaired under its tag.
   return new ProjectImages(fitted, present, status === null || status.state === 'failed' ? [] : status.services)

@@ -7,7 +7,7 @@ import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/comm
 import { formatDuration, printable } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import type { AppStatus, Plan, ServiceStatus } from '@hivemind/contracts'
-import { lastLinesOf, statusOf } from '../cluster/requests.ts'
+import { lastLinesOf, fetchStatus } from '../cluster/requests.ts'
 import { isSuccess, plainResult, planText, type RolloutResult, resultOf, rolloutText } from './result.ts'
 
 /** An answer costs the cluster time for each replica, so a large application is asked about less often. */
@@ -52,7 +52,7 @@ async function awaitResult (context: Context, plan: Plan, waitMs: number): Promi
   const beganMs = performance.now()
   const shown = new Map(plan.services.flatMap(({ service, action }) => action === 'keep' ? [] : [[service, '']]))
   for (let isSeen = false, isExplained = false; ;) {
-    const status = await withRetries(context, hint, async () => await statusOf(context, plan.app))
+    const status = await withRetries(context, hint, async () => await fetchStatus(context, plan.app))
     const waitedMs = performance.now() - beganMs
     if (status === null && (isSeen || waitedMs > ARRIVAL_MS)) return plainResult('replaced')
     if (status !== null && status.version >= plan.version) {

@@ -10,7 +10,7 @@ import { listOf } from '../../state/snapshot.ts'
 import { change, create, type Operation, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
-import { hadData } from './restores.ts'
+import { needsRestore } from './restores.ts'
 
 export type NetworkDefinition = ResourceRow['definition']
 
@@ -68,7 +68,7 @@ export function planVolumes ({ name: app, application, snapshot, target, release
     const grows = sizeMiB === 0 && (row?.definition['grows'] === true || uses.some(({ mayGrow }) => mayGrow))
     const settings = { ...grows && { grows }, ...protectionOf(volume, application?.releases.get(release)) }
     if (row !== undefined) return row.tags[TAGS.app] === app ? updateVolume(row, sizeMiB, settings) : []
-    if (snapshot.isRestoring(name) || hadData(volume, app, snapshot)) return []
+    if (snapshot.isRestoring(name) || needsRestore(volume, app, snapshot)) return []
     const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
     const tags = { [TAGS.app]: app, ...previewTags(application) }
     return create(GUEST_KINDS.guest, name, { definition, tags }, 'its services need it')

@@ -20,11 +20,11 @@ import type { RolloutState } from '../model/rollout-state.ts'
 const diskFact = z.object({ state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional() })
 
 /** What the node of a volume reports about its disk; undefined while that node is unreachable. */
-export const disksOf = (row: Pick<ResourceRow, 'id' | 'parent'>, snapshot: Snapshot) =>
+export const diskReportOf = (row: Pick<ResourceRow, 'id' | 'parent'>, snapshot: Snapshot) =>
   snapshot.isReachable(row.parent) ? diskFact.safeParse(snapshot.factOf(row)).data : undefined
 
 export const restoreOf = (app: string, snapshot: Snapshot): RestoreStatus | undefined =>
-  restoreStatus(snapshot.ownedBy(app, GUEST_KINDS.guest), row => disksOf(row, snapshot)?.problem ?? '')
+  restoreStatus(snapshot.ownedBy(app, GUEST_KINDS.guest), row => diskReportOf(row, snapshot)?.problem ?? '')
 
 /** An application counts as a copy from `app restore --as` until somebody applies a file to it. */
 const copyOf = (application: Application | undefined): ServiceSpec['copy'] =>
@@ -34,7 +34,7 @@ const copyOf = (application: Application | undefined): ServiceSpec['copy'] =>
  * Whether a missing volume must be restored instead of being created empty: the release that serves mounts it, or a
  * copy waits for its data. Before an upgrade is finished no restore is possible, so the answer is no.
  */
-export function hadData (volume: string, app: string, snapshot: Snapshot): boolean {
+export function needsRestore (volume: string, app: string, snapshot: Snapshot): boolean {
   const application = snapshot.applications.get(app)
   if (application === undefined || !supportsProtectedVolumes(snapshot.view)) return false
   const { serving, wanted } = application.app
@@ -93,6 +93,6 @@ const isTemporaryCopy = (application: Application): boolean =>
 /** The next step in deleting a volume: its node wipes the data first, and then the resource is removed. */
 export function deleteVolume (row: ResourceRow, reason: string, snapshot: Snapshot): readonly Operation[] {
   if (row.definition['installed'] === true) return [patch(row, { installed: false }, reason)]
-  const { install = 0, state = 'stopped' } = disksOf(row, snapshot) ?? {}
+  const { install = 0, state = 'stopped' } = diskReportOf(row, snapshot) ?? {}
   return install === 0 && state !== 'wiping' ? [remove(row, reason)] : []
 }

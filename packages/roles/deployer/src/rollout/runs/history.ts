@@ -8,7 +8,7 @@ export const RUNS_KEPT = 20
 const NOTICE_MS = 600_000
 
 /** Whether a run executes a scheduled job, and not a command of `app run`. The runs of a job never overlap. */
-export const isOfJob = ({ oneOff }: Run): boolean => oneOff === undefined
+export const isJobRun = ({ oneOff }: Run): boolean => oneOff === undefined
 export const isScheduled = ({ author }: Run): boolean => author === undefined
 
 export const nextRunNumber = (runs: readonly Run[]): number => (runs[0]?.number ?? 0) + 1
@@ -18,7 +18,7 @@ export const nextRunNumber = (runs: readonly Run[]): number => (runs[0]?.number 
  * run in each state stays because problems are derived from it.
  */
 export function expiredRuns<Kept extends Run> (runs: readonly Kept[]): readonly Kept[] {
-  const isLastOfState = (run: Run): boolean => run === runs.find(one => isOfJob(one) && one.state === run.state)
+  const isLastOfState = (run: Run): boolean => run === runs.find(one => isJobRun(one) && one.state === run.state)
   return runs.slice(RUNS_KEPT).filter(run => !isOpenRun(run) && run !== runs.find(isScheduled) && !isLastOfState(run))
 }
 
@@ -31,7 +31,7 @@ function unresolved (state: Run['state'], runs: readonly Run[]): Run | undefined
 }
 
 export function jobProblems (app: string, service: string, runs: readonly Run[]): readonly Problem[] {
-  const own = runs.filter(isOfJob)
+  const own = runs.filter(isJobRun)
   const [failed, missed] = [unresolved('failed', own), unresolved('missed', own)]
   const about = ({ at, endedAt = at }: Run) =>
     ({ object: `app/${app}/${service}`, severity: 'warning', since: endedAt }) as const

@@ -15,9 +15,9 @@ import { change, type Operation, patch, type Planned, remove } from '../model/op
 import type { RolloutState } from '../model/rollout-state.ts'
 import { describeExit, isStuck, preparationGate } from '../services/gates.ts'
 import { describeTimeout } from '../services/job.ts'
-import { departureOf, isDown, isSilent, start } from '../services/lifecycle.ts'
+import { nodeLossCause, isDown, isSilent, start } from '../services/lifecycle.ts'
 import { createReplica, missingPrerequisite } from '../services/new-replica.ts'
-import { isOfJob } from './history.ts'
+import { isJobRun } from './history.ts'
 
 export interface RunInputs {
   readonly rollout: RolloutState
@@ -51,7 +51,7 @@ function planWaitingRun (run: RecordedRun, inputs: RunInputs): RunPlan {
   const { rollout, serving } = inputs
   const version = serving.get(run.service)
   // The rights and the quota for a command were checked against the revision that served when it was ordered.
-  const isWanted = isOfJob(run) ? version?.spec.schedule !== undefined : version?.revision === run.oneOff?.revision
+  const isWanted = isJobRun(run) ? version?.spec.schedule !== undefined : version?.revision === run.oneOff?.revision
   if (version === undefined || !isWanted || run.ending !== undefined) {
     const result = run.ending ?? { state: 'cancelled', note: 'its service was changed or removed before it began' }
     return { note: '', operations: [recordResult(run, result, rollout)] }
@@ -59,11 +59,11 @@ function planWaitingRun (run: RecordedRun, inputs: RunInputs): RunPlan {
   const guest = guestOf(run, inputs)
   const gate = guest === undefined ? null : preparationGate(guest, rollout)
   const blockedBy = missingPrerequisite(version, rollout) || movingVolume(version, rollout) ||
-    (isOfJob(run) ? missingDependency(version, inputs) : '')
+    (isJobRun(run) ? missingDependency(version, inputs) : '')
   const note = blockedBy || gate?.note || 'it starts'
   // A scheduled job can wait for the end of a drain or a reboot, while a person wants an answer soon.
   const isLate = rollout.clock.hasLasted(`waiting ${run.row.id}`, LIMITS_MS.waitingRun)
-  if (isLate || (!isOfJob(run) && gate?.hasFailed === true))
+  if (isLate || (!isJobRun(run) && gate?.hasFailed === true))
     return { note, operations: [recordResult(run, { state: 'missed', note }, rollout)] }
   if (guest === undefined) return { note, operations: blockedBy === '' ? [createGuest(run, version, inputs)] : [] }
   if (guest.revision !== version.revision || !isUsable(guest, rollout) || blockedBy !== '')
@@ -81,7 +81,7 @@ function recordStart (run: RecordedRun, { row, node, release }: Replica, { clock
  * being drained. But it must not be moving, because a move ends a job for good.
  */
 const isUsable = (guest: Replica, rollout: RolloutState): boolean =>
-  guest.isPinned ? guest.phase !== 'lost' && !guest.row.definition['move'] : departureOf(guest, rollout) === undefined
+  guest.isPinned ? guest.phase !== 'lost' && !guest.row.definition['move'] : nodeLossCause(guest, rollout) === undefined
 
 function movingVolume ({ spec }: ServiceVersion, { name: app, snapshot }: RolloutState): string {
   const moving = spec.volumes
@@ -124,7 +124,7 @@ function createGuest (run: RecordedRun, version: ServiceVersion, { rollout, rele
 function planStartedRun (run: RecordedRun, inputs: RunInputs): RunPlan {
   const { rollout } = inputs
   const guest = guestOf(run, inputs)
-  if (guest === undefined || isOver(run, guest, rollout))
+  if (guest === undefined || hasEnded(run, guest, rollout))
     return { note: '', operations: [recordResult(run, resultOf(run, guest), rollout)] }
   const ending = run.ending ?? reasonToStop(run, guest, rollout)
   const activity = ending === undefined ? guest.problem : `it stops: ${ending.note}`
@@ -136,7 +136,7 @@ function planStartedRun (run: RecordedRun, inputs: RunInputs): RunPlan {
   return { note, operations: [change(guest.row, { definition }, ending.note, run.row.changedIndex)] }
 }
 
-function isOver ({ ending }: Run, guest: Replica, rollout: RolloutState): boolean {
+function hasEnded ({ ending }: Run, guest: Replica, rollout: RolloutState): boolean {
   // A container outlives its agent, so a silent node gets time to come back with the result.
   if (guest.phase === 'lost' || isSilent(guest, rollout, LIMITS_MS.silentRun)) return true
   return isDown(guest) && (guest.hasRun || ending !== undefined)

@@ -14,7 +14,7 @@ import { LIMITS_MS } from '../model/clock.ts'
 import { create, type Operation, operationsOf, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { retire } from '../services/lifecycle.ts'
-import { expiredRuns, isOfJob, isScheduled, jobProblems, nextRunNumber } from './history.ts'
+import { expiredRuns, isJobRun, isScheduled, jobProblems, nextRunNumber } from './history.ts'
 import { guestOf, planRun, type RunInputs, type RunPlan } from './run.ts'
 import { activeSchedule, dueTimes, nextTime } from './schedules.ts'
 
@@ -76,7 +76,7 @@ function recordDueRun ({ service, schedule, runs }: ScheduledJob, { rollout, rel
     const note = `the cluster had no quorum or no deployer${more}`
     return record({ at: lastMissed, state: 'missed', endedAt: now, note })
   }
-  const previous = runs.find(run => isOfJob(run) && isOpenRun(run))
+  const previous = runs.find(run => isJobRun(run) && isOpenRun(run))
   if (previous === undefined) return record({ at: first, state: 'waiting', note: '' })
   if (!clock.hasLasted(`overlap ${app} ${service} ${first}`, LIMITS_MS.overlap)) return null
   const note = `run ${previous.number} was still ${previous.state}`

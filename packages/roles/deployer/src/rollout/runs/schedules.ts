@@ -11,15 +11,15 @@ import type { View } from '../../view.ts'
 const TIMES_MAX = 1_000
 
 /** A cache, because every pass asks for the next time of every job, and the answer changes only with a run. */
-const known = new WeakMap<JobSchedule, { readonly parsed: Schedule, readonly after: number, readonly next: number }>()
+const cache = new WeakMap<JobSchedule, { readonly parsed: Schedule, readonly after: number, readonly next: number }>()
 
 /** @returns Infinity if there is none */
 export function nextTime (schedule: JobSchedule, after: number): number {
-  const last = known.get(schedule)
+  const last = cache.get(schedule)
   if (last?.after === after) return last.next
   const parsed = last?.parsed ?? new Schedule(schedule.cron, schedule.timeZone)
   const next = parsed.nextRun(after) ?? Infinity
-  known.set(schedule, { parsed, after, next })
+  cache.set(schedule, { parsed, after, next })
   return next
 }
 

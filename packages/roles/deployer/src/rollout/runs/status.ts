@@ -5,7 +5,7 @@ import { type Application, servicesOf } from '../../state/applications.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import { Clock } from '../model/clock.ts'
 import { RolloutState } from '../model/rollout-state.ts'
-import { isOfJob } from './history.ts'
+import { isJobRun } from './history.ts'
 import { guestOf } from './run.ts'
 import { planRuns } from './runs-plan.ts'
 import { activeSchedule, nextTime } from './schedules.ts'
@@ -41,7 +41,7 @@ export const jobStatuses = (application: Application, snapshot: Snapshot, now: n
   servicesOf(application, application.app.serving).flatMap(job => {
     const { name: service, spec: { schedule } } = job
     if (schedule === undefined) return []
-    const runs = snapshot.runsOf(application.row.name).filter(run => run.service === service && isOfJob(run))
+    const runs = snapshot.runsOf(application.row.name).filter(run => run.service === service && isJobRun(run))
     return {
       service, schedule: schedule.cron, timeZone: schedule.timeZone,
       next: timeText(activeSchedule(job) && nextTime(schedule, now)), last: runs[0]?.state ?? '',

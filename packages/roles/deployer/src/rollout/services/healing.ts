@@ -22,7 +22,7 @@ const RESTARTS_MAX = 3
 export const healingRestartsOf = ({ row }: Replica): number => Number(row.tags[TAGS.healed]) || 0
 
 /** Whether a revision is healed and spread at all. A revision on trial is rolled back instead. */
-const isLookedAfter = (version: ServiceVersion, rollout: RolloutState): boolean =>
+const isSelfHealing = (version: ServiceVersion, rollout: RolloutState): boolean =>
   !isLegacySpec(version.spec) && version.spec.container.restartPolicy !== 'no' &&
   !rollout.isClone && !rollout.isChanged(version)
 
@@ -42,7 +42,7 @@ export const isUnhealthyAfterRestart = (replica: Replica): boolean =>
 /** Whether restarts have not helped. The replica runs until its successor serves, and stays if it recovers first. */
 export function isIncurable (replica: Replica, version: ServiceVersion, rollout: RolloutState): boolean {
   const restarts = healingRestartsOf(replica)
-  return isLookedAfter(version, rollout) && isMovable(replica, version) && isUnhealthy(replica) &&
+  return isSelfHealing(version, rollout) && isMovable(replica, version) && isUnhealthy(replica) &&
     restarts >= (replica.wasHealthy ? RESTARTS_MAX : 1)
 }
 
@@ -55,7 +55,7 @@ export function isIncurable (replica: Replica, version: ServiceVersion, rollout:
 export function heal (
   version: ServiceVersion, own: readonly Replica[], members: readonly Replica[], rollout: RolloutState
 ): readonly Operation[] {
-  if (!isLookedAfter(version, rollout)) return []
+  if (!isSelfHealing(version, rollout)) return []
   const { clock } = rollout
   const restarted = own.filter(replica => healingRestartsOf(replica) > 0)
   const cured = restarted.filter(one => isHealthy(one) && clock.hasLasted(`cured ${one.row.id}`, LIMITS_MS.cured))
@@ -94,7 +94,7 @@ export function spread (version: ServiceVersion, own: readonly Replica[], rollou
   const { clock } = rollout
   const isSettled = rollout.phase === 'done' && own.length === version.replicas &&
     own.every(({ isLive, phase, health = 'healthy' }) => isLive && phase === 'running' && health === 'healthy')
-  if (!isSettled || !isLookedAfter(version, rollout) || version.spec.pool !== undefined) return []
+  if (!isSettled || !isSelfHealing(version, rollout) || version.spec.pool !== undefined) return []
   const [crowd = []] = [...Map.groupBy(own, ({ row }) => row.parent).values()]
     .sort((one, other) => other.length - one.length)
   const replica = crowd.at(-1)

@@ -12,7 +12,7 @@ import { LIMITS_MS } from '../model/clock.ts'
 import { type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { describeExit, failureBy, isStuck, preparationGate } from './gates.ts'
-import { departureOf, endStateOf, isDown, isSilent, retire, type Retirement, start } from './lifecycle.ts'
+import { nodeLossCause, endStateOf, isDown, isSilent, retire, type Retirement, start } from './lifecycle.ts'
 import { createReplica, missingPrerequisite } from './new-replica.ts'
 
 export interface JobPlan extends Planned {
@@ -43,7 +43,7 @@ export function planJob (
   if (guest.phase === 'prepared') return { ...starting, operations: [start(guest, rollout)] }
   if (guest.phase !== 'lost' && !isSilent(guest, rollout)) return starting
   // The job was never started, so it can safely get a new guest on another node.
-  return { ...starting, operations: [remove(guest.row, 'its node is gone', departureOf(guest, rollout))] }
+  return { ...starting, operations: [remove(guest.row, 'its node is gone', nodeLossCause(guest, rollout))] }
 }
 
 function createJob (version: ServiceVersion, rollout: RolloutState): JobPlan {

@@ -57,7 +57,7 @@ export function endStateOf (replica: Replica, fallback: ServiceVersion | undefin
 export function retire (replica: Replica, endState: EndState, rollout: RolloutState): readonly Operation[] {
   const { row, isLive, isStarted, isPinned, hasRun, phase } = replica
   const isUnreachable = isSilent(replica, rollout)
-  const cause = rollout.isRemoving || (isPinned && phase !== 'lost') ? undefined : departureOf(replica, rollout)
+  const cause = rollout.isRemoving || (isPinned && phase !== 'lost') ? undefined : nodeLossCause(replica, rollout)
   const hasNoOtherCause = cause === undefined && !rollout.isRemoving
   // If no entry of the log explains the loss of the node, the reason has to say what was observed.
   const observed = cause !== null ? '' : phase === 'lost' ? ', since its node has left' : ', since its node is silent'
@@ -81,7 +81,7 @@ export function retire (replica: Replica, endState: EndState, rollout: RolloutSt
  * The log entry that has taken the node of a replica away, such as a drain. The result is undefined if the node is
  * still there, and null if it is gone but no entry says so.
  */
-export function departureOf (replica: Replica, rollout: RolloutState): Cause {
+export function nodeLossCause (replica: Replica, rollout: RolloutState): Cause {
   const { node, phase, row } = replica
   const name = node?.name ?? row.tags[TAGS.machine] ?? ''
   const machine = rollout.snapshot.find(MACHINE.name, name)

@@ -8,7 +8,7 @@ import type { Machine, Replica } from '../../state/snapshot.ts'
 import type { Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { candidateNodes, isIncurable } from './healing.ts'
-import { departureOf, isSilent } from './lifecycle.ts'
+import { nodeLossCause, isSilent } from './lifecycle.ts'
 import { createReplica, missingPrerequisite, type NewReplica } from './new-replica.ts'
 
 /** A route lists the replicas of two revisions, and its definition has at most 16 KiB. */
@@ -152,7 +152,7 @@ function creationReason (
   if (replaced === undefined) return { reason: 'its service needs it' }
   const [old, reason] = replaced
   const isOwnDecision = [TAGS.healed, TAGS.movesTo].some(tag => tag in old.row.tags)
-  const cause = departureOf(old, rollout)
+  const cause = nodeLossCause(old, rollout)
   return {
     reason: `it replaces ${old.row.name}: ${reason}`,
     cause: cause === undefined && isOwnDecision ? old.row.changedIndex : cause

@@ -79,7 +79,7 @@ function planActiveShadow (
 
 function planCloning (active: ActiveShadow): ShadowPlan {
   const { real: { clock }, order, comparisons, cloned } = active
-  if (comparisons.some(one => isOver(one, clock.now))) return ended('too little traffic', STOPPED)
+  if (comparisons.some(one => hasEnded(one, clock.now))) return ended('too little traffic', STOPPED)
   const plan = bufferWrites(active) ?? copyVolumes(active) ?? runClone(active)
   if (plan.next !== undefined) return plan
   if (plan.clone?.services.every(({ isDone }) => isDone) !== true) {
@@ -143,7 +143,7 @@ function runClone ({ cloned, reserved }: ActiveShadow): ShadowPlan {
   return { ...ended('failed', `the clone has failed: ${failure.reason}`, failure.replica), operations }
 }
 
-const isOver = ({ shadow }: Comparison, now: number): boolean =>
+const hasEnded = ({ shadow }: Comparison, now: number): boolean =>
   shadow.report !== undefined || Date.parse(shadow.until) <= now
 
 /**
@@ -160,7 +160,7 @@ function planShadowing (active: ActiveShadow): ShadowPlan {
   const note = judged.length === 1 ? reason : `${worst.shadow.route}: ${reason}`
   const open = comparisons.filter(({ shadow }) => shadow.report === undefined)
   if (open.length === 0) return ended(verdict, note)
-  const isFinal = verdict !== 'too little traffic' || comparisons.some(one => isOver(one, clock.now)) ||
+  const isFinal = verdict !== 'too little traffic' || comparisons.some(one => hasEnded(one, clock.now)) ||
     clock.hasLasted(`shadowing ${cloned.name}`, order.seconds * 1_000)
   if (!isFinal) return failIfUnreached(judged, clock) ?? { ...runClone(active), note }
   const operations = open.map(one => changeShadow(one, { report: one.report }, `its verdict is: ${one.report.verdict}`))
