@@ -92,6 +92,7 @@ export class AddressKeeper {
       if (entry.address.holder !== context.self.id) return await removeAddress(entry.address.ip)
       const next = this.#readyFor(entry, context).find(id => id !== context.self.id) ?? ''
       await removeAddress(entry.address.ip)
+      // This node has removed the address, so the next holder waits only if an earlier holder may still have it.
       const former = entry.address.former === '' ? '' : ANYBODY
       await this.#write(entry, { holder: next, former, moveTo: '', reason, since: Date.now() }, context)
     }))
@@ -180,7 +181,8 @@ export class AddressKeeper {
     const { address: { ip, former } } = entry
     const state = this.#stateOf(entry)
     if (this.#readiness.isRejected(ip)) return
-    const isFree = former === '' || this.#isFree(entry, state, context)
+    // `former` is the node that may still have the address. Adding it here before that lease ends would duplicate it.
+    const isFree = former === '' || this.#hasFormerLeaseEnded(entry, state, context)
     const isHere = await (isFree ? this.#renew(entry, state) : this.#prepare(entry, state)).catch((error: Error) => {
       this.#readiness.reject(ip, error.message)
       context.log('error', `cannot add ${ip}: ${error.message}`)
@@ -233,7 +235,7 @@ export class AddressKeeper {
   }
 
   /** Whether no other node can have an address any more. */
-  #isFree ({ address: { former, version } }: AddressView, state: LocalState, context: KeeperContext): boolean {
+  #hasFormerLeaseEnded ({ address: { former, version } }: AddressView, state: LocalState, context: KeeperContext): boolean {
     const nowMs = bootMs()
     if (state.takeover?.version !== version)
       state.takeover = { version, seenMs: nowMs, answer: null, askedMs: -Infinity }
@@ -254,6 +256,7 @@ export class AddressKeeper {
 
   /** The next holder prepares itself, while this node removes the address in `#leave`. */
   async #handOver (entry: AddressView, to: string | null, reason: string, context: KeeperContext): Promise<void> {
+    // `former` can name only one node. If an earlier holder may still have the address too, it must cover both.
     const former = entry.address.former === '' ? context.self.id : ANYBODY
     await this.#write(entry, { holder: to ?? '', former, moveTo: '', reason, since: Date.now() }, context)
   }

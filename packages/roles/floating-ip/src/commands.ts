@@ -37,7 +37,7 @@ function stateOf ({ address: { holder, former }, isHolderPresent }: AddressView)
   return former === '' ? 'held' : 'waiting'
 }
 
-async function describe (one: AddressView, context: ViewContext) {
+async function describeAddress (one: AddressView, context: ViewContext) {
   const { address: { name, ip, prefix, reason, since }, holderName } = one
   const state = stateOf(one)
   // A process that only answers in place of the role may lack the nodes' reports, and would see false problems.
@@ -90,7 +90,7 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
   'address-list': defineAsk(z.strictObject({}), async (_, context) => {
     const { addresses, invalid } = context.view
     return [
-      ...await Promise.all(addresses.map(async one => await describe(one, context))),
+      ...await Promise.all(addresses.map(async one => await describeAddress(one, context))),
       ...invalid.map(({ name, problem }) => ({ name, address: '', node: '', state: 'invalid', reason: problem }))
     ]
   }, { fromLog: true }),

@@ -17,6 +17,7 @@ export async function forecastDrain (context: Context, node: string): Promise<Dr
   if (!hasPlacement((await client.call('role-list')).items)) return { stranded: [], interrupted: [] }
   try {
     const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input: { node }, reads: true })
+    // The other type of reply is a stream, which this ask never returns.
     return reply.type === 'reply' ? reply.reply.item.answer as unknown as DrainForecast : undefined
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error

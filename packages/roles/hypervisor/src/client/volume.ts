@@ -53,7 +53,7 @@ async function sendOrder (
 }
 
 /** Poll until the promotion ends or the time is up. @returns its last progress */
-async function follow (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
+async function awaitPromotion (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
   let endMs = performance.now() + waitMs
   for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, GOES_ON)
@@ -106,7 +106,7 @@ export const volumePromote = defineCommand({
     // The node may have failed while the user was reading that nothing is lost.
     const order = { name, force, lossless: planned.losesAfter === null }
     const plan = await sendOrder(context, planned, order, options.reason)
-    const end = await follow(context, plan, wait)
+    const end = await awaitPromotion(context, plan, wait)
     context.progress.clear()
     output.show({ kind: 'VolumePromotion', item: { ...plan, ...end }, text: () => endText(plan, end) })
     return end.phase === 'done' ? EXIT.ok : EXIT.partial

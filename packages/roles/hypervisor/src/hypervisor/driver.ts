@@ -265,7 +265,7 @@ export interface SnapshotGuest {
   readonly startedWith: Readonly<Record<string, unknown>>
   readonly snapshots: Snapshots
   /** Ids of the guests of the node whose snapshots are being changed. They do not begin to move meanwhile. */
-  readonly changing: Set<string>
+  readonly snapshotting: Set<string>
   /** Tell the guest's worker that its files have changed. */
   readonly wake: () => void
 }

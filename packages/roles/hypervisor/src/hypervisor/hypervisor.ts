@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { BACKUP_JOBS, REPLICAS_FEATURE } from '@hivemind/contracts'
 import type { Context, Metric, Problem } from '@hivemind/role'
-import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProblem } from '../shared/facts.ts'
+import { factName, GUESTS, type HypervisorFact, HYPERVISORS, MOVES, storageProblemKey } from '../shared/facts.ts'
 import { LAYERS_FEATURE } from '../shared/image.ts'
 import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
-import { isReplica, readVm, type Vm } from '../shared/vm.ts'
+import { isMoving, isReplica, readVm, type Vm } from '../shared/vm.ts'
 import { type NodeAccess, Archives } from './controllers/archives.ts'
 import { BackupJobs } from './controllers/backup-queue.ts'
 import type { Config } from './config.ts'
@@ -37,7 +37,7 @@ import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { hashFacts, PORT_FACT, type View } from './view.ts'
 import { VolumeCopies } from './controllers/volume-copies.ts'
 import { GrowthWatch } from './controllers/volume-growth.ts'
-import { areVolumesPrepared, findVolume, type PauseUsers, pauseUsers, usersOf } from './guests/local-volumes.ts'
+import { areVolumesPrepared, expectLocalVolume, type PauseUsers, pauseUsers, usersOf } from './guests/local-volumes.ts'
 import { Conversions } from './controllers/volume-conversions.ts'
 import { MIB } from './os/files.ts'
 import { StorageWatch } from './os/storage-watch.ts'
@@ -239,7 +239,7 @@ export class Hypervisor {
       features: [LAYERS_FEATURE, RUN_OPTIONS, ...replicas, ...this.#drivers.features, ...this.#networks.features],
       problems: {
         ...this.#drivers.problems,
-        ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
+        ...Object.fromEntries([...failures].map(([name, why]) => [storageProblemKey(name), why]))
       },
       ports: this.#networks.ports, adopts: config.unknownGuests === 'adopt', runc: this.#runc.fact,
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
@@ -327,7 +327,7 @@ export class Hypervisor {
       images: this.images, networks: this.#networks.node, transfer: this.#transfer,
       driver: name => this.#drivers.get(name),
       storage: name => this.#storage(name),
-      volume: name => findVolume(name, this.#context.view.vms.values(), this.#guests, this.#services()),
+      volume: name => expectLocalVolume(name, this.#context.view.vms.values(), this.#guests, this.#services()),
       copyVolume: async (place, signal) => await this.#copies.take(place, signal),
       tendStandbys: async place => {
         await this.#receiver?.promoteIfOrdered(place)
@@ -377,7 +377,7 @@ export class Hypervisor {
   #nextReportMs (): number {
     const vms = this.#vms
     // A moving guest may be paused until the other node has read the report.
-    if (vms.some(({ moveTo }) => moveTo !== '')) return PUBLISH_MS
+    if (vms.some(isMoving)) return PUBLISH_MS
     const pauseMs = Math.min(REPORT_PAUSE_MS.most, vms.length * REPORT_PAUSE_MS.aGuest)
     return Math.max(PUBLISH_MS, this.#publishedMs + pauseMs - performance.now())
   }

@@ -146,7 +146,7 @@ class ViewTracker implements StateTracker<View> {
     let next: Map<string, ResourceRow> | null = null
     for (const id of this.#changed) {
       const row = this.#vms.get(id)
-      const isHere = row !== undefined && concerns(row, self)
+      const isHere = row !== undefined && isHereOrIncoming(row, self)
       if (!isHere && !here.has(id)) continue
       next ??= new Map(here)
       if (isHere) next.set(id, row)
@@ -157,7 +157,7 @@ class ViewTracker implements StateTracker<View> {
   }
 }
 
-function concerns (row: ResourceRow, self: string): boolean {
+function isHereOrIncoming (row: ResourceRow, self: string): boolean {
   if (row.parent === self) return true
   const vm = readVm(row)
   return typeof vm !== 'string' && vm.moveTo === self

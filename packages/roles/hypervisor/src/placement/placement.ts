@@ -8,7 +8,7 @@
 import type { ResourceRow, RoleFact, Sleep, WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
-import { isStandby, type Vm } from '../shared/vm.ts'
+import { hasNode, isStandby, type Vm } from '../shared/vm.ts'
 import { AddressAssigner, type Assignment, type Card, type LastAddresses, vmKeys } from './addresses.ts'
 import { awaitsSwitch, setsIn } from './cluster/replacement-sets.ts'
 import type { Config } from './config.ts'
@@ -64,7 +64,7 @@ export class Placement {
     for (const vm of runningFirst(view.vms.values())) {
       // Replacements and standbys were handled above. A new container waits until its volumes are switched, because it
       // would otherwise go to the node of the old volumes.
-      if (vm.replaces !== undefined || isStandby(vm) || (vm.parent === '' && awaitsSwitch(vm, view))) continue
+      if (vm.replaces !== undefined || isStandby(vm) || (!hasNode(vm) && awaitsSwitch(vm, view))) continue
       const due = reviseWithGroup(vm, view, capacity)
       if (due !== null && yieldsToPromotion(vm, due, view)) continue
       const revision = this.#failedMoves.allow(vm, due, context.again)
@@ -181,7 +181,7 @@ interface Decision {
   readonly explanation: WriteOptions
 }
 
-function factOf ({ row, revision: { change, parent = row.parent }, networks }: Decision): RoleFact {
+function resourceChangeOf ({ row, revision: { change, parent = row.parent }, networks }: Decision): RoleFact {
   const { id, version: from, name, tags } = row
   const [cards, keys] = networks === undefined ? [{}, row.keys] : [{ networks }, vmKeys(row, { networks })]
   const definition = { ...row.definition, ...change, ...cards }
@@ -191,7 +191,7 @@ function factOf ({ row, revision: { change, parent = row.parent }, networks }: D
 /** Write the revisions of all guests in one batch. */
 async function write (decisions: readonly Decision[], context: PlacementContext): Promise<void> {
   if (decisions.length === 0) return
-  const facts = decisions.map(decision => ({ ...factOf(decision), ...decision.explanation }))
+  const facts = decisions.map(decision => ({ ...resourceChangeOf(decision), ...decision.explanation }))
   const errors: unknown[] = []
   for (const [index, { error }] of (await context.proposeAll(facts)).entries()) {
     if (error !== undefined) errors.push(error)

@@ -4,7 +4,7 @@
  */
 import type { Problem } from '@hivemind/role'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
-import type { Vm } from '../shared/vm.ts'
+import { hasNode, type Vm } from '../shared/vm.ts'
 import { keptProblems } from './cluster/kept-disks.ts'
 import { currentFact } from './cluster/nodes.ts'
 import { DISKS_LOST, WAITS_TO_LEAVE } from './guests/revisions.ts'
@@ -58,7 +58,7 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   if (state === 'placing')
     return problem === '' ? null : { ...about, type: 'no-node', cause: `${titleOf(vm)} has no node: ${problem}` }
   const fact = currentFact(vm, view)
-  if (vm.parent === '' || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
+  if (!hasNode(vm) || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
   const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000
   const why = problem === WAITS_TO_LEAVE ? '' : problem
   if (why === '' && !isSlow) return null

@@ -89,7 +89,7 @@ export const hypervisorFact = z.object({
   drivers: z.array(z.string()),
   /** Optional capabilities, which depend on the node's release, hardware and installed programs. */
   features: z.array(z.string()).optional(),
-  /** Why a driver, a feature or a storage does not work, by its name. `storageProblem` gives that of a storage. */
+  /** Why a driver, a feature or a storage does not work, by its name. `storageProblemKey` gives that of a storage. */
   problems: z.record(z.string(), z.string()).default({}),
   /** How long it keeps the disks of removed guests. */
   keepRemovedDays: z.number().default(0),
@@ -118,7 +118,7 @@ export const hasFeature = (offer: HypervisorFact | null, feature: string): boole
 export const UNKNOWN_RUNC = 'unknown'
 
 /** The key of a storage in `problems`. It cannot clash with the name of a driver, which has no space. */
-export const storageProblem = (storage: string): string => `storage ${storage}`
+export const storageProblemKey = (storage: string): string => `storage ${storage}`
 
 /** Topic on which two hypervisors agree on a move, by `factName`. */
 export const MOVES = 'guest-moves'

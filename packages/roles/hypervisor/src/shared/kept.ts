@@ -45,6 +45,9 @@ export const keptFact = z.object({
 })
 export type KeptFact = z.output<typeof keptFact>
 
+/** Whether the disks stay until they are adopted or discarded. */
+export const neverExpires = ({ deleteAt }: Pick<KeptFact, 'deleteAt'>): boolean => deleteAt === 0
+
 export const isInUse = ({ run, isMounted }: KeptFact): boolean => run !== null || isMounted === true
 
 const savedRow = z.object({

@@ -49,6 +49,9 @@ export interface Network extends Omit<z.output<typeof fields>, 'range'> {
   readonly range: readonly [first: number, last: number]
 }
 
+/** Whether the hypervisors build the network as a VXLAN, instead of using a bridge that each node already has. */
+export const isVxlan = ({ bridge }: Pick<Network, 'bridge'>): boolean => bridge === ''
+
 export const NETWORK = { name: NETWORK_KIND, schema: fields }
 
 /** The JSON Schema that the log enforces. The gateway is a unique key, so no other resource can have its address. */

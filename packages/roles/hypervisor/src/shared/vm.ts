@@ -167,6 +167,12 @@ export const isJob = (vm: Vm): boolean => vm.type === 'replica' && vm.replica.jo
 /** A replica that runs until it is replaced. Its node may restart it, which it never does with a job. */
 export const isServiceReplica = (vm: Vm): boolean => vm.type === 'replica' && !vm.replica.job
 
+/** A guest or volume has no node until `placement` assigns one, and again after its node has left the cluster. */
+export const hasNode = ({ parent }: Pick<Vm, 'parent'>): boolean => parent !== ''
+
+/** Whether a move to another node is ordered, and is neither complete nor cancelled. */
+export const isMoving = ({ moveTo }: Pick<Vm, 'moveTo'>): boolean => moveTo !== ''
+
 export const QEMU_DRIVER = 'qemu'
 
 /** Only machines of QEMU have a processor, firmware and backups. Other machines have a team's own driver. */
@@ -249,12 +255,12 @@ export function readVm (row: ResourceRow): Vm | string {
   const read = fields.safeParse(row.definition)
   const vm = read.success
     ? classify({ ...read.data, id: row.id, name: row.name, parent: row.parent, tags: row.tags })
-    : problemOf(read.error)
+    : firstIssueText(read.error)
   cache.set(row, vm)
   return vm
 }
 
-function problemOf ({ issues: [issue] }: z.ZodError): string {
+function firstIssueText ({ issues: [issue] }: z.ZodError): string {
   return `${issue?.path.join('.') ?? 'definition'}: ${issue?.message ?? 'invalid'}`
 }
 

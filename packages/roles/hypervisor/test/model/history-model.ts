@@ -4,7 +4,7 @@
  * unless somebody has ordered to delete it.
  */
 import { NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
-import { type Binding, bind, bindingName, type Disks, judge } from '../../src/hypervisor/guests/kept/verdict.ts'
+import { bind, type Binding, bindingName, type Disks, judgeDisks } from '../../src/hypervisor/guests/kept/verdict.ts'
 import { adoptionOrder } from '../../src/placement/kept/adoption.ts'
 import { classify, type Vm } from '../../src/shared/vm.ts'
 import { Model, type Random } from './guest-model.ts'
@@ -107,7 +107,7 @@ export class HistoryModel extends Model {
     if (isAbsent) return this.#keep(node, disks, lineage)
     const log = { cluster: this.#isShared ? '' : `${this.#joins.get(node)}`, lineage, self: node.id, hasCaughtUp }
     const known = this.#bound.get(storage)
-    const { action } = this.isGuarded ? judge(vm, version, disks, known?.binding ?? null, log) : { action: 'bind' }
+    const { action } = this.isGuarded ? judgeDisks(vm, version, disks, known?.binding ?? null, log) : { action: 'bind' }
     if (action === 'unbind' && known) this.#bound.set(storage, { ...known, binding: { ...known.binding, log: '' } })
     if (action !== 'use' && action !== 'bind') return this.#keep(node, disks, lineage)
     if (this.#isShared) this.#dropPaused(node, bindingName(log, true, vm))

@@ -1,6 +1,6 @@
 /** A node in the model of `guest-model.ts`: its disks, its guest, and what it remembers and has heard. */
 
-import { exchanged, type LocalGuest, moveFactOf, type StepContext } from '../../src/hypervisor/guests/step.ts'
+import { completedTransfer, type LocalGuest, moveFactOf, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import type { GuestFact, MoveFact } from '../../src/shared/facts.ts'
 import type { Vm } from '../../src/shared/vm.ts'
 
@@ -59,7 +59,8 @@ export class Node {
     this.move = move === null ? null : { ...move, lineage }
     this.fact = {
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended, lineage,
-      exchanged: exchanged(this.vm, local, context), refused: this.refused, changed: false, problem: '', since: 0
+      exchanged: completedTransfer(this.vm, local, context), refused: this.refused,
+      changed: false, problem: '', since: 0
     }
   }
 

@@ -45,6 +45,9 @@ export interface SavedUsage extends Pick<UsageDefinition, 'node' | 'added' | 'at
   readonly users: NodeUsage
 }
 
+/** Whether a resource adds up several nodes that are gone, and so names no node. */
+const isSum = ({ node }: SavedUsage): boolean => node === ''
+
 /** @returns null for a resource of another form, such as a reset */
 export function readUsage (row: ResourceRow): SavedUsage | null {
   const { data } = definition.safeParse(row.definition)
@@ -85,7 +88,7 @@ export function planSave (
     const isChanged = names.some(name => (recent.get(name)?.bytes ?? 0) > (before?.users.get(name)?.bytes ?? 0))
     if (!isChanged) return []
     const users = names.map(name => [name, larger(recent.get(name), before?.users.get(name))] as const)
-    return [writeOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now, periods)]
+    return [usageWriteOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now, periods)]
   })
 }
 
@@ -109,7 +112,7 @@ const isRecent = (days: DailyBytes, now: number, own: Period | undefined): boole
 export function usageByNode (
   user: string, saved: readonly SavedUsage[], published: ReadonlyArray<readonly [node: string, UserBytes]>
 ): NodeUsage {
-  const added = new Set(saved.find(({ node }) => node === '')?.added)
+  const added = new Set(saved.find(isSum)?.added)
   const byNode = new Map<string, UserBytes>()
   for (const [node, usage] of [...saved.map(({ node, users }) => [node, users.get(user)] as const), ...published])
     if (!added.has(node)) byNode.set(node, larger(usage, byNode.get(node)))
@@ -142,11 +145,11 @@ export function planCompaction (
 ): Compaction {
   const isOld = ({ users }: SavedUsage): boolean =>
     ![...users].some(([name, { days }]) => isRecent(days, now, periods?.get(name)))
-  const gone = all.filter(({ node }) => node !== '' && isGone(node))
+  const gone = all.filter(saved => !isSum(saved) && isGone(saved.node))
   if (gone.length <= GONE_MAX)
-    return { sums: [], removals: [...gone, ...all.filter(({ node }) => node === '')].filter(isOld).map(removalOf) }
+    return { sums: [], removals: [...gone, ...all.filter(isSum)].filter(isOld).map(removalOf) }
   const ids = new Set(gone.map(({ node }) => node))
-  const sums = new Map(all.filter(({ node }) => node === '').map(sum => [sum.row.name, sum]))
+  const sums = new Map(all.filter(isSum).map(sum => [sum.row.name, sum]))
   const added = new Map<string, Map<string, DailyBytes[]>>()
   for (const { node, users } of gone) {
     for (const [user, { days }] of users) {
@@ -163,7 +166,7 @@ export function planCompaction (
       const days = sumOfDays([before?.users.get(user)?.days ?? {}, ...users.get(user) ?? []])
       return [user, { bytes: 0, days }] as const
     })
-    return writeOf(before, name, { node: '', added: [...ids] }, rows, now, periods)
+    return usageWriteOf(before, name, { node: '', added: [...ids] }, rows, now, periods)
   })
   return { sums: writes, removals: gone.map(removalOf) }
 }
@@ -178,7 +181,7 @@ const removalOf = ({ row: { id, version: from } }: SavedUsage): RoleFact =>
   ({ type: 'resource-removed', body: { id, from } })
 
 /** Create or change a resource, without users whose traffic no quota asks for any more. */
-function writeOf (
+function usageWriteOf (
   before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'added'>,
   users: ReadonlyArray<readonly [string, UserBytes]>, now: number, periods: OwnPeriods | undefined
 ): RoleFact {

@@ -27,7 +27,7 @@ export function parseExpiry (text: string): string {
   const given = text.trim()
   if (NEVER.test(given)) return ''
   const [, date = given, time] = /^(.+?)(?:T|\s+)(\d{1,2}:\d\d.*)$/.exec(given) ?? []
-  const [year, month, day] = partsOf(date.trim())
+  const [year, month, day] = parseDateParts(date.trim())
   const shownDate = [String(year).padStart(4, '0'), ...[month, day].map(part => String(part).padStart(2, '0'))].join(
     '-'
   )
@@ -43,13 +43,13 @@ export const expiryNotes = (stored: string): readonly string[] => stored.length 
 
 type Parts = readonly [year: number, month: number, day: number]
 
-function partsOf (date: string): Parts {
+function parseDateParts (date: string): Parts {
   const [, year, month, day] = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/.exec(date) ?? []
   if (year !== undefined) return [Number(year), Number(month), Number(day)]
   const dotted = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/.exec(date)
   if (dotted !== null) return [Number(dotted[3]), Number(dotted[2]), Number(dotted[1])]
   const slashed = /^(\d{1,2})[-/](\d{1,2})[-/](\d{4})$/.exec(date)
-  if (slashed !== null) return whichFirst(date, Number(slashed[1]), Number(slashed[2]), Number(slashed[3]))
+  if (slashed !== null) return unambiguousDate(date, Number(slashed[1]), Number(slashed[2]), Number(slashed[3]))
   const words = date.toLowerCase().split(/[\s,.-]+/)
   const named = words.findIndex(word => MONTHS.includes(word.slice(0, 3)))
   const numbers = words
@@ -63,7 +63,7 @@ function partsOf (date: string): Parts {
 }
 
 /** Countries differ in whether the day or the month comes first. So accept a date only if it has a single reading. */
-function whichFirst (text: string, first: number, second: number, year: number): Parts {
+function unambiguousDate (text: string, first: number, second: number, year: number): Parts {
   const [asDay, asMonth]: readonly Parts[] = [[year, second, first], [year, first, second]]
   if (asDay === undefined || asMonth === undefined || first === second || !isDay(...asMonth)) return asDay ?? [0, 0, 0]
   if (!isDay(...asDay)) return asMonth

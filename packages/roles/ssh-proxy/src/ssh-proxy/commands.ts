@@ -7,6 +7,7 @@ import { type Access, decideAccess, describeUser } from '../shared/access.ts'
 import { plainAddress } from '../shared/address-ranges.ts'
 import { unknownUser, USER_COLUMNS, userName } from '../shared/user.ts'
 import type { Config } from './config.ts'
+import { isLoggedIn } from './limits.ts'
 import { digestOfAccess } from './proxy.ts'
 import { readState } from './sessions.ts'
 import type { View } from './view.ts'
@@ -40,7 +41,7 @@ export const reportAsks: Readonly<Record<string, Ask<Config, View>>> = {
     return describeUser(user, users, config, Date.now())
   }, { fromLog: true }),
   'user-sessions': defineAsk(z.strictObject({}), () => (readState()?.connections ?? [])
-    .filter(({ user }) => user !== '')
+    .filter(isLoggedIn)
     .map(({ user, from, since }) => ({ user, from: plainAddress(from), since: new Date(since).toISOString() })), {
     reads: true, local: true
   }),

@@ -20,6 +20,8 @@ export const PENDING_MAX = 100
 /** A connection: `source` is that of `sourceOf`, and `user` is empty until the login. */
 export interface Client { readonly source: string, readonly user: string }
 
+export const isLoggedIn = ({ user }: Pick<Client, 'user'>): boolean => user !== ''
+
 export type Entry<One> = { readonly refusal: string } | { readonly displaces: One | null }
 
 /**
@@ -30,7 +32,7 @@ export type Entry<One> = { readonly refusal: string } | { readonly displaces: On
  * @param clients - all connections, the oldest first
  */
 export function decideEntry<One extends Client> (source: string, clients: readonly One[], limits: Limits): Entry<One> {
-  const pending = clients.filter(({ user }) => user === '')
+  const pending = clients.filter(client => !isLoggedIn(client))
   const own = pending.filter(client => client.source === source).length
   if (own >= limits.pendingPerSource) return { refusal: `it has ${own} connections without a login` }
   if (clients.length < limits.connectionsMax && pending.length < PENDING_MAX) return { displaces: null }
@@ -42,7 +44,7 @@ export function decideEntry<One extends Client> (source: string, clients: readon
 
 /** @returns why a user gets no further session, or null if the limits allow one */
 export function sessionRefusal ({ source, user }: Client, clients: readonly Client[], limits: Limits): string | null {
-  const sessions = clients.filter(client => client.user !== '')
+  const sessions = clients.filter(isLoggedIn)
   if (sessions.filter(client => client.user === user).length >= limits.sessionsPerUser)
     return `a user may have ${limits.sessionsPerUser} sessions on this proxy`
   if (sessions.filter(client => client.source === source).length >= limits.sessionsPerSource)

@@ -7,6 +7,7 @@ import { Allowances } from '../shared/allowances.ts'
 import { Accounting } from './accounting/journal.ts'
 import { chooseCandidates, type Load, SESSIONS } from './candidates.ts'
 import { addressOf, bandwidthOf, capacityOf, type Config, isAccepting } from './config.ts'
+import { isLoggedIn } from './limits.ts'
 import { readState } from './sessions.ts'
 import type { View } from './view.ts'
 
@@ -28,7 +29,7 @@ type ProxyContext = Context<Config, View>
 /**
  * Only logged-in sessions count as load. Otherwise anybody could make `fleet` order machines by opening connections.
  */
-const countSessions = (): number | undefined => readState()?.connections.filter(({ user }) => user !== '').length
+const countSessions = (): number | undefined => readState()?.connections.filter(isLoggedIn).length
 
 export class Statistics {
   readonly allowances = new Allowances()

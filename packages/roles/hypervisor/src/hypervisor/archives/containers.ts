@@ -18,7 +18,7 @@ import { findVolume, mountVolume } from '../drivers/container/mounts/volumes.ts'
 import { contentOf } from '../volumes/driver.ts'
 import { isProtected } from '../volumes/btrfs.ts'
 import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
-import { runningOf } from '../drivers/container/driver.ts'
+import { filterRunning } from '../drivers/container/driver.ts'
 import { whilePaused } from '../drivers/container/pause.ts'
 
 /** How one tar file is made. */
@@ -39,7 +39,7 @@ interface Capture {
 export async function copyContainer (
   guest: Guest, volumes: readonly string[], others: readonly GuestPlace[], directory: string
 ): Promise<ArchivedContent> {
-  const running = await runningOf([guest, ...others])
+  const running = await filterRunning([guest, ...others])
   const snapshots: VolumeSnapshot[] = []
   const captures: Capture[] = []
   try {

@@ -43,15 +43,16 @@ async function * change (
   yield { message: dryRun ? `${name}: would ${method} the snapshot ${snapshot}` : `${name}: ${begun}` }
   if (dryRun) return
   // Find the guest again, because it may have begun to move while the client read the message.
-  const { place, startedWith, snapshots, changing, wake } = find()
-  if (changing.has(id)) throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
-  changing.add(id)
+  const { place, startedWith, snapshots, snapshotting, wake } = find()
+  if (snapshotting.has(id))
+    throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
+  snapshotting.add(id)
   try {
     // The disks that the guest runs with may differ from its definition.
     const { disks } = withDefinition(place.vm, startedWith)
     await snapshots[method]({ ...place, vm: { ...place.vm, disks } }, snapshot)
   } finally {
-    changing.delete(id)
+    snapshotting.delete(id)
     wake()
   }
   yield { message: `${name}: ${done}` }

@@ -11,7 +11,7 @@ import {
   ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description, volumeEntry
 } from '../../shared/archive.ts'
 import {
-  definedFields, isContainer, isGuest, isQemuMachine, isVolume, readVm, restoreVm, type Vm
+  definedFields, isContainer, isGuest, isMoving, isQemuMachine, isVolume, readVm, restoreVm, type Vm
 } from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
@@ -90,7 +90,7 @@ export class Archives {
     const node = this.#node.services()
     if (vm === null || worker === undefined || vm.parent !== node.self || !node.isCurrent(vm))
       throw new Error(`${vm?.name ?? id} is not on this node; hivemind vm list shows where it is`)
-    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
+    if (isMoving(vm)) throw new Error(`${vm.name} moves to another node; try again when it is there`)
     if (!vm.installed || worker.fact?.install !== vm.install || worker.fact.state === 'unknown')
       throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
     if (worker.fact.kept !== undefined)

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { BackupJob, BackupPart } from '@hivemind/contracts'
-import { isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
+import { isMoving, isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
 import type { NodeAccess } from './archives.ts'
 import { copyMachine } from '../archives/machines.ts'
 import type { VolumeFile } from '../driver.ts'
@@ -58,7 +58,7 @@ export class Job {
   #find (id: string): Vm {
     const [vm, node] = [this.#node.lookup.find(id), this.#node.services()]
     if (vm?.parent !== node.self) throw new Error(`${vm?.name ?? id} is not on this node`)
-    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node`)
+    if (isMoving(vm)) throw new Error(`${vm.name} moves to another node`)
     if (this.#node.worker(id)?.fact?.kept !== undefined)
       throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
     return vm

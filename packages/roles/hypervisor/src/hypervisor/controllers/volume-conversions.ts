@@ -8,7 +8,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
+import { isMoving, isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
 import { DisksBusyError, type VolumeFile } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
@@ -51,7 +51,7 @@ export class Conversions {
 
   /** @param vms - the guests that the log puts on this node */
   update (vms: readonly Vm[]): void {
-    this.#vms = vms.filter(vm => vm.parent === this.#node.self && vm.moveTo === '' && vm.follows === undefined)
+    this.#vms = vms.filter(vm => vm.parent === this.#node.self && !isMoving(vm) && vm.follows === undefined)
     const volumes = new Map(this.#vms.filter(isVolume).filter(one => one.installed).map(one => [keyOf(one), one]))
     for (const [key, { end }] of this.#all) {
       if (volumes.has(key)) continue

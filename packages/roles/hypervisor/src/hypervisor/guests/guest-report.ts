@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import type { NodeServices } from './services.ts'
 import type { KeptFact } from '../../shared/kept.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { isMoving, type Vm } from '../../shared/vm.ts'
 
 const PROBLEM_MAX = 500
 /** The largest definition in a fact, which has at most 8 KiB in all. */
@@ -124,7 +124,7 @@ export function guestFactOf (
   if (vm !== null) {
     const isAsked = vm.parent === self || vm.moveTo === self
     const problem = isAsked ? `its disks on this node are kept, because ${why}; see hivemind vm disks` : ''
-    return { ...fact, state: 'unknown', problem, refused: isAsked && vm.moveTo !== '' ? vm.move : 0 }
+    return { ...fact, state: 'unknown', problem, refused: isAsked && isMoving(vm) ? vm.move : 0 }
   }
   if (run === null) return fact
   const started = shortDefinition(startedWith)

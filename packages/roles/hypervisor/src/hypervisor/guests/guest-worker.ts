@@ -9,7 +9,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffMs } from '@hivemind/system'
 import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isChangedSince, isReplica, isServiceReplica, isVolume, restoreVm, type Vm } from '../../shared/vm.ts'
+import {
+  hasNode, isChangedSince, isMoving, isReplica, isServiceReplica, isVolume, restoreVm, type Vm
+} from '../../shared/vm.ts'
 import { DisksBusyError, type Driver, type GuestPlace, type Process, WaitingError } from '../driver.ts'
 import { Keeper } from './kept/keeper.ts'
 import { GuestActions } from './guest-actions.ts'
@@ -18,7 +20,7 @@ import { noticeIncidents } from './incidents.ts'
 import { endedJob } from './jobs.ts'
 import type { NodeServices } from './services.ts'
 import { sharedGuest } from './record.ts'
-import { exchanged, type LocalGuest, lacksDisks, moveFactOf, nextStep, type StepContext } from './step.ts'
+import { completedTransfer, lacksDisks, type LocalGuest, moveFactOf, nextStep, type StepContext } from './step.ts'
 import { Waker } from '../os/waker.ts'
 import { isOfLineage } from '../../compat.ts'
 
@@ -109,7 +111,7 @@ export class GuestWorker {
     const isCurrent = this.#node.isCurrent(vm)
     if (isVolume(vm) && isCurrent) await this.#node.tendStandbys(place)
     const local = await this.#observe(place, driver)
-    const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
+    const peer = !isMoving(vm) ? null : this.#node.peerOf(vm)
     const context: StepContext = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
       isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.mustUnmount(vm),
@@ -125,9 +127,9 @@ export class GuestWorker {
     if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
     this.#actions.shutdown.reset()
     if (local.process === 'none') await this.#actions.disconnect(vm)
-    const isHere = vm.parent === context.self || vm.moveTo === context.self || vm.parent === ''
+    const isHere = vm.parent === context.self || vm.moveTo === context.self || !hasNode(vm)
     const hasFiles = local.hasFiles && !storage.isShared
-    if (vm.moveTo !== '' && isHere) return 'soon'
+    if (isMoving(vm) && isHere) return 'soon'
     if (isHere || hasFiles || local.process !== 'none') return 'rest'
     await this.#actions.forget(place, driver)
     return 'gone'
@@ -173,7 +175,7 @@ export class GuestWorker {
     this.#failures++
     this.#failed = vm === null ? null : { vm, problem: error.message }
     this.#report.failUnknown(error.message, error instanceof DisksBusyError || error instanceof WaitingError)
-    if (vm !== null && vm.moveTo !== '') {
+    if (vm !== null && isMoving(vm)) {
       this.#actions.mover.noteFailure(vm, error)
       this.#report.refuse(this.#actions.mover.refused)
     }
@@ -182,7 +184,7 @@ export class GuestWorker {
 
   /** A new definition clears the last failure, except during a move: `placement` has yet to read why it was refused. */
   #dropOutdatedFailure (vm: Vm): void {
-    if (this.#failed === null || vm.moveTo !== '' || isDeepStrictEqual(this.#failed.vm, vm)) return
+    if (this.#failed === null || isMoving(vm) || isDeepStrictEqual(this.#failed.vm, vm)) return
     this.#report.retract(this.#failed.problem)
     this.#failed = null
   }
@@ -199,7 +201,7 @@ export class GuestWorker {
       (vm.follows === undefined ? this.#runProblem : this.#node.standbyFailure(vm.id))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
-      exchanged: exchanged(vm, local, context), ...this.#program, ...this.keeper.marks,
+      exchanged: completedTransfer(vm, local, context), ...this.#program, ...this.keeper.marks,
       ...isReplica(vm) && vm.wanted === 'stopped' && { calledOff: vm.run },
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },

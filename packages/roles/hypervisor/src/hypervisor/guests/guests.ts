@@ -63,6 +63,7 @@ export class Guests {
 
   /** For `hivemind resource show`. A node can observe 128 resources, and other roles do so, too. */
   observations (): Readonly<Record<string, unknown>> {
+    // `kept` marks disks that no resource in the log describes (`shared/kept.ts`), so they are left out.
     const known = [...this.#workers].flatMap(([id, { fact }]) => fact === null || fact.kept !== undefined
       ? []
       : [[id, { state: fact.state, problem: fact.problem.slice(0, 60) }]])
@@ -86,11 +87,14 @@ export class Guests {
     })
   }
 
-  /** @param changing - ids of guests that must not move now */
-  moves (changing: ReadonlySet<string>): Readonly<Record<string, MoveFact>> {
-    return Object.fromEntries(
-      [...this.#workers].flatMap(([id, { move }]) => (move === null || changing.has(id) ? [] : [[factName(id), move]]))
-    )
+  /**
+   * What this node tells the other node of each move.
+   *
+   * @param snapshotting - ids of guests with a snapshot in progress. Their facts are withheld, so their moves wait
+   */
+  moves (snapshotting: ReadonlySet<string>): Readonly<Record<string, MoveFact>> {
+    return Object.fromEntries([...this.#workers].flatMap(([id, { move }]) =>
+      move === null || snapshotting.has(id) ? [] : [[factName(id), move]]))
   }
 
   #watch (id: string): void {

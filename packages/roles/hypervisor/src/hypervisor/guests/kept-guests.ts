@@ -6,7 +6,7 @@
 import { replacedIn } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
-import { savedFacts } from '../../shared/kept.ts'
+import { neverExpires, savedFacts } from '../../shared/kept.ts'
 import { VM_KIND } from '../../shared/vm.ts'
 import type { GuestWorker } from './guest-worker.ts'
 import type { View } from '../view.ts'
@@ -40,7 +40,8 @@ export const countKept = (workers: Iterable<GuestWorker>, { here }: View): numbe
 
 /** An observation on this node that keeps it from being removed with kept disks. Disks that expire do not count. */
 export function keptData (workers: Iterable<GuestWorker>, self: string): Readonly<Record<string, unknown>> {
-  const names = [...workers].flatMap(({ fact }) => fact?.kept?.deleteAt === 0 ? [`${VM_KIND}/${fact.kept.name}`] : [])
+  const names = [...workers].flatMap(({ fact }) =>
+    fact?.kept !== undefined && neverExpires(fact.kept) ? [`${VM_KIND}/${fact.kept.name}`] : [])
   return names.length === 0 ? {} : { [self]: { data: names.slice(0, NAMES_MAX) } }
 }
 

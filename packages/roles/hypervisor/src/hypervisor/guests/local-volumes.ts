@@ -3,14 +3,16 @@
  * pauses the containers that use a volume.
  */
 import type { ResourceRow } from '@hivemind/role'
-import { isContainer, isVolume, readVm, type Vm, type Volume, withDefinition } from '../../shared/vm.ts'
+import {
+  hasNode, isContainer, isMoving, isVolume, readVm, type Vm, type Volume, withDefinition
+} from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { DisksBusyError, type VolumeFile } from '../driver.ts'
 import type { Guests } from './guests.ts'
 import type { NodeServices } from './services.ts'
 import { volumeFile } from '../volumes/driver.ts'
 import { type PausedWork, whilePaused } from '../drivers/container/pause.ts'
-import { runningOf } from '../drivers/container/driver.ts'
+import { filterRunning } from '../drivers/container/driver.ts'
 import type { GuestWorker } from './guest-worker.ts'
 import type { View } from '../view.ts'
 
@@ -18,7 +20,7 @@ import type { View } from '../view.ts'
  * @param rows - all guests in the log
  * @throws unless the volume is complete on this node, and stays there
  */
-export function findVolume (
+export function expectLocalVolume (
   name: string, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null,
   node: Pick<NodeServices, 'self' | 'isCurrent'>
 ): VolumeFile {
@@ -28,7 +30,7 @@ export function findVolume (
     throw new Error(`there is no volume "${name}"; hivemind volume list shows all`)
   const worker = guests?.get(vm.id)
   const { state, install, origin, received } = worker?.fact ?? {}
-  const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
+  const isOrdered = vm.parent === node.self && !isMoving(vm) && vm.installed && node.isCurrent(vm)
   // A standby reports `received` until it has become a volume.
   const isComplete = state === 'stopped' && install === vm.install && origin === vm.moved && received === undefined
   if (worker !== undefined && isOrdered && isComplete) {
@@ -46,7 +48,7 @@ export function areVolumesPrepared (
   if (volumes.length === 0) return true
   const names = new Set(volumes.map(({ name }) => resourceNameOf(name)))
   return [...rows].filter(({ name }) => names.has(name)).map(readVm).every(vm => {
-    if (typeof vm === 'string' || !vm.installed || vm.parent === '' || vm.parent === self) return true
+    if (typeof vm === 'string' || !vm.installed || !hasNode(vm) || vm.parent === self) return true
     const { move, fact } = guests?.get(vm.id) ?? {}
     // A volume that was copied before this role began is not prepared again.
     return vm.moveTo === self && move?.move === vm.move && (move.prepared === true || Boolean(fact?.exchanged))
@@ -90,7 +92,7 @@ export async function pauseUsers (users: readonly VolumeUser[], seconds: number,
   await withWorkersIdle(users, async () => {
     // `placeOf` would recreate the directories of a guest that has been removed meanwhile.
     const places = users.filter(({ worker }) => worker.fact !== null).map(({ vm, worker }) => worker.placeOf(vm))
-    await whilePaused(await runningOf(places), work, seconds)
+    await whilePaused(await filterRunning(places), work, seconds)
   })
 }
 

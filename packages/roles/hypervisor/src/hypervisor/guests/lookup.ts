@@ -3,7 +3,7 @@
 import type { Context } from '@hivemind/role'
 import { whereAdvice } from '../../shared/advice.ts'
 import { factName, type GuestFact } from '../../shared/facts.ts'
-import { readVm, type Vm, withDefinition } from '../../shared/vm.ts'
+import { isMoving, readVm, type Vm, withDefinition } from '../../shared/vm.ts'
 import type {
   Driver, GuestConsole, GuestPlace, OutputFiles, Program, ProgramRequest, SnapshotGuest
 } from '../driver.ts'
@@ -123,14 +123,15 @@ export class GuestLookup {
     if (vm === null || worker === undefined || vm.parent !== self.id)
       throw new Error(`${vm?.name ?? id} is not on ${self.name}; ${whereAdvice(vm)}`)
     if (worker.fact?.kept !== undefined) throw new Error(`the disks of ${vm.name} are kept; see hivemind vm disks`)
-    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
+    if (isMoving(vm)) throw new Error(`${vm.name} moves to another node; try again when it is there`)
     const { snapshots } = this.#node.driver(vm.driver)
     if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)
     const wake = (): void => {
       worker.wake()
       this.#node.changed()
     }
-    return { place: worker.placeOf(vm), startedWith: worker.startedWith, snapshots, changing: this.snapshotting, wake }
+    const { snapshotting } = this
+    return { place: worker.placeOf(vm), startedWith: worker.startedWith, snapshots, snapshotting, wake }
   }
 
   /** Work with the snapshots of a guest, which does not begin to move meanwhile. */

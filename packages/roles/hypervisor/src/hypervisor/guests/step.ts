@@ -7,7 +7,7 @@
  * observed then, so nothing else has to remember what was begun.
  */
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import { isServiceReplica, type Vm } from '../../shared/vm.ts'
+import { hasNode, isMoving, isServiceReplica, type Vm } from '../../shared/vm.ts'
 import { type Process } from '../driver.ts'
 
 /** The observed state of a guest on this node. */
@@ -67,28 +67,28 @@ const USES_DISKS: ReadonlySet<Action> = new Set<Action>(['provision', 'deprovisi
 
 export function nextStep (vm: Vm, local: LocalGuest, context: StepContext): Step {
   if (vm.parent === context.self) {
-    const next = asParent(vm, local, context)
+    const next = stepOnOwnNode(vm, local, context)
+    // Until this node knows that it still has the guest, another node may be using the same disks.
     return context.isCurrent || !USES_DISKS.has(next.action) ? next : step('rest', 'stopped')
   }
-  if (vm.moveTo === context.self) return asTarget(vm, local, context)
-  return asOther(vm, local, context)
+  if (vm.moveTo === context.self) return stepOnMoveTarget(vm, local, context)
+  return stepOnOtherNode(vm, local, context)
 }
 
-function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
+function stepOnOwnNode (vm: Vm, local: LocalGuest, context: StepContext): Step {
   const { isLive, isShared, peer, refused, mustUnmount = false } = context
   const { process, install } = local
-  const isMoving = vm.moveTo !== ''
   if (!vm.installed) {
     if (process !== 'none') return step('stop', 'stopping')
     return local.hasFiles ? step('deprovision', 'wiping') : step('rest', 'stopped')
   }
-  if (isMoving && refused !== vm.move) {
+  if (isMoving(vm) && refused !== vm.move) {
     // What was completely sent is never sent again: the log may already say that the other node has it.
-    const isLost = process === 'held' && local.move === vm.move && peer?.ports !== undefined
-    if (isLost || (process !== 'held' && peer?.complete === true)) return step('refuse', 'migrating')
+    const targetListensAgain = process === 'held' && local.move === vm.move && peer?.ports !== undefined
+    if (targetListensAgain || (process !== 'held' && peer?.complete === true)) return step('refuse', 'migrating')
   }
   if (process === 'held' || process === 'sending' || process === 'incoming') {
-    if (isMoving && local.move === vm.move)
+    if (isMoving(vm) && local.move === vm.move)
       return step(process === 'sending' && peer?.ports !== undefined ? 'send' : 'rest', 'migrating')
     // The guest has arrived here, or its move was given up. What was received for an abandoned move is incomplete or
     // out of date, and must not run.
@@ -98,19 +98,19 @@ function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
   if (process === 'running') {
     if (vm.wanted === 'stopped') return step(vm.force ? 'stop' : 'shutdown', 'stopping')
     // A new installation comes before the move, so that no disks are sent that are about to be deleted.
-    if (isMoving && install !== vm.install) return step('reboot', 'restarting')
-    if (isMoving && !isLive) return step('shutdown', 'migrating')
-    if (isMoving) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
+    if (isMoving(vm) && install !== vm.install) return step('reboot', 'restarting')
+    if (isMoving(vm) && !isLive) return step('shutdown', 'migrating')
+    if (isMoving(vm)) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
     return vm.run === local.run && !mustUnmount ? step('rest', 'running') : step('reboot', 'restarting')
   }
   if (install !== vm.install) {
-    if (lacksDisks(vm, local)) return step(isMoving && refused !== vm.move ? 'refuse' : 'rest', 'stopped')
+    if (lacksDisks(vm, local)) return step(isMoving(vm) && refused !== vm.move ? 'refuse' : 'rest', 'stopped')
     // The log may already say that the other node has the guest, and that node may be installing it afresh on the same
     // disks.
-    if (isMoving && isShared) return step(refused === vm.move ? 'rest' : 'refuse', 'migrating')
+    if (isMoving(vm) && isShared) return step(refused === vm.move ? 'rest' : 'refuse', 'migrating')
     return step('provision', 'installing')
   }
-  if (isMoving) return step('rest', 'migrating') // The other node fetches the files.
+  if (isMoving(vm)) return step('rest', 'migrating') // The other node fetches the files.
   return vm.wanted === 'running' && local.ended !== vm.run ? step('start', 'starting') : step('rest', 'stopped')
 }
 
@@ -121,24 +121,24 @@ function asParent (vm: Vm, local: LocalGuest, context: StepContext): Step {
 export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
   !isServiceReplica(vm) && !vm.follows && vm.installed && vm.made === vm.install && install !== vm.install
 
-function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): Step {
+function stepOnMoveTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): Step {
   // The log may already say that the guest is here, so what was completely received stays.
   if (hasAccepted(vm, local) || peer?.source === undefined) return step('rest', 'migrating')
-  const isCurrent = local.move === vm.move
+  const isForThisMove = local.move === vm.move
   if (peer.source === 'running') {
-    if (isCurrent && local.process === 'held') return step('accept', 'migrating')
-    return step(isCurrent && local.process === 'incoming' ? 'rest' : 'receive', 'migrating')
+    if (isForThisMove && local.process === 'held') return step('accept', 'migrating')
+    return step(isForThisMove && local.process === 'incoming' ? 'rest' : 'receive', 'migrating')
   }
   if (local.process !== 'none') return step('stop', 'migrating')
   return step(hasFetched(vm, local, isShared) ? 'rest' : 'fetch', 'migrating')
 }
 
-function asOther (vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
+function stepOnOtherNode (vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
   // The guest has no node: that was removed from the cluster, or `placement` has yet to find it. Delete nothing,
   // because even an old copy may be all that is left.
-  if (vm.parent === '') return step('rest', local.process === 'running' ? 'running' : 'stopped')
+  if (!hasNode(vm)) return step('rest', local.process === 'running' ? 'running' : 'stopped')
   if (local.process !== 'none') return step('stop', 'stopping')
-  const isUseless = !vm.installed || local.install < vm.install || isCopy(vm, local)
+  const isUseless = !vm.installed || local.install < vm.install || isStaleCopy(vm, local)
   return local.hasFiles && isUseless && !isShared ? step('deprovision', 'wiping') : step('rest', 'stopped')
 }
 
@@ -146,7 +146,7 @@ function asOther (vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
  * Whether the files here are not those of the guest, but a copy for a move that did not happen, or what a move has
  * left. Each move that happens makes the copy at the next node the only valid one.
  */
-const isCopy = (vm: Vm, { origin }: LocalGuest): boolean => origin !== vm.moved
+const isStaleCopy = (vm: Vm, { origin }: LocalGuest): boolean => origin !== vm.moved
 
 /** Whether this node has the disks of a guest that was sent while it ran. Its memory is lost if the node restarts. */
 const hasAccepted = (vm: Vm, { copy, origin, install }: LocalGuest): boolean =>
@@ -162,8 +162,8 @@ const hasFetched = (vm: Vm, { copy, origin, install }: LocalGuest, isShared: boo
  * goes on here, and what was received is out of date. So a guest that was received while it ran does not count when the
  * present node offers the files of a stopped one.
  */
-export function exchanged (vm: Vm, local: LocalGuest, { self, isShared, peer }: StepContext): string {
-  if (vm.moveTo === '' || vm.moveTo === vm.parent) return ''
+export function completedTransfer (vm: Vm, local: LocalGuest, { self, isShared, peer }: StepContext): string {
+  if (!isMoving(vm) || vm.moveTo === vm.parent) return ''
   if (vm.parent === self) {
     if (local.install !== vm.install) return ''
     if (local.process === 'held' && local.move === vm.move) return `live-${vm.move}`
@@ -179,7 +179,7 @@ export function exchanged (vm: Vm, local: LocalGuest, { self, isShared, peer }: 
 export function moveFactOf (
   vm: Vm, local: LocalGuest, { self, isLive }: StepContext, ports: Readonly<Record<string, number>>
 ): MoveFact | null {
-  if (vm.moveTo === '') return null
+  if (!isMoving(vm)) return null
   const { move } = vm
   if (vm.parent === self) {
     if (local.process === 'none') return local.install === vm.install ? { move, source: 'files' } : { move }

@@ -28,7 +28,7 @@ export class UsageMeter {
     const mayReplace = ++this.#round % ROUNDS === 0
     this.#samples = new Map(guests.map(([id, usage]) => {
       const last = before.get(id)
-      const now = factOf(usage, atMs, last)
+      const now = usageFactOf(usage, atMs, last)
       const isKept = last?.shown.cpuPercent !== undefined && !(mayReplace && differs(last.shown, now))
       return [id, { ...usage, atMs, shown: isKept ? last.shown : now }]
     }))
@@ -66,14 +66,14 @@ export class UsageHistory {
       else this.#points.set(id, kept)
     }
     for (const [id, usage] of guests) {
-      const { cpuPercent = null } = factOf(usage, now, this.#last.get(id))
+      const { cpuPercent = null } = usageFactOf(usage, now, this.#last.get(id))
       this.#points.set(id, [...this.get(id), { at, cpuPercent, memoryBytes: usage.memoryBytes }])
     }
     this.#last = new Map(guests.map(([id, usage]) => [id, { ...usage, atMs: now }]))
   }
 }
 
-function factOf ({ cpuSeconds, memoryBytes }: Usage, atMs: number, last: Reading | undefined): UsageFact {
+function usageFactOf ({ cpuSeconds, memoryBytes }: Usage, atMs: number, last: Reading | undefined): UsageFact {
   const memoryMiB = Math.ceil(memoryBytes / 1_048_576)
   if (last === undefined || atMs <= last.atMs) return { memoryMiB }
   // A counter begins again with each start.

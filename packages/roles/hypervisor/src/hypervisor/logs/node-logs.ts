@@ -39,7 +39,7 @@ function isSelected (log: Log, { app, appId, services, replica, release }: LogRe
 }
 
 /** Whether a request needs nothing of a log, now or later. */
-function isOver ({ isFormer, segments }: Log, { former, since }: LogRequest): boolean {
+function canSkipLog ({ isFormer, segments }: Log, { former, since }: LogRequest): boolean {
   const writtenAt = segments.at(-1)?.writtenAt ?? 0
   return isFormer && (!former || (since !== undefined && writtenAt + FILE_TIME_MS < Date.parse(since)))
 }
@@ -105,7 +105,7 @@ export class NodeLogs {
       return { from: log.from, lines: linesOf(log, reader, log.isFormer || !request.follow) }
     }))
     let logs = await select()
-    yield * merge(logs.filter(log => !isOver(log, request)), request)
+    yield * merge(logs.filter(log => !canSkipLog(log, request)), request)
     if (request.follow) yield { caughtUpAt }
     while (request.follow && !signal.aborted) {
       await delay(POLL_MS)

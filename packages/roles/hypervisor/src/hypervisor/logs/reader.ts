@@ -8,7 +8,7 @@ import type { LogRequest } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import { decodeOutput, LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } from './output-files.ts'
 import type { OutputPiece } from '../driver.ts'
-import { endOf, type Segment } from './segments.ts'
+import { endOffsetOf, type Segment } from './segments.ts'
 
 /** Several records fit into a chunk, since conmon writes at most 8 KiB of text in one. */
 const CHUNK_BYTES = 32_768
@@ -93,7 +93,7 @@ export class LogReader {
 
   /** The lines of the window that no earlier call has returned. @param isLast - whether an unfinished line counts */
   async * read (segments: readonly Segment[], isLast: boolean): AsyncGenerator<TimedLine, void, void> {
-    const whole = { start: Math.max(this.#position ?? 0, (segments[0]?.offset ?? 0) - 1), end: endOf(segments) }
+    const whole = { start: Math.max(this.#position ?? 0, (segments[0]?.offset ?? 0) - 1), end: endOffsetOf(segments) }
     const { start, end } = this.#position === undefined ? await this.#find(segments, whole) : whole
     this.#position = Math.max(start, end)
     for (let position = start; position < end; position += CHUNK_BYTES) {

@@ -47,7 +47,7 @@ export function listSegments (directory: string): Segment[] {
   })
 }
 
-export function endOf (segments: readonly Segment[]): number {
+export function endOffsetOf (segments: readonly Segment[]): number {
   const { offset = 0, bytes = 0 } = segments.at(-1) ?? {}
   return offset + bytes
 }
@@ -68,5 +68,5 @@ export function addSegment (directory: string, file: string, { name, tags, repli
   if (segments.some(({ inode }) => inode === ino)) return
   for (const { path } of beyondReplicaLimit(segments)) rmSync(path)
   // The gap of one byte reads as a line break. It ends a record that a full disk has cut short.
-  linkSync(file, join(directory, `${String(endOf(segments) + 1).padStart(16, '0')}.log`))
+  linkSync(file, join(directory, `${String(endOffsetOf(segments) + 1).padStart(16, '0')}.log`))
 }

@@ -4,7 +4,7 @@
  */
 import { getServers } from 'node:dns'
 import PQueue from 'p-queue'
-import { type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
+import { isVxlan, type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
@@ -153,7 +153,7 @@ export class NodeNetworks {
     const hasOwn = cards.some(({ network: { bridge, nameServers } }) => bridge !== '' && nameServers.length > 0)
     return cards.map(({ link, network }) => {
       const isServed = this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address))
-      return isServed && !hasOwn && network.bridge === ''
+      return isServed && !hasOwn && isVxlan(network)
         ? { ...link, nameServers: [resolverAddress(network)], searchDomain: GUEST_ZONE }
         : link
     })
@@ -281,7 +281,7 @@ export class NodeNetworks {
     if (network === undefined) throw new Error(`there is no network "${name}"; add it with: hivemind network add ${name} 10.20.0.0/16`)
     if (address === '' || mac === '')
       throw new Error(`it has no address in the network ${name} yet; to see whether one is free: hivemind network show ${name}`)
-    if (network.bridge !== '') {
+    if (!isVxlan(network)) {
       const problem = ownBridgeProblem(network)
       if (problem !== null) throw new Error(`network ${name}: ${problem}`)
       const bridge = links.get(network.bridge)

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { ipFamily } from '@hivemind/role'
 import { VXLAN_PORT } from '../../shared/exposure.ts'
-import { type Network, resolverAddress } from '../../shared/network.ts'
+import { isVxlan, type Network, resolverAddress } from '../../shared/network.ts'
 import { areNeighbours, contains } from '../../shared/subnet.ts'
 import type { NetworkNode } from '../view.ts'
 import type { Links } from './links.ts'
@@ -64,7 +64,7 @@ export function localNetworks (
   return networks.flatMap(network => {
     const members = nodes.filter(one => one.network === network.id)
     const own = members.find(({ node }) => node === self)
-    if (own === undefined || network.bridge !== '' || overlapProblem(network, links, nameServers) !== null) return []
+    if (own === undefined || !isVxlan(network) || overlapProblem(network, links, nameServers) !== null) return []
     const { local, mtu, isHere, hostsOf } = underlayOf(own, links)
     const hosts = members.flatMap(hostsOf)
     const membership = {

@@ -2,7 +2,7 @@
 import { type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import { labelOf } from '../../shared/exposure.ts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import { isReplica, type Vm, withDefinition } from '../../shared/vm.ts'
+import { isMoving, isReplica, type Vm, withDefinition } from '../../shared/vm.ts'
 import { namesOf } from './resolver/records.ts'
 
 /** What the health check of a guest means for its services. */
@@ -41,7 +41,7 @@ export function presentGuests (guests: readonly KnownGuest[], self: string): rea
       ]
     // A stopping guest keeps its names and ports while it finishes its requests.
     if (state === 'stopping' || state === 'restarting') return [{ vm, health: 'failing', isConfirmed: false }]
-    const hasArrived = state === 'migrating' && vm.moveTo === ''
+    const hasArrived = state === 'migrating' && !isMoving(vm)
     return vm.wanted === 'running' && (state === 'unknown' || hasArrived)
       ? [{ vm, health: 'unknown', isConfirmed: false }]
       : []

@@ -58,7 +58,7 @@ export async function * outputOf (
 ): Archive {
   const [program = '', ...words] = [...prefix, ...command]
   const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], signal, env })
-  const ended = endOf(child)
+  const ended = awaitExit(child)
   try { yield * child.stdout } finally { await ended }
   const { error, code, stderr } = await ended
   signal.throwIfAborted()
@@ -79,16 +79,16 @@ export async function unpackExactly (archive: Readable, directory: string, signa
 
 /** With --ignore-zeros tar reads to the end of the stream, and does not close it while we still write. */
 const unpack = async (archive: Readable, options: readonly string[], signal: AbortSignal): Promise<string> =>
-  await feed(['tar', '--extract', '--ignore-zeros', '--preserve-permissions', ...options], archive, signal)
+  await pipeInto(['tar', '--extract', '--ignore-zeros', '--preserve-permissions', ...options], archive, signal)
 
 /** Pipe an archive into a program, and wait for its end, because it writes files until then. @returns its warnings */
-export async function feed (
+export async function pipeInto (
   command: readonly string[], archive: Readable, signal: AbortSignal, prefix: readonly string[] = []
 ): Promise<string> {
   const [program = '', ...words] = [...prefix, ...command]
   const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'], signal, env })
   const fed = pipeline(archive, child.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
-  const [{ error, code, stderr }, failure] = await Promise.all([endOf(child), fed])
+  const [{ error, code, stderr }, failure] = await Promise.all([awaitExit(child), fed])
   signal.throwIfAborted()
   if (error !== undefined) throw error
   const hasGivenUp = failure?.code === 'EPIPE' || failure?.code === 'ERR_STREAM_PREMATURE_CLOSE'
@@ -110,7 +110,7 @@ interface End {
   readonly stderr: string
 }
 
-async function endOf (child: ChildProcess): Promise<End> {
+async function awaitExit (child: ChildProcess): Promise<End> {
   let stderr = ''
   let error: Error | undefined
   child.stderr?.setEncoding('utf8').on('data', (text: string) => { stderr = (stderr + text).slice(-MESSAGE_MAX) })

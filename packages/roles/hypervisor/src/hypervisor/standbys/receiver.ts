@@ -35,7 +35,7 @@ interface Group {
 }
 
 /** The complete groups, by the ids of their standbys. A group lacks a member from the start of a promotion. */
-function wholeGroups (standbys: readonly Standby[]): ReadonlyMap<string, readonly Standby[]> {
+function completeGroups (standbys: readonly Standby[]): ReadonlyMap<string, readonly Standby[]> {
   const groups = [...Map.groupBy(standbys, ({ follows }) => follows.group.join(' ')).values()]
     .filter(members => members[0]?.follows.group.every(id => members.some(({ follows }) => follows.id === id)))
     .map(members => members.toSorted((one, other) => one.id < other.id ? -1 : 1))
@@ -63,7 +63,7 @@ export class Receiver {
 
   /** @param vms - the guests that the log puts on this node */
   update (vms: readonly Vm[]): void {
-    const wanted = wholeGroups(vms.filter(vm => this.#isFollowing(vm)))
+    const wanted = completeGroups(vms.filter(vm => this.#isFollowing(vm)))
     for (const [key, group] of this.#groups) {
       group.standbys = wanted.get(key) ?? group.standbys
       group.waker.wake()

@@ -7,7 +7,8 @@ import { addressesOf, type ResourceRow } from '@hivemind/role'
 import { supportsGuestNetworks } from '../../compat.ts'
 import { collides, portText, reservedProblem } from '../../shared/exposure.ts'
 import {
-  addressProblem, LINK_LOCAL, type Network, NO_ROUTED_CARD, ownBridgeProblem, readNetwork, routedCard, subnetText
+  addressProblem, isVxlan, LINK_LOCAL, type Network, NO_ROUTED_CARD, ownBridgeProblem, readNetwork, routedCard,
+  subnetText
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
 import type { Vm } from '../../shared/vm.ts'
@@ -32,9 +33,9 @@ export function checkNetwork (row: Checked, view: NetworkView): string | null {
   if (near !== undefined) return `subnet: ${subnetText(network)} overlaps with network ${near.name}, ${subnetText(near)}`
   const isSame = ({ bridge, vxlan }: Network): boolean =>
     network.bridge === bridge && (bridge !== '' || vxlan === network.vxlan)
-  const same = network.bridge === '' ? others.find(isSame) : undefined
+  const same = isVxlan(network) ? others.find(isSame) : undefined
   if (same !== undefined) return `vxlan: network ${same.name} has the number ${network.vxlan} already`
-  const inside = network.bridge === '' ? memberIn(network, view) : null
+  const inside = isVxlan(network) ? memberIn(network, view) : null
   if (inside !== null) return `subnet: ${subnetText(network)} contains ${inside}; guests need a network of their own`
   const before = view.networks.find(({ id }) => id === network.id)
   if (takesLinkLocal(network) && (before === undefined || !takesLinkLocal(before) || !isSameSubnet(before, network)))

@@ -2,7 +2,7 @@
  * Finds the groups that must stay on one node: containers, the volumes that they mount, and all other containers that
  * share one of those volumes or a network namespace with them. Pure.
  */
-import { isGuest, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
+import { isGuest, isMoving, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 import { isOff } from './nodes.ts'
@@ -62,7 +62,7 @@ export function leaderOf (group: Group, view: View): Vm | undefined {
   const placed = group.filter(vm => isGuest(vm) && isPlaced(vm))
   const working = placed.filter(({ parent }) => !isOff(parent, view))
   const containers = working.length > 0 ? working : placed
-  return containers.find(vm => vm.moveTo !== '' && !isFollowing(vm)) ??
+  return containers.find(vm => isMoving(vm) && !isFollowing(vm)) ??
     containers.find(({ parent }) => group.some(vm => isFollowing(vm) && vm.moveTo === parent)) ??
     containers.find(({ parent }) => group.some(vm => isVolume(vm) && vm.parent === parent)) ??
     containers[0]

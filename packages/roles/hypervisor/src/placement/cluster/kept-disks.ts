@@ -4,7 +4,7 @@
  */
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
-import { isInUse, type KeptFact } from '../../shared/kept.ts'
+import { isInUse, type KeptFact, neverExpires } from '../../shared/kept.ts'
 import { matcherOf } from '../../shared/selection.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Host, PlacementView } from '../view.ts'
@@ -104,7 +104,7 @@ export function whyKept (kept: KeptDisks, view: View): string {
  * problem covers all copies.
  */
 export function keptProblems (view: View): readonly Problem[] {
-  const waiting = allKept(view).filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
+  const waiting = allKept(view).filter(kept => neverExpires(kept) && !isIgnored(kept.host, kept.id, kept.run))
     .sort((one, other) => (lastReplacedAt(other, view) ?? 0) - (lastReplacedAt(one, view) ?? 0))
   return [...Map.groupBy(waiting, ({ name }) => name).values()].map(copies => {
     const [first, ...others] = copies as [KeptDisks, ...KeptDisks[]]

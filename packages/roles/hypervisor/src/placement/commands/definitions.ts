@@ -22,7 +22,7 @@ import { createMissingVolumes } from './disks/volumes.ts'
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
 /** @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage */
-function checkUses (row: ResourceRow, context: PlacementAskContext): void {
+function expectValidGuest (row: ResourceRow, context: PlacementAskContext): void {
   const { view, caller } = context
   refuse(resourceProblem(row, view) ?? (caller.isAdmin ? null : applicationProblem(row, view)))
 }
@@ -47,7 +47,9 @@ function sizeNotes (options: DefinitionOptions & { readonly shmSize?: string | u
  *
  * @param image - the value of `--image`, if it was given
  */
-function noteOf ({ name, definition }: ResourceRow, image: string | undefined, { images }: PlacementView): string {
+function delayedEffectNote (
+  { name, definition }: ResourceRow, image: string | undefined, { images }: PlacementView
+): string {
   const isDisk = images.some(one => one.name === image && one.format !== 'kernel')
   if (isDisk && definition['installed'] === true && definition['image'] !== image)
     return `its disks stay; ${image} is used after: hivemind vm provision ${name} --name ${name}`
@@ -61,7 +63,7 @@ export const definitionAsks: Asks = {
     const present = await context.resources.find(VM_KIND, name)
     if (present === null) {
       const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
-      checkUses({ ...NEW, name, definition }, context)
+      expectValidGuest({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
       const notes = [...sizeNotes(options), ...await volumeNotes(restoreVm('', name, definition), options, context)]
       await context.resources.create(VM_KIND, name, { definition, keys, tags: tagsOf(options) ?? {} })
@@ -75,13 +77,13 @@ export const definitionAsks: Asks = {
       const changed = { ...now.definition, ...readOptions(options, expectVm(now)) }
       const definition = withBackup(withRunOptions(changed, options), backup)
       const tags = tagsOf(options) ?? now.tags
-      checkUses({ ...now, definition, tags }, context)
+      expectValidGuest({ ...now, definition, tags }, context)
       return { definition, keys: vmKeys(now, definition), tags }
     })
     const notes = [...sizeNotes(options), ...await volumeNotes(expectVm(row), options, context)]
     if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
     const removed = describeRemoved(expectVm(before), expectVm(row))
-    const later = appliesAtOnce(options) ? '' : noteOf(before, options.image, context.view)
+    const later = appliesAtOnce(options) ? '' : delayedEffectNote(before, options.image, context.view)
     const note = [...notes, later].filter(text => text !== '').join('; ')
     return { name, state: 'changed', note, removed }
   }, {

@@ -28,7 +28,7 @@ function find (name: string, { images }: PlacementView): Image {
 const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] =>
   [...hosts.values()].filter(({ offer }) => offer?.images.includes(sha256) === true).map(({ name }) => name).sort()
 
-function describe (
+function describeImage (
   { name, format, bytes, sizeMiB, sha256, parameters, source = '', layers = [], volumes = [] }: Image,
   { view, isHolder, caller }: PlacementAskContext
 ) {
@@ -73,17 +73,17 @@ export const imageAsks: Asks = {
       const row = rows.get(present.id)
       if (row !== undefined) await resources.change(row, { definition })
     }
-    return describe(find(name, context.view), context)
+    return describeImage(find(name, context.view), context)
   }, {
     needs: 'operator', ownNode: true, audit: ({ name }) => name, scoped: { app: ({ name }) => appOfImage(name) },
     stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ format }) => format !== 'rootfs' }
   }),
   'image-list': defineAsk(z.strictObject({}), (_, context) =>
     context.view.images.filter(image => coversImage(context.caller.scope, image))
-      .map(image => describe(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
+      .map(image => describeImage(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
   { fromLog: true, scoped: { app: null } }),
   'image-show': defineAsk(z.strictObject({ name }), ({ name }, context) =>
-    describe(find(name, context.view), context), { fromLog: true }),
+    describeImage(find(name, context.view), context), { fromLog: true }),
   'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
     await context.refresh()
     const { id } = find(name, context.view)

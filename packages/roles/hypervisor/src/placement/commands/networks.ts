@@ -30,7 +30,7 @@ function countFree ({ id, gateway, range: [first, last] }: Network, { vms, nodeA
   return last - first + 1 - used.size
 }
 
-function describe (network: Network, view: PlacementView) {
+function describeNetwork (network: Network, view: PlacementView) {
   const { name, vxlan, bridge, gateway, nameServers, encrypted = false } = network
   return {
     name, subnet: subnetText(network), gateway, dns: nameServers, vxlan: bridge === '' ? vxlan : null, bridge,
@@ -82,7 +82,7 @@ export const networkAsks: Asks = {
       refuse(checkNetwork({ id: '', name, definition }, context.view))
       const network = readNetwork(await context.resources.create(NETWORK_KIND, name, { definition }))
       if (typeof network === 'string') throw new Error(network)
-      return describe(network, context.view)
+      return describeNetwork(network, context.view)
     },
     WRITE_ONE
   ),
@@ -91,7 +91,7 @@ export const networkAsks: Asks = {
     (_, context) => {
       const { view } = context
       return view.networks
-        .map(network => describe(network, view))
+        .map(network => describeNetwork(network, view))
         .sort((one, other) => (one.name < other.name ? -1 : 1))
     },
     { fromLog: true }

@@ -1,7 +1,7 @@
 /** Commands that give guests an order, and wait for its result. */
 import { defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
-import type { Vm } from '../../shared/vm.ts'
+import { hasNode, isMoving, type Vm } from '../../shared/vm.ts'
 import { leadersOf } from '../cluster/groups.ts'
 import { findVms, guestNames, rowsOf } from '../cluster/lookup.ts'
 import { expectNoPendingJob } from '../cluster/replicas.ts'
@@ -49,8 +49,8 @@ async function * executeOrder (
 /** Describe the effect of an order, for `--dry-run`. */
 function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string {
   const steps = [
-    after.moveTo !== '' && after.moveTo !== before.moveTo && `move to ${hosts.get(after.moveTo)?.name}`,
-    before.moveTo !== '' && after.moveTo === '' && 'stay on its node',
+    isMoving(after) && after.moveTo !== before.moveTo && `move to ${hosts.get(after.moveTo)?.name}`,
+    isMoving(before) && !isMoving(after) && 'stay on its node',
     before.installed && !after.installed && 'be wiped',
     after.install !== before.install && (before.installed ? 'be installed afresh' : 'be installed'),
     after.run !== before.run && (before.wanted === 'running' ? 'restart' : 'start'),
@@ -103,7 +103,7 @@ export const orderAsks: Asks = {
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
   }), ({ name, ...input }, context) => executeOrder(input, context, (view, vms) => {
-    for (const vm of vms) if (vm.installed && vm.parent !== '') expectStopped(vm, view)
+    for (const vm of vms) if (vm.installed && hasNode(vm)) expectStopped(vm, view)
     checkConfirmed(vms, name, 'deprovision')
     return deprovision
   }), WRITE_GUESTS)

@@ -7,6 +7,7 @@ import { defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
 import { healthLogField } from '../../compat.ts'
 import { startAdvice } from '../../shared/advice.ts'
+import { hasNode } from '../../shared/vm.ts'
 import { findVm, guestName } from '../cluster/lookup.ts'
 import { guestState } from '../guests/state.ts'
 import type { PlacementView } from '../view.ts'
@@ -47,7 +48,7 @@ export const programAsks: Asks = {
     // scope is checked first, since the error for an unknown name would reveal other names.
     requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
     const vm = findVm(name, view)
-    if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
+    if (!hasNode(vm)) throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
     return { on: vm.parent, vm: vm.id, ...options, ...healthLogField(health) }
   }, { fromLog: true, scoped: { app: null } }),
   'vm-exec': defineAsk(z.strictObject({ name, ...execOptions }), ({ name, ...program }, { view }) =>

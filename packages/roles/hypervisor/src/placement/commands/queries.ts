@@ -22,7 +22,7 @@ import { definitionOptions, definitionOptionStyles, readOptions, tagsOf } from '
 const addressesOf = ({ networks }: Vm): string =>
   networks.map(({ address }) => address).filter(address => address !== '').join(' ')
 
-function describe (vm: Vm, { view, isHolder }: PlacementAskContext) {
+function describeGuest (vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
   const cause = problem === '' && isHolder ? problemOf(vm, view, Date.now())?.cause ?? '' : problem
   return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
@@ -52,7 +52,7 @@ export const queryAsks: Asks = {
         .map(({ name, problem }) => ({ name, state: 'invalid', node: '', address: '', problem }))
       const valid = [...view.vms.values()]
         .filter(vm => isGuest(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
-        .map(vm => ({ ...describe(vm, context), ...measuresOf(currentFact(vm, view) ?? {}) }))
+        .map(vm => ({ ...describeGuest(vm, context), ...measuresOf(currentFact(vm, view) ?? {}) }))
         .filter(one => state === undefined || one.state === state)
       return [...valid, ...(state === undefined ? invalid : [])].sort((one, other) => one.name < other.name ? -1 : 1)
     },
@@ -67,7 +67,7 @@ export const queryAsks: Asks = {
       const { health, usage, exit } = currentFact(vm, view) ?? {}
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
       return {
-        ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
+        ...describeGuest(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
         changed: fact?.changed === true, driver, image, cpus, memoryMiB,
         ...vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' },
         ...isQemuMachine(vm) && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) },

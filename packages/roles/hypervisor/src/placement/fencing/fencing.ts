@@ -40,7 +40,7 @@ export class Fencing {
    */
   async update (context: PlacementContext): Promise<void> {
     const { view, config: { fence: settings } } = context
-    for (const fence of view.fences) if (isBack(fence, view)) void lift(fence, context)
+    for (const fence of view.fences) if (isBack(fence, view)) void liftFence(fence, context)
     const lost = guardedHosts(view, settings).filter(({ reachable }) => !reachable)
     for (const id of this.#losses.keys()) if (!lost.some(host => host.id === id)) this.#losses.delete(id)
     const [next] = lost.map(host => ({ host, loss: this.#lossOf(host, context) }))
@@ -134,7 +134,7 @@ async function promote (host: Host, context: PlacementContext): Promise<void> {
   }
 }
 
-async function lift (fence: Fence, { resources, view, log }: PlacementContext): Promise<void> {
+async function liftFence (fence: Fence, { resources, view, log }: PlacementContext): Promise<void> {
   const row = view.rows.get(fence.id)
   if (row === undefined) return
   try {

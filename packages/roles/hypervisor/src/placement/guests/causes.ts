@@ -1,6 +1,6 @@
 /** Gives each revision of a guest a reason, and the log entry that has caused it, for `hivemind why`. Pure. */
 import type { WriteOptions } from '@hivemind/role'
-import type { Vm } from '../../shared/vm.ts'
+import { hasNode, type Vm } from '../../shared/vm.ts'
 import { groupOf, leaderOf } from '../cluster/groups.ts'
 import { isOff } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
@@ -21,7 +21,7 @@ export function explainRevision (vm: Vm, revision: Revision, view: View): WriteO
 function causeOf (vm: Vm, { change, parent }: Revision, view: View): number | undefined {
   const lastOf = (id = ''): number | undefined => view.rows.get(id)?.changedIndex
   if (change.wanted === 'stopped') return undefined
-  const leaves = Boolean(change.moveTo) || (parent !== undefined && change.moved === undefined && vm.parent !== '')
+  const leaves = Boolean(change.moveTo) || (parent !== undefined && change.moved === undefined && hasNode(vm))
   if (leaves && isOff(vm.parent, view)) return lastOf(view.hosts.get(vm.parent)?.fence?.id)
   const leader = leaderOf(groupOf(vm, view), view)
   const isInstalled = change.install !== undefined

@@ -5,7 +5,7 @@
  * arrives only when all are copied: until then, a failure leaves the whole group where it was.
  */
 import { mayRestartElsewhere } from '../../shared/fence.ts'
-import { isGuest, isVolume, type Vm } from '../../shared/vm.ts'
+import { hasNode, isGuest, isMoving, isVolume, type Vm } from '../../shared/vm.ts'
 import { type Group, groupOf, isFollowing, isLost, isPlaced, leaderOf } from '../cluster/groups.ts'
 import { keeperOf } from '../cluster/kept-disks.ts'
 import { isOff } from '../cluster/nodes.ts'
@@ -32,11 +32,11 @@ export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity):
   if (leader === undefined) {
     // Only one container is placed at first, because two could get different nodes.
     const first = group.find(one => isGuest(one) && one.installed)
-    return vm.parent !== '' || vm.id === first?.id ? reviseAlone(vm) : null
+    return hasNode(vm) || vm.id === first?.id ? reviseAlone(vm) : null
   }
   const context = { group, view, reviseAlone }
-  if (vm.id === leader.id) return lead(vm, context)
-  if (isPlaced(vm)) return follow(vm, leader, context)
+  if (vm.id === leader.id) return reviseLeader(vm, context)
+  if (isPlaced(vm)) return reviseFollower(vm, leader, context)
   return isVolume(vm) ? install(vm, leader, context) : reviseAlone(vm)
 }
 
@@ -44,14 +44,14 @@ const hasArrived = (revision: Revision | null): boolean => revision?.change.move
 const stay = (reason: string): Revision => ({ change: { moveTo: '' }, reason })
 
 /** Revise the leader. Its move is completed only when all other members are copied, and fails if one of them fails. */
-function lead (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | null {
+function reviseLeader (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | null {
   if (isFollowing(vm)) return stay('its group stays')
   const revision = reviseAlone(vm)
   if (revision?.change.moveTo && group.some(isPendingJob)) return null
   const others = group.filter(one => one.id !== vm.id && isPlaced(one))
   if (revision?.parent !== undefined && !hasArrived(revision))
     return others.every(one => canLeaveLostNode(one, view)) ? revision : null
-  if (vm.moveTo === '' || (revision !== null && !hasArrived(revision))) return revision
+  if (!isMoving(vm) || (revision !== null && !hasArrived(revision))) return revision
   const moves = others.filter(({ parent }) => parent !== vm.moveTo)
     .map(one => ({ name: one.name, next: one.moveTo === vm.moveTo ? reviseAlone(one) : null }))
   const failed = moves.find(({ next }) => next?.change.moveTo === '' && !hasArrived(next))
@@ -61,13 +61,13 @@ function lead (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | n
 }
 
 /** Revise any other member: it moves to where the leader is or is going, and arrives only after the leader. */
-function follow (vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext): Revision | null {
+function reviseFollower (vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext): Revision | null {
   const target = isFollowing(leader) ? leader.parent : leader.moveTo || leader.parent
   const reason = `it follows ${leader.name}`
-  if (vm.parent !== target && leader.moveTo === '' && isOff(vm.parent, view) && canLeaveLostNode(vm, view))
+  if (vm.parent !== target && !isMoving(leader) && isOff(vm.parent, view) && canLeaveLostNode(vm, view))
     return { change: { moveTo: '', problem: '' }, parent: target, reason }
-  if (vm.moveTo !== '' && (vm.moveTo !== target || vm.parent === target)) return stay(`it stays with ${leader.name}`)
-  if (vm.moveTo !== '') {
+  if (isMoving(vm) && (vm.moveTo !== target || vm.parent === target)) return stay(`it stays with ${leader.name}`)
+  if (isMoving(vm)) {
     if (!isFollowing(vm)) return { change: { followed: vm.move }, reason }
     return leader.parent === target ? reviseAlone(vm) : null
   }
@@ -89,9 +89,9 @@ function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
 
 /** A volume gets its disk when a container needs it. */
 function install (volume: Vm, leader: Vm, { group, view }: GroupContext): Revision | null {
-  if (leader.moveTo !== '' || !group.some(({ wanted }) => wanted === 'running')) return null
+  if (isMoving(leader) || !group.some(({ wanted }) => wanted === 'running')) return null
   // A node keeps data of this volume that the log does not know. A new, empty disk would hide that data.
-  if (volume.parent === '' && keeperOf(volume, view.hosts.values()) !== undefined) return null
+  if (!hasNode(volume) && keeperOf(volume, view.hosts.values()) !== undefined) return null
   const { parent } = leader
   return {
     change: { ...nextInstallation({ ...volume, parent }), moveTo: '', problem: '' }, parent,

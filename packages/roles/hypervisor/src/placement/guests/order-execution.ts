@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Context, incomplete, type ResourceRow } from '@hivemind/role'
 import { describeExit } from '../../shared/run-options.ts'
-import { classify, type Vm } from '../../shared/vm.ts'
+import { classify, isMoving, type Vm } from '../../shared/vm.ts'
 import { expectVm } from '../cluster/lookup.ts'
 import { lastFact } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
@@ -72,7 +72,7 @@ export const describeProgress = (name: string, { state, node, problem }: GuestSt
 /** Why an order can no longer be fulfilled; empty while it still can. */
 export function failureOf (ordered: Vm, now: Vm | undefined): string {
   if (now === undefined) return 'it was undefined meanwhile'
-  if (ordered.moveTo !== '' && now.moveTo === '' && now.moved < ordered.move)
+  if (isMoving(ordered) && !isMoving(now) && now.moved < ordered.move)
     return now.problem || 'somebody cancelled its move'
   if (ordered.wanted === now.wanted || now.run < ordered.run) return ''
   if (ordered.wanted === 'stopped') return 'somebody started it meanwhile'
@@ -157,7 +157,7 @@ export interface EarlyEnd {
  */
 function earlyEndOf (ordered: Vm, { vms, hosts }: PlacementView): EarlyEnd | null {
   const vm = vms.get(ordered.id)
-  if (vm === undefined || ordered.wanted !== 'running' || ordered.moveTo !== '') return null
+  if (vm === undefined || ordered.wanted !== 'running' || isMoving(ordered)) return null
   const { state, exit, ended } = lastFact(vm, { hosts }) ?? {}
   if (exit?.run !== ordered.run || exit.outcome === 'asked' || state === 'running') return null
   const text = describeExit(exit)

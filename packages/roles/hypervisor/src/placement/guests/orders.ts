@@ -7,7 +7,9 @@
 import { notFound, parseSelector, selects } from '@hivemind/role'
 import { hasFeature } from '../../shared/facts.ts'
 import { BEST, PROCESSOR_NAMES, processorFeature } from '../../shared/processors.ts'
-import { isJob, isQemuMachine, isVolume, QEMU_DRIVER, type Vm, type VmFields } from '../../shared/vm.ts'
+import {
+  hasNode, isJob, isMoving, isQemuMachine, isVolume, QEMU_DRIVER, type Vm, type VmFields
+} from '../../shared/vm.ts'
 import { expectNoReplacement } from '../cluster/replacement-sets.ts'
 import { expectNoReplica, isReplaceable } from '../cluster/replicas.ts'
 import { machineRefusals } from '../scheduler/feasibility.ts'
@@ -71,8 +73,8 @@ export const deprovision: Order = ({ name, wanted }) => {
 
 /** @param to - name or id of a node; by default the best one */
 export const migrate = (to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity): Order => vm => {
-  if (vm.parent === '' || !vm.installed) throw new Error(`${vm.name} is on no node; it gets one when it starts`)
-  if (vm.moveTo !== '') {
+  if (!hasNode(vm) || !vm.installed) throw new Error(`${vm.name} is on no node; it gets one when it starts`)
+  if (isMoving(vm)) {
     if (to === undefined || isNode(hosts, vm.moveTo, to)) return {}
     throw new Error(`${vm.name} moves already, to ${hosts.get(vm.moveTo)?.name ?? vm.moveTo}`)
   }

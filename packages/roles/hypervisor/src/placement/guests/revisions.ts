@@ -8,7 +8,7 @@
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { newStamp } from '../../shared/kept.ts'
-import type { Vm, VmFields } from '../../shared/vm.ts'
+import { hasNode, isMoving, type Vm, type VmFields } from '../../shared/vm.ts'
 import { keeperOf } from '../cluster/kept-disks.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
@@ -24,15 +24,15 @@ export interface Revision {
 /** @returns null when nothing is to be changed */
 export function reviseVm (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacity: ClusterCapacity): Revision | null {
   const host = hosts.get(vm.parent)
-  if (host === undefined) return vm.parent === '' ? findNode(vm, [...hosts.values()], capacity) : null
+  if (host === undefined) return !hasNode(vm) ? findNode(vm, [...hosts.values()], capacity) : null
   const elsewhere = restartElsewhere(vm, host, capacity)
   if (elsewhere !== null) return elsewhere
   const fact = host.reachable ? host.guests.get(factName(vm.id)) : undefined
-  if (vm.installed && vm.moveTo === '' && fact?.install === vm.install && vm.made !== vm.install)
+  if (vm.installed && !isMoving(vm) && fact?.install === vm.install && vm.made !== vm.install)
     return { change: { made: vm.install }, reason: 'its disks are complete' }
   const asReplica = reviseReplica(vm, fact, host)
   if (asReplica !== null) return asReplica
-  if (vm.moveTo !== '') return reviseMove(vm, fact, hosts.get(vm.moveTo))
+  if (isMoving(vm)) return reviseMove(vm, fact, hosts.get(vm.moveTo))
   if (fact === undefined) return null // A guest without a report may still be running.
   if (vm.wanted === 'running' && vm.run > 0 && fact.ended === vm.run && fact.state === 'stopped')
     return { change: { wanted: 'stopped' }, reason: 'it shut itself down' }
@@ -94,7 +94,7 @@ export const WAITS_TO_LEAVE = 'it waits to leave its node'
  */
 export function whyBlocked (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacity: ClusterCapacity): string {
   const host = hosts.get(vm.parent)
-  if (vm.parent === '' && vm.installed) {
+  if (!hasNode(vm) && vm.installed) {
     const keeper = keeperOf(vm, hosts.values())
     if (keeper !== undefined) return `${keeper.name} keeps disks of it; to use them: hivemind vm adopt ${vm.name}`
     if (vm.placed !== vm.install) {
@@ -105,7 +105,7 @@ export function whyBlocked (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, cap
     return 'its node has left the cluster, and may still run it. If it is off, choose another one: ' +
       `hivemind resource change vm/${vm.name} --parent NODE`
   }
-  if (host?.reachable !== true || !host.isDraining || vm.moveTo !== '') return ''
+  if (host?.reachable !== true || !host.isDraining || isMoving(vm)) return ''
   if (capacity.rank(vm).some(({ id, score }) => score !== null && id !== vm.parent)) return WAITS_TO_LEAVE
   return `it cannot leave ${host.name}: ${capacity.explainRefusal(vm)}`
 }
@@ -182,5 +182,5 @@ export const isSameRefusal = (one: string, other: string): boolean => withoutNum
 /** The fields that order a fresh installation, on the guest's present node or on the node that it will get. */
 export function nextInstallation (vm: Pick<Vm, 'install' | 'parent' | 'placed'>): Partial<VmFields> {
   const install = vm.install + 1
-  return { installed: true, install, placed: vm.parent === '' ? vm.placed : install, stamp: newStamp() }
+  return { installed: true, install, placed: !hasNode(vm) ? vm.placed : install, stamp: newStamp() }
 }

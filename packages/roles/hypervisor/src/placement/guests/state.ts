@@ -1,6 +1,6 @@
 /** The state of a guest as users see it: what was ordered, and what its node says. Pure. */
 import { factName, type GuestFact } from '../../shared/facts.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { hasNode, isMoving, type Vm } from '../../shared/vm.ts'
 import { isOff } from '../cluster/nodes.ts'
 import { capacityOf } from '../scheduler/scorers.ts'
 import type { PlacementView } from '../view.ts'
@@ -25,7 +25,7 @@ export interface GuestState {
 export function guestState (vm: Vm, view: PlacementView): GuestState {
   const { hosts } = view
   const host = hosts.get(vm.parent)
-  if (vm.parent === '') {
+  if (!hasNode(vm)) {
     const isSettled = !vm.installed
     return {
       state: isSettled ? 'stopped' : 'placing',
@@ -55,15 +55,15 @@ const NO_HOLDER = 'the role placement does not answer'
  * The state as told by a process that answers in place of the holder. It has the log, but may lack the nodes' facts.
  */
 export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
-  if (vm.parent === '' && vm.installed) return { state: 'placing', node: '', problem: NO_HOLDER, isSettled: false }
-  if (vm.parent === '' || view.hosts.get(vm.parent)?.guests.has(factName(vm.id)) === true) return guestState(vm, view)
+  if (!hasNode(vm) && vm.installed) return { state: 'placing', node: '', problem: NO_HOLDER, isSettled: false }
+  if (!hasNode(vm) || view.hosts.get(vm.parent)?.guests.has(factName(vm.id)) === true) return guestState(vm, view)
   const node = view.members.get(vm.parent)?.name ?? ''
   return { state: 'unknown', node, problem: `${NO_HOLDER}; it should be ${vm.wanted}`, isSettled: false }
 }
 
 /** A node learns of an order with a delay. Until then, show the state that the guest is about to enter. */
 function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownState {
-  if (vm.moveTo !== '') return 'migrating'
+  if (isMoving(vm)) return 'migrating'
   if (state === 'running') {
     if (vm.wanted === 'stopped' || !vm.installed) return 'stopping'
     return run === vm.run ? 'running' : 'restarting'
@@ -75,7 +75,7 @@ function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownSta
 }
 
 function isAsOrdered (vm: Vm, { state, run, install, young }: GuestFact): boolean {
-  if (vm.moveTo !== '' || install !== (vm.installed ? vm.install : 0)) return false
+  if (isMoving(vm) || install !== (vm.installed ? vm.install : 0)) return false
   return vm.wanted === 'running' ? state === 'running' && run === vm.run && young !== true : state === 'stopped'
 }
 

@@ -4,8 +4,8 @@
  * Without its own volumes a container would not start, or would start with the data of another container. So its kept
  * volumes are adopted with it, and are renamed if their names are taken.
  */
-import { readSaved } from '../../shared/kept.ts'
-import { isGuest, isVolume, newVm, readVm, type Vm, type VmFields } from '../../shared/vm.ts'
+import { neverExpires, readSaved } from '../../shared/kept.ts'
+import { hasNode, isGuest, isVolume, newVm, readVm, type Vm, type VmFields } from '../../shared/vm.ts'
 import { resourceNameOf, volumeName, volumeNameOf } from '../../shared/volume.ts'
 import { allKept, type KeptDisks } from '../cluster/kept-disks.ts'
 import { volumeResource } from '../cluster/lookup.ts'
@@ -40,7 +40,7 @@ export function planAdoptions (named: readonly KeptDisks[], as: string | undefin
     volumes.set(kept.id, { kept, name: as === undefined ? as : checkedName(volumeNameOf({ name: as })) })
   for (const { kept, vm } of saved.filter(({ vm }) => isGuest(vm))) {
     const mounts = vm.volumes?.map(mount => {
-      const own = ownVolume(kept, mount.name, all, view)
+      const own = keptVolumeOf(kept, mount.name, all, view)
       if (own === undefined) return mount
       const { kept: chosen = own, name: given } = volumes.get(own.id) ?? {}
       const isTaken = (volumeResource(mount.name, view)?.id ?? own.id) !== own.id
@@ -61,16 +61,18 @@ function checkedName (name: string): string {
 }
 
 /** The kept volume that a kept container has used; undefined if it is to use the one that the log has. */
-function ownVolume (container: KeptDisks, name: string, all: readonly KeptDisks[], view: View): KeptDisks | undefined {
+function keptVolumeOf (
+  container: KeptDisks, name: string, all: readonly KeptDisks[], view: View
+): KeptDisks | undefined {
   const { host } = container
   const [newest] = all.filter(one => one.host === host && one.name === resourceNameOf(name))
     .sort((one, other) => expiryOf(other) - expiryOf(one))
   const present = volumeResource(name, view)
   if (newest === undefined || present === undefined) return newest
   // If the log has this volume on another node, the copy there may be newer.
-  if (present.id === newest.id) return present.parent === '' || present.parent === host.id ? newest : undefined
+  if (present.id === newest.id) return !hasNode(present) || present.parent === host.id ? newest : undefined
   // Another volume has the name. If neither kept disk expires, the log has lost both, and they belong together.
-  return container.deleteAt === 0 && newest.deleteAt === 0 ? newest : undefined
+  return neverExpires(container) && neverExpires(newest) ? newest : undefined
 }
 
 const expiryOf = ({ deleteAt }: KeptDisks): number => deleteAt || Number.MAX_SAFE_INTEGER

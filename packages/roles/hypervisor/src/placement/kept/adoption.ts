@@ -4,7 +4,7 @@ import { factName } from '../../shared/facts.ts'
 import { IMAGE_KIND } from '../../shared/image.ts'
 import { isInUse, type KeptFact, newStamp, readSaved, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../../shared/network.ts'
-import { isVolume, type Vm, VM_KIND, type VmFields } from '../../shared/vm.ts'
+import { hasNode, isVolume, type Vm, VM_KIND, type VmFields } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { containersOf } from '../cluster/groups.ts'
@@ -53,7 +53,7 @@ export async function adopt (
   kept: KeptDisks, wanted: string | undefined, context: PlacementAskContext, change: Partial<VmFields> = {}
 ): Promise<Adopted> {
   const { id, host } = kept
-  const saved = savedOf(kept)
+  const saved = expectSavedGuest(kept)
   const present = context.view.rows.get(id)
   const name = wanted ?? present?.name ?? kept.name
   checkFree(kept, name, context.view)
@@ -88,7 +88,7 @@ function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
   return { ...saved, row: { ...saved.row, definition } }
 }
 
-function savedOf ({ id, name, host }: KeptDisks): SavedGuest {
+function expectSavedGuest ({ id, name, host }: KeptDisks): SavedGuest {
   const saved = withoutRestore(readSaved(id, host.facts ?? {}))
   // An honest node never keeps a replica. A forged one would give the node whichever secret it names.
   if (saved !== null && ['replica', 'secret'].some(field => field in saved.row.definition))
@@ -105,7 +105,7 @@ function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView):
   if ([...view.rows.values()].some(one => one.kind === VM_KIND && one.name === name && one.id !== id))
     throw new Error(`there is another guest "${name}"; choose a name with --as NAME`)
   const vm = view.vms.get(id)
-  if (vm === undefined || vm.parent === '' || vm.parent === host.id) return
+  if (vm === undefined || !hasNode(vm) || vm.parent === host.id) return
   const parent = view.hosts.get(vm.parent)
   const fact = parent?.reachable === true ? parent.guests.get(factName(id)) : undefined
   const isIdle = fact?.kept === undefined ? fact?.install === 0 && fact.state === 'stopped' : !isInUse(fact.kept)

@@ -33,8 +33,8 @@ const isNoted = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolean =>
 export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
   for (const vm of vms) expectNoReplacement(vm)
   const before = rowsOf(vms, context.view)
-  const rows = context.dryRun ? before : await mark(before, context)
-  const notes = vms.map(vm => noteOf(vm, context))
+  const rows = context.dryRun ? before : await markForExpiry(before, context)
+  const notes = vms.map(vm => retentionNote(vm, context))
   const results = await context.proposeAll(rows.map(({ id, version: from }) => ({
     type: 'resource-removed' as const, body: { id, from }
   })))
@@ -50,7 +50,9 @@ export async function undefine (vms: readonly Vm[], context: PlacementAskContext
  *
  * @returns the rows with the versions to remove
  */
-async function mark (rows: readonly ResourceRow[], context: PlacementAskContext): Promise<readonly ResourceRow[]> {
+async function markForExpiry (
+  rows: readonly ResourceRow[], context: PlacementAskContext
+): Promise<readonly ResourceRow[]> {
   const wanted = rows.filter(row => needsMark(row, context.view))
   if (wanted.length === 0) return rows
   const results = await context.proposeAll(
@@ -66,7 +68,7 @@ async function mark (rows: readonly ResourceRow[], context: PlacementAskContext)
   return rows.map(row => marked.has(row) ? { ...row, version: row.version + 1 } : row)
 }
 
-function noteOf (vm: Vm, { view, dryRun }: PlacementAskContext): string {
+function retentionNote (vm: Vm, { view, dryRun }: PlacementAskContext): string {
   const host = view.hosts.get(vm.parent)
   if (!vm.installed || host === undefined) return ''
   const isOld = !supportsKeptDisks(host.offer)

@@ -7,7 +7,7 @@
  */
 import { type Replacement, replacementRows, type Replaces } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { isStandby, type Standby, type Vm } from '../../shared/vm.ts'
+import { hasNode, isMoving, isStandby, type Standby, type Vm } from '../../shared/vm.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import type { RowSet } from '../cluster/replacement-sets.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
@@ -83,7 +83,7 @@ export class PromotionStep {
   bringAlong (users: readonly Vm[]): boolean {
     const { parent: moveTo } = this.#head.row
     const left = users.filter(vm =>
-      vm.installed && !this.#set.names.has(vm.name) && vm.parent !== '' && (vm.moveTo || vm.parent) !== moveTo)
+      vm.installed && !this.#set.names.has(vm.name) && hasNode(vm) && (vm.moveTo || vm.parent) !== moveTo)
     if (moveTo === '') return true
     for (const vm of left) this.#writes.change(vm, { moveTo, move: vm.move + 1 }, 'it follows its promoted volumes')
     return left.length === 0
@@ -108,7 +108,7 @@ export class PromotionStep {
     if (lacking !== undefined) return `the volume ${lacking.volumeName} has no standby on ${site.host.name}`
     if (this.#set.promotion === 'failover') return ''
     if (!isReachable(node, this.#view)) return 'the node of the volume is unreachable'
-    const moving = [...volumes, ...guests].find(({ moveTo }) => moveTo !== '')
+    const moving = [...volumes, ...guests].find(isMoving)
     if (moving !== undefined) return `${moving.name} is moving`
     const job = this.#set.phase === 'filling' ? guests.find(isPendingJob) : undefined
     return job === undefined ? '' : `the job ${job.name} has not ended`

@@ -12,7 +12,7 @@
  */
 import { cancelledReplacement, NO_RESTORE, type Replaced, type Replacement } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { isGuest, isReplica, readVm, type Vm } from '../../shared/vm.ts'
+import { hasNode, isGuest, isMoving, isReplica, readVm, type Vm } from '../../shared/vm.ts'
 import { type Card, vmKeys } from '../addresses.ts'
 import { groupOf, namespaceOf } from '../cluster/groups.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
@@ -163,7 +163,7 @@ class ReplacementStep {
    */
   #stop (vm: Vm, { names, promotion, head }: RowSet, isLate: boolean): boolean {
     if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
-    if (vm.parent === '') return true
+    if (!hasNode(vm)) return true
     if (vm.wanted === 'running') {
       this.writes.change(vm, { wanted: 'stopped', force: false, resumes: true }, 'its disks are switched')
       return false
@@ -223,7 +223,7 @@ class ReplacementStep {
   resumeGuests (): void {
     const switching = setsIn(this.#view).filter(({ phase }) => phase === 'switching')
     for (const vm of this.#view.vms.values()) {
-      if (vm.resumes !== true || vm.moveTo !== '') continue
+      if (vm.resumes !== true || isMoving(vm)) continue
       if (awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name))) continue
       const start = { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined }
       this.writes.change(vm, start, 'the switch of its disks has ended')
@@ -284,7 +284,7 @@ function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer: Score
   const future = afterSwitch(set, view)
   const vm = future.vms.get(member.id) ?? member
   // The rank of a container covers its volumes too.
-  const [largest = vm] = groupOf(vm, future).filter(one => isGuest(one) && one.parent === '' && one.placed === 0)
+  const [largest = vm] = groupOf(vm, future).filter(one => isGuest(one) && !hasNode(one) && one.placed === 0)
     .sort((one, other) => other.memoryMiB - one.memoryMiB)
   const capacity = new ClusterCapacity(future, scorer)
   const possible = capacity.rank(largest).filter(({ score }) => score !== null)

@@ -1,5 +1,5 @@
 /** What a drain would do to the guests of a node. Pure. */
-import { isJob, type Vm } from '../../shared/vm.ts'
+import { isJob, isMoving, type Vm } from '../../shared/vm.ts'
 import { groupOf, isPlaced, leaderOf } from '../cluster/groups.ts'
 import { isGlobal, isReplaceable, isService } from '../cluster/replicas.ts'
 import type { PlacementView } from '../view.ts'
@@ -21,7 +21,7 @@ export const interruptedGuests = (node: string, { vms }: PlacementView): readonl
 export function strandedGuests (node: string, view: PlacementView, score: Scorer): readonly StrandedGuest[] {
   const capacity = new ClusterCapacity(view, score)
   const leaving = [...view.vms.values()]
-    .filter(vm => vm.parent === node && vm.moveTo === '' && isPlaced(vm) && needsNode(vm))
+    .filter(vm => vm.parent === node && !isMoving(vm) && isPlaced(vm) && needsNode(vm))
     .filter(vm => (leaderOf(groupOf(vm, view), view) ?? vm).id === vm.id)
     .sort((one, other) => Number(other.wanted === 'running') - Number(one.wanted === 'running'))
   return leaving.flatMap(vm => {

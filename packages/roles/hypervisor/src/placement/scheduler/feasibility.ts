@@ -7,13 +7,13 @@
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
 import { collides, portProblem, portText, type PublishedPort, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
-import { hasFeature, storageProblem } from '../../shared/facts.ts'
+import { hasFeature, storageProblemKey } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import type { Network } from '../../shared/network.ts'
 import { processorFeature, processorOf, UEFI_FEATURE } from '../../shared/processors.ts'
 import { RUN_FIELDS } from '../../shared/run-options.ts'
 import {
-  isContainer, isJob, isProtected, isQemuMachine, isReplica, isVolume, QEMU_DRIVER, type Vm
+  hasNode, isContainer, isJob, isProtected, isQemuMachine, isReplica, isVolume, QEMU_DRIVER, type Vm
 } from '../../shared/vm.ts'
 import { PROTECTION_FEATURE, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
 import { groupOf, isLost, isPlaced, leaderOf, namespaceOf } from '../cluster/groups.ts'
@@ -39,7 +39,7 @@ export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
     refusals.push(`${sizeText(Math.max(0, freeMemoryMiB))} of memory are free, ${sizeText(vm.memoryMiB)} needed`)
   if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)
   if (offer.storages[vm.storage] === undefined) {
-    const problem = offer.problems[storageProblem(vm.storage)]
+    const problem = offer.problems[storageProblemKey(vm.storage)]
     return [
       ...refusals,
       problem === undefined ? `it has no storage ${vm.storage}` : `storage ${vm.storage}: ${problem}`
@@ -139,7 +139,7 @@ export function groupRefusals (
   if (needsFileSystem && offer?.drivers.includes(VOLUME_DRIVER) !== true)
     return [`it has no volumes or limits for disks: ${offer?.problems[VOLUME_DRIVER] ?? 'it runs an older release'}`]
   const others = groupOf(vm, view).filter(({ id }) => id !== vm.id).map(other => withRealSize(other, view.hosts))
-  if (vm.parent === '') {
+  if (!hasNode(vm)) {
     const lost = others.find(one => isVolume(one) && isLost(one))
     if (lost !== undefined) return [`${lost.name} was on a node that has left the cluster`]
     const anchor = leaderOf(others, view) ?? others.find(isPlaced)

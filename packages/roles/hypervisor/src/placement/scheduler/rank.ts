@@ -4,7 +4,7 @@
  */
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
-import { isJob, isReplica, type Vm } from '../../shared/vm.ts'
+import { hasNode, isJob, isMoving, isReplica, type Vm } from '../../shared/vm.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
@@ -75,7 +75,7 @@ export class ClusterCapacity {
     this.#images = new Map(images.map(image => [image.name, image]))
     for (const vm of vms.values()) {
       this.add(vm.parent, vm)
-      if (vm.moveTo === '') continue
+      if (!isMoving(vm)) continue
       this.add(vm.moveTo, vm)
       this.#of(vm.parent).leaving++
     }
@@ -180,6 +180,6 @@ export class ClusterCapacity {
     const nodes = this.rank(vm).filter(({ id }) => id !== vm.parent)
     const byReason = [...Map.groupBy(nodes, ({ reasons }) => reasons.join(', '))]
     return byReason.map(([reason, same]) => `${namesOf(same)}: ${reason}`).join('; ') ||
-      (vm.parent === '' ? 'no node has the role hypervisor' : 'there is no other node')
+      (!hasNode(vm) ? 'no node has the role hypervisor' : 'there is no other node')
   }
 }

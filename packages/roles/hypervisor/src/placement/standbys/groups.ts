@@ -6,7 +6,7 @@
  */
 import { STANDBY_SECONDS_MAX } from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
-import { isGuest, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
+import { isGuest, isMoving, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import { mountedBy, type RowSet, setsIn } from '../cluster/replacement-sets.ts'
@@ -108,7 +108,7 @@ function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: Pl
 
 /** Whether one reachable node has all volumes intact and none is moving, so that new standbys could be made. */
 export const canBeCopied = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
-  volumes.every(vm => vm.parent === node && vm.moveTo === '' && currentFact(vm, view)?.install === vm.install)
+  volumes.every(vm => vm.parent === node && !isMoving(vm) && currentFact(vm, view)?.install === vm.install)
 
 /** The restores and promotions that concern these volumes, or those of these containers. */
 export const setsOf = (vms: readonly Vm[], view: PlacementView): readonly RowSet[] =>

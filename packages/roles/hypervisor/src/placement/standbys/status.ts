@@ -60,13 +60,13 @@ export const standbyProblems = (view: PlacementView, now: number): readonly Prob
   .flatMap(group => {
     const [{ name, volumeName } = group.volumes[0]] = group.followed
     const findings = isReachable(group.node, view)
-      ? [...lag(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
-      : [loss(volumeName, group, view)]
+      ? [...standbyFindings(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
+      : [lostNodeFinding(volumeName, group, view)]
     return findings.map((finding): Problem => ({ object: `vm/${name}`, severity: 'warning', ...finding }))
   })
 
 /** The problem of a group whose node is unreachable or has left, with the best way to get the data back. */
-function loss (name: string, group: StandbyGroup, view: PlacementView): Finding {
+function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView): Finding {
   const promotion = promotionOf(group, view, false)
   const node = view.hosts.get(group.node)?.name
   const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== name)
@@ -88,7 +88,7 @@ function loss (name: string, group: StandbyGroup, view: PlacementView): Finding 
 }
 
 /** The problem of a standby that has no node, is incomplete, or is behind. */
-function lag (name: string, group: StandbyGroup, view: PlacementView, now: number): readonly Finding[] {
+function standbyFindings (name: string, group: StandbyGroup, view: PlacementView, now: number): readonly Finding[] {
   const site = siteOf(group)
   if (group.followed.length === 0) return []
   if (site === undefined) {

@@ -83,7 +83,7 @@ t.test('the disks of a machine need no image afterwards, and one that needs anot
   await createDisks(guest)
   const own = join(guest.disks, 'root.qcow2')
   execFileSync('qemu-io', ['-c', 'write -P 7 4096 4096', own])
-  const snapshotted = { place: guest, snapshots, startedWith: {}, changing: new Set<string>(), wake: () => {} }
+  const snapshotted = { place: guest, snapshots, startedWith: {}, snapshotting: new Set<string>(), wake: () => {} }
   t.same(await copyMachine(snapshotted, image, archive, signal), { disks: ['root'] })
   t.same(await snapshots.list(guest), [])
   t.same(await checkDisks(vm, ABOUT, archive, signal), [{ name: 'root', sizeMiB: 2 }])

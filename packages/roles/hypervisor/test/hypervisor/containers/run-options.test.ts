@@ -1,7 +1,7 @@
 /** The options that containers share with `docker run`, their health, and what `placement` shows of them. */
 import t, { type Test } from 'tap'
 import {
-  afterCheck, checkOf, postponed, STARTING, servedPorts
+  afterCheck, effectiveCheck, postponeIfEarly, servedPorts, STARTING
 } from '../../../src/hypervisor/drivers/container/health/rules.ts'
 import { UsageHistory, UsageMeter } from '../../../src/hypervisor/guests/usage-meter.ts'
 import { factName } from '../../../src/shared/facts.ts'
@@ -77,7 +77,7 @@ t.test('signals are understood by the names that images use', async t => {
 })
 
 t.test('failed checks count as in Docker, although a container that starts is checked each second', async t => {
-  const check = checkOf({ command: ['true'], intervalSeconds: 3, retries: 2, startSeconds: 4 })
+  const check = effectiveCheck({ command: ['true'], intervalSeconds: 3, retries: 2, startSeconds: 4 })
   /** A check each second, which passes at `+`. @returns the first letter of the state after each */
   function statesOf (results: string): string {
     let health = STARTING
@@ -89,15 +89,15 @@ t.test('failed checks count as in Docker, although a container that starts is ch
   t.equal(statesOf('--------+'), 'sssssssuh')
   t.equal(statesOf('-+-+--+'), 'shhhhuh')
   const image = { command: ['x'], intervalMs: 1e-6, timeoutMs: 1e30, startMs: 0, retries: 9 }
-  t.same(checkOf({ retries: 1 }, image), { ...image, intervalMs: 1_000, timeoutMs: 86_400_000, retries: 1 })
-  t.equal(checkOf({ command: [] }, image), undefined)
+  t.same(effectiveCheck({ retries: 1 }, image), { ...image, intervalMs: 1_000, timeoutMs: 86_400_000, retries: 1 })
+  t.equal(effectiveCheck({ command: [] }, image), undefined)
 })
 
 t.test('a check waits for an open port or for its interval, and does not count during initialization', async t => {
   const check = { command: ['true'], intervalMs: 10_000, timeoutMs: 1_000, retries: 1, startMs: 0 }
-  t.equal(postponed(STARTING, check, 0, 'serving'), null)
-  t.match(postponed(STARTING, check, 9_900, 'unknown'), { nextMs: 10_000 })
-  t.equal(postponed(STARTING, check, 10_000, 'unknown'), null)
+  t.equal(postponeIfEarly(STARTING, check, 0, 'serving'), null)
+  t.match(postponeIfEarly(STARTING, check, 9_900, 'unknown'), { nextMs: 10_000 })
+  t.equal(postponeIfEarly(STARTING, check, 10_000, 'unknown'), null)
   const waiting = afterCheck(STARTING, check, '', 20_000, true)
   t.equal(waiting.state, 'starting')
   t.equal(afterCheck(waiting, check, 'failed', 21_000).state, 'starting', 'the real server may refuse at first')

@@ -178,7 +178,7 @@ const BESIDE = ['image.json', 'snapshots', 'snapshots/one', 'snapshots/one/snaps
 /** All that opens the disks of a stopped machine. @returns whether it was exported */
 async function useMachine (guest: Guest): Promise<boolean> {
   const larger = { ...guest.vm, disks: guest.vm.disks.map(({ name }) => ({ name, sizeMiB: 2 })) }
-  const snapshotted = { place: guest, snapshots, startedWith: {}, changing: new Set<string>(), wake: () => {} }
+  const snapshotted = { place: guest, snapshots, startedWith: {}, snapshotting: new Set<string>(), wake: () => {} }
   const isExported = await works(copyMachine(snapshotted, guest.image, fresh(), signal))
   if (await works(snapshots.restore(guest, 'one'))) await works(updateDisks({ ...guest, vm: larger }))
   await works(snapshots.remove(guest, 'one'))

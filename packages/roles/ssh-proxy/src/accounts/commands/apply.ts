@@ -35,7 +35,7 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (give
   const problems = problemsOf(steps, users)
   if (problems.length > 0 || context.dryRun) return { refused: problems, isWritten: false } satisfies UserBatchAnswer
   await resetUsage(steps.filter(({ user }) => user === undefined).map(({ name }) => name), context)
-  const results = await context.proposeAll(steps.map(step => factOf(step, given.tags)))
+  const results = await context.proposeAll(steps.map(step => userWriteOf(step, given.tags)))
   const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
   if (unknown !== undefined) throw unknown // These may be written, so they must not be listed as refused.
   await announceWithdrawn(steps.flatMap(({ row, settings }, index) =>
@@ -71,7 +71,7 @@ export function problemsOf (steps: readonly Step[], users: readonly User[]): Use
   })
 }
 
-function factOf ({ name, settings, user, row }: Step, newTags: Readonly<Record<string, string>>): RoleFact {
+function userWriteOf ({ name, settings, user, row }: Step, newTags: Readonly<Record<string, string>>): RoleFact {
   if (user === undefined || row === undefined) {
     const id = `R${randomBytes(8).toString('hex')}`
     const body = { id, kind: USER.name, name, definition: { ...settings }, tags: newTags, parent: '', keys: [] }

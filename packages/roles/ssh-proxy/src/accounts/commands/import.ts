@@ -29,7 +29,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   const refused: FileProblem[] = [...plan.refused]
   const count = { created: 0, changed: 0 }
   if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)
-  const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
+  const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => userWriteOf(step, rows)))
   const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
   if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
   for (const [index, { line, name, user }] of plan.steps.entries()) {
@@ -46,7 +46,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
 }, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name })
 
 /** The write for one user. The log refuses it after a concurrent change, and repeating the import then applies it. */
-function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {
+function userWriteOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {
   const row = rows.get(user?.id ?? '')
   if (row === undefined) {
     const id = `R${randomBytes(8).toString('hex')}`

@@ -52,7 +52,7 @@ export function readUserFile (text: string, name?: string, ignored: readonly str
     row => fieldsOf(row, table)
   )
   return {
-    ...wholeUsers(withoutKeysOfBadRows(read, table.rows)),
+    ...withoutInvalidUsers(withoutKeysOfBadRows(read, table.rows)),
     addsKeys: false,
     isByComment: false,
     notes: table.notes
@@ -78,7 +78,7 @@ function withoutKeysOfBadRows ({ users, problems }: Collected, rows: readonly Us
 const blobsIn = (text: string): string[] => text.match(/AAAA\S+/g) ?? []
 
 /** Skip all rows of a user who has an invalid row. A partial import would drop the key or the limit in that row. */
-function wholeUsers ({ users, problems }: Collected): Collected {
+function withoutInvalidUsers ({ users, problems }: Collected): Collected {
   const bad = new Map(problems.map(({ name, line }) => [name, line]))
   const held = users.filter(({ name }) => bad.has(name)).map(({ line, name }) =>
     ({ line, name, problem: `left as it is, because line ${bad.get(name)} of this user cannot be used` }))
@@ -118,14 +118,14 @@ function collect<Row extends { readonly line: number }> (
       const fields = read(row)
       if (name === '') throw new Error('the name is missing')
       const before = users.get(name)
-      users.set(name, before === undefined ? { line, name, fields } : { ...before, fields: joined(before, fields) })
+      users.set(name, before === undefined ? { line, name, fields } : { ...before, fields: mergeRows(before, fields) })
     } catch (error) { problems.push({ line, name, problem: (error as Error).message }) }
   }
   return { users: [...users.values()], problems }
 }
 
 /** A user with several keys may have a row for each. */
-function joined ({ line, fields: before }: FileUser, { keys = [], ...others }: ImportedFields): ImportedFields {
+function mergeRows ({ line, fields: before }: FileUser, { keys = [], ...others }: ImportedFields): ImportedFields {
   const differing = Object.entries(others).find(([field, value]) =>
     JSON.stringify(before[field as keyof ImportedFields] ?? value) !== JSON.stringify(value))
   if (differing !== undefined) throw new Error(`line ${line} has other ${differing[0]} for this user`)

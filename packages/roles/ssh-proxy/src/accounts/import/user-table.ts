@@ -55,7 +55,7 @@ export function readUserTable (text: string, ignored: readonly string[]): UserTa
   const table = parseTable(text, COLUMNS, ['name'])
   const { header, headings, rows } = table
   if (rows.length === 0) throw new Error('the file has a header, and no users')
-  if (header === null) checkPlain(table)
+  if (header === null) expectHeaderlessTable(table)
   const read = new Set(Object.values(COLUMNS).map(form => headings.findIndex(heading => form.test(heading))))
   const skipped = [...headings.entries()]
     .filter(([index]) => !read.has(index) && rows.some(({ cells }) => (cells[index] ?? '') !== ''))
@@ -77,7 +77,7 @@ const shown = (at: number, heading: string): string =>
   heading === '' ? `${at + 1}` : JSON.stringify(heading.slice(0, 60))
 
 /** A table without a header is read by position. Refuse one that seems to have an unrecognised header, or no keys. */
-function checkPlain ({ rows }: Table<Column>): void {
+function expectHeaderlessTable ({ rows }: Table<Column>): void {
   const header = rows.find(({ cells }) => cells.some(cell => COLUMNS.key.test(cell)))
   if (header !== undefined && !header.fields.key.includes('AAAA'))
     throw new Error(`line ${header.line} is a header without a column "name", or too far down; nothing was changed`)

@@ -11,6 +11,7 @@ import type { Context } from '@hivemind/role'
 import { readIfAny, replaceFile } from '@hivemind/system'
 import * as z from 'zod'
 import { countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, type Measurement } from '../../shared/accounting.ts'
+import { isLoggedIn } from '../limits.ts'
 import { type Connection, readState } from '../sessions.ts'
 import { connectionName, measureSockets } from './socket-counters.ts'
 
@@ -117,7 +118,7 @@ export class Accounting {
       const connection = connections.get(id)
       const open =
         connection === undefined ? undefined : sockets.get(connectionName(connection.local, connection.remote))
-      if (open !== undefined && connection !== undefined && connection.user !== '') {
+      if (open !== undefined && connection !== undefined && isLoggedIn(connection)) {
         measured.push({ id, user: connection.user, bytes: open })
         continue
       }

@@ -15,7 +15,7 @@ import { readIfAny } from '@hivemind/system'
 import { isFrom, sourceOf } from '../../shared/address-ranges.ts'
 import { recordUser, sessionFile } from '../accounting/journal.ts'
 import { endpointOf, sessionArguments, SHELL } from '../accounting/socket-counters.ts'
-import { type Client, decideEntry, DEFAULT_LIMITS, type Limits, sessionRefusal } from '../limits.ts'
+import { type Client, decideEntry, DEFAULT_LIMITS, isLoggedIn, type Limits, sessionRefusal } from '../limits.ts'
 import {
   type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startOf
 } from '../sessions.ts'
@@ -83,7 +83,7 @@ export class Gate implements RequestHandlers {
     for (const connection of connections) {
       if (startOf(connection.pid) !== connection.start) continue
       this.#sessions.set(connection.pid, { ...connection, source: sourceOf(connection.from) })
-      if (connection.user === '') this.#end(connection, 'the listener restarted before the login')
+      if (!isLoggedIn(connection)) this.#end(connection, 'the listener restarted before the login')
     }
     if (this.#sessions.size > 0) setInterval(() => this.#dropEnded(), ADOPTED_MS).unref()
   }
@@ -103,7 +103,7 @@ export class Gate implements RequestHandlers {
     for (const session of this.#sessions.values()) {
       const line = this.#lines.get(session.key)
       if (this.#needsGuards && session.isGuarded !== true) this.#end(session, 'its forwards cannot be checked')
-      else if (session.user !== '' && (line === undefined || line !== before.get(session.key))) this.#review(session)
+      else if (isLoggedIn(session) && (line === undefined || line !== before.get(session.key))) this.#review(session)
     }
   }
 
@@ -137,7 +137,7 @@ export class Gate implements RequestHandlers {
   /** Answer the guard of a session. If forwards are logged, one that cannot be logged is refused. */
   readonly connect = async (pid: number, to: Target): Promise<boolean> => {
     const session = this.#sessions.get(pid)
-    if (session === undefined || session.user === '' || this.#dismissed.has(pid)) return false
+    if (session === undefined || !isLoggedIn(session) || this.#dismissed.has(pid)) return false
     const refusal = await this.#forwardRefusal(session, to) ??
       (this.#logsForwards ? logForward(session, to, Date.now()) : null)
     if (refusal !== null) log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: ${refusal}`)

@@ -23,7 +23,7 @@ import { cloneRights, mountPrivate, mountProject } from './mounts/replica.ts'
 import { findRights } from './spec/rights.ts'
 import { type Supervision, supervision } from './run-record.ts'
 import { isForClient } from './exec/attach.ts'
-import { checkOf, servedPorts } from './health/rules.ts'
+import { effectiveCheck, servedPorts } from './health/rules.ts'
 import { commandOf, configText, runtimeConfig } from './spec/runtime-config.ts'
 import { findSystemdGroup, isInit, SYSTEM_INIT, SYSTEMD_STOP_SIGNAL } from './spec/systemd.ts'
 import { findIds, type Ids, withGroups } from './spec/users.ts'
@@ -64,7 +64,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
       isSystem: isInit(program),
       systemdGroup,
       restart: vm.restartPolicy,
-      check: checkOf(vm.healthCheck, image.healthCheck),
+      check: effectiveCheck(vm.healthCheck, image.healthCheck),
       ports: runtime && servedPorts(image.ports, vm),
       hasFullGrace: runtime !== undefined,
       networkGroup: ownedGroup(vm.replica),

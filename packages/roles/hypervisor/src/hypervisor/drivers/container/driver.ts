@@ -179,7 +179,7 @@ function runningStatus (place: GuestPlace, last: RunRecord): Process {
   return { ...NONE, process: 'running', run, ...problem, program }
 }
 
-export async function runningOf (places: readonly GuestPlace[]): Promise<readonly GuestPlace[]> {
+export async function filterRunning (places: readonly GuestPlace[]): Promise<readonly GuestPlace[]> {
   const running: GuestPlace[] = []
   for (const place of places) if ((await container.status(place)).process === 'running') running.push(place)
   return running

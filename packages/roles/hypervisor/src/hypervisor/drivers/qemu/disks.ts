@@ -157,7 +157,7 @@ export function originOf ({ disks }: Disks): z.output<typeof origin> | null {
  *
  * @throws when a file could lead to another one of this node
  */
-export function checkOwnDisks (place: Disks): void {
+export function expectSelfContainedDisks (place: Disks): void {
   const from = originOf(place)
   const check = (directory: string): void => {
     for (const entry of ownEntries(directory)) {

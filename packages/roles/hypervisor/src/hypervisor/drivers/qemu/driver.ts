@@ -9,8 +9,8 @@ import { architecture, features, startOptions } from './capabilities.ts'
 import { seedFiles } from './cloud-init.ts'
 import { commandLine, FILES } from './command-line.ts'
 import { beginConsoleLog, consoleFiles, limitConsoleLog, openConsole } from './console.ts'
-import { checkOwnDisks, createDisks, ensureVariables, originOf, updateDisks, wipeDisks } from './disks.ts'
-import { paddingFor } from './migration/emulation.ts'
+import { createDisks, ensureVariables, expectSelfContainedDisks, originOf, updateDisks, wipeDisks } from './disks.ts'
+import { memoryPaddingFor } from './migration/emulation.ts'
 import { liveMigration, resume } from './migration/migration.ts'
 import { endProcess, findProcess, processId, readRun, startProcess, writeRun } from './qemu-process.ts'
 import { areDisksBusy, finishRestore, snapshots, useDisks } from './snapshots.ts'
@@ -46,12 +46,15 @@ async function define (guest: Guest): Promise<void> {
 async function start (guest: Guest): Promise<void> {
   if ((await status(guest)).process !== 'none') return
   const started = await useDisks(guest, async () => {
-    checkOwnDisks(guest) // The disks may be on a shared storage, or have arrived under an earlier release.
+    // A crafted disk could make QEMU open other files of this node. This is checked at each start, because the disks
+    // may be on a shared storage, or have arrived under an earlier release.
+    expectSelfContainedDisks(guest)
     finishRestore(guest)
     await updateDisks(guest)
     await ensureVariables(guest)
     const node = await startOptions()
-    const paddingKiB = paddingFor(guest, node.accelerator)
+    // Without a little extra memory, QEMU before 9.0 corrupts an emulated guest in a live migration.
+    const paddingKiB = memoryPaddingFor(guest, node.accelerator)
     const options = commandLine(guest, { ...node, paddingKiB })
     writeRun(guest, { run: guest.vm.run, ended: 0, move: 0, paddingKiB })
     beginConsoleLog(guest)
@@ -102,7 +105,7 @@ export const driver: Driver = {
     wipeDisks(place)
   },
   imageOf: place => originOf(place)?.sha256 ?? null,
-  checkDisks: checkOwnDisks,
+  checkDisks: expectSelfContainedDisks,
   define,
   undefine: endProcess,
   start,

@@ -13,7 +13,7 @@ import { exists } from '../../os/untrusted-paths.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../../driver.ts'
 import { architecture } from './capabilities.ts'
 import { blockFiles, diskPath } from './command-line.ts'
-import { checkOwnDisks, createCopyTarget } from './disks.ts'
+import { createCopyTarget, expectSelfContainedDisks } from './disks.ts'
 import { dropJobs, JobEnds } from './block-jobs.ts'
 import { findProcess } from './qemu-process.ts'
 import type { Qmp } from './qmp.ts'
@@ -55,7 +55,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
   const path = snapshotPath(place, name)
   if (existsSync(path)) throw new Error(`there is a snapshot "${name}" already; remove it first, or use another name`)
   const next = `${path}.new`
-  checkOwnDisks(place)
+  expectSelfContainedDisks(place)
   removeIncomplete(place)
   mkdirSync(next, { recursive: true, mode: 0o700 })
   const createdAt = new Date().toISOString()
@@ -118,9 +118,9 @@ export const dropCopies = async (qmp: Qmp): Promise<void> =>
   await dropJobs(qmp, async () => await delay(POLL_MS), COPY)
 
 async function restore (place: GuestPlace, name: string): Promise<void> {
-  const path = existing(place, name)
+  const path = existingSnapshotPath(place, name)
   await useDisks(place, async () => {
-    checkOwnDisks(place)
+    expectSelfContainedDisks(place)
     finishRestore(place)
     const next = join(place.disks, `${RESTORE}.new`)
     mkdirSync(next, { mode: 0o700 })
@@ -143,14 +143,14 @@ export function finishRestore ({ disks }: Disks): void {
   rmSync(from, { recursive: true })
 }
 
-function existing (place: Disks, name: string): string {
+function existingSnapshotPath (place: Disks, name: string): string {
   const path = snapshotPath(place, name)
   if (!exists('directory', dirname(path)) || !existsSync(path)) throw new Error(`there is no snapshot "${name}"`)
   return path
 }
 
 function list (place: Disks): readonly Snapshot[] {
-  checkOwnDisks(place)
+  expectSelfContainedDisks(place)
   const directory = join(place.disks, DIRECTORY)
   if (!existsSync(directory)) return []
   return readdirSync(directory)
@@ -169,7 +169,7 @@ export const snapshots: Snapshots = {
   create,
   restore,
   remove: async (place, name) => {
-    const path = existing(place, name)
+    const path = existingSnapshotPath(place, name)
     // The rename removes the snapshot atomically.
     renameSync(path, `${path}.new`)
     rmSync(`${path}.new`, { recursive: true })

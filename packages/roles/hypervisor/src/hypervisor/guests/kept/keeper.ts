@@ -9,7 +9,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ResourceRow } from '@hivemind/role'
 import type { GuestFact } from '../../../shared/facts.ts'
-import { isInUse, type KeptFact, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
+import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import type { GuestPlace } from '../../driver.ts'
 import type { GuestActions } from '../guest-actions.ts'
@@ -18,7 +18,7 @@ import type { Log, NodeServices } from '../services.ts'
 import { claimDisks, forgetInstallation, readInstallation, writeInstallation } from '../record.ts'
 import { type Provenance, ProvenanceFile } from './provenance.ts'
 import { neededNames } from '../../view.ts'
-import { bind, bindingName, type Disks, judge, logName } from './verdict.ts'
+import { bind, bindingName, type Disks, judgeDisks, logName } from './verdict.ts'
 import { predatesDiskClaims } from '../../../compat.ts'
 
 interface LocatedDisks {
@@ -85,7 +85,7 @@ export class Keeper {
     const rows = this.#node.clusterLog.rowsOf(vm)
     const found = this.#find(vm)
     const { disks, file, known } = found
-    const verdict = judge(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
+    const verdict = judgeDisks(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
     this.marks = { lineage: log.lineage }
     if (verdict.action === 'wait')
       throw new Error(`another node has begun to install it. If that has ended, delete ${found.place.disks}.install`)
@@ -182,7 +182,7 @@ export class Keeper {
     }
     const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
     const kept = await this.#publishKept(found, why, null)
-    if (kept.deleteAt === 0 || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
+    if (neverExpires(kept) || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
   }

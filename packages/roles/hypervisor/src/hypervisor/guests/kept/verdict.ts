@@ -6,7 +6,7 @@
  * again. So disks belong to the log in which they were last seen. Another log gets them only if it describes exactly
  * these disks on this node, which is what an adoption writes.
  */
-import type { Vm } from '../../../shared/vm.ts'
+import { hasNode, type Vm } from '../../../shared/vm.ts'
 import type { Log } from '../services.ts'
 
 export interface Disks extends Pick<Vm, 'driver' | 'storage'> {
@@ -54,12 +54,12 @@ export const bindingName = (log: Log, isShared: boolean, { adopted = '' }: Vm): 
   `${logName(log, isShared)}${adopted}`
 
 /** @param binding - null for disks of release 0.1.1 */
-export function judge (vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
+export function judgeDisks (vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
   const isParent = vm.parent === log.self
   const isOtherLog = binding?.log !== bindingName(log, disks.isShared, vm)
   if (disks.install === 0)
     return { action: isParent && !disks.isHolder && isOtherLog && binding?.isInstalled === true ? 'wait' : 'bind' }
-  if (!disks.isHolder && !isParent && !(disks.mayBeHolder === true && vm.parent === '')) return { action: 'use' }
+  if (!disks.isHolder && !isParent && !(disks.mayBeHolder === true && !hasNode(vm))) return { action: 'use' }
   const why = differenceOf(vm, disks, binding, log)
   if (binding === null || isOtherLog)
     return why === null ? { action: isParent ? 'bind' : 'use' } : { action: 'keep', why }
@@ -78,7 +78,7 @@ function contradicts (vm: Vm, { install, origin, isShared }: Disks, self: string
   if (install > vm.install) return true
   if (isShared) return false
   const isValid = vm.installed && install === vm.install && origin === vm.moved
-  return origin > vm.move || (isValid && vm.parent !== self && vm.parent !== '')
+  return origin > vm.move || (isValid && vm.parent !== self && hasNode(vm))
 }
 
 /** @returns null if the resource describes these disks, on this node or on none yet */
@@ -89,11 +89,11 @@ function differenceOf (vm: Vm, disks: Disks, binding: Binding | null, { self, li
   const isOtherStamp = stamp !== '' && binding !== null && binding.stamp !== '' && binding.stamp !== stamp
   if (disks.install !== vm.install || isOtherStamp || disks.driver !== vm.driver || disks.storage !== vm.storage)
     return 'the log knows another installation'
-  if (vm.parent !== self && vm.parent !== '') return 'the log has the guest on another node'
+  if (vm.parent !== self && hasNode(vm)) return 'the log has the guest on another node'
   if (binding?.disks.some(name => !vm.disks.some(disk => disk.name === name)) === true) return OLDER
   if (!disks.isShared) return disks.origin === vm.moved ? null : 'the log knows another copy of them'
   // `placement` never chooses the next node for shared disks by itself.
-  if (vm.parent === '') return 'the log has the guest on no node'
+  if (!hasNode(vm)) return 'the log has the guest on no node'
   return disks.isHolder || binding === null || adopted.startsWith(`${lineage}/`) ? null : USED_ELSEWHERE
 }
 

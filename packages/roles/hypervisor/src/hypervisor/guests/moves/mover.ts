@@ -4,7 +4,7 @@
  */
 import { randomInt } from 'node:crypto'
 import type { MoveFact } from '../../../shared/facts.ts'
-import { startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
+import { isMoving, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
 import {
   DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type ReportProgress
 } from '../../driver.ts'
@@ -58,7 +58,7 @@ export class Mover {
     if (this.#current === null) return
     const { vm: { id, move, wanted }, end } = this.#current
     const vm = this.#node.find(id)
-    if (vm === null || vm.moveTo === '' || vm.move !== move || vm.wanted !== wanted) end.abort()
+    if (vm === null || !isMoving(vm) || vm.move !== move || vm.wanted !== wanted) end.abort()
   }
 
   /**

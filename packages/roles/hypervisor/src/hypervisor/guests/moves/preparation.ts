@@ -5,9 +5,9 @@
 import { statfs } from 'node:fs/promises'
 import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
-import type { Vm } from '../../../shared/vm.ts'
+import { isMoving, type Vm } from '../../../shared/vm.ts'
 import { type GuestPlace, MoveRefusedError } from '../../driver.ts'
-import { exchanged, type LocalGuest, type Step, type StepContext } from '../step.ts'
+import { completedTransfer, type LocalGuest, type Step, type StepContext } from '../step.ts'
 import { usedBytes } from '../../os/files.ts'
 import { isStillPreparing } from '../../../compat.ts'
 
@@ -37,9 +37,9 @@ export class Preparation {
   /** Replace the chosen step while the move is not prepared. Otherwise return it as it is. */
   before (step: Step, vm: Vm, local: LocalGuest, context: StepContext, nowMs = performance.now()): PreparedStep {
     const { self, peer, refused } = context
-    if (vm.moveTo === '' || vm.moveTo === vm.parent) return step
+    if (!isMoving(vm) || vm.moveTo === vm.parent) return step
     if (vm.moveTo === self) {
-      const isDue = peer?.needs !== undefined && this.ready !== vm.move && exchanged(vm, local, context) === ''
+      const isDue = peer?.needs !== undefined && this.ready !== vm.move && completedTransfer(vm, local, context) === ''
       return isDue ? { ...step, action: refused === vm.move ? 'rest' : 'prepare' } : step
     }
     const isWaiting = peer === null || isStillPreparing(peer) || refused === vm.move

@@ -26,7 +26,7 @@ export interface Download {
 export async function download (
   { url, isKnown, count }: Download, path: string, signal: AbortSignal
 ): Promise<Digest> {
-  const { from, response } = await follow(url, isKnown, signal)
+  const { from, response } = await followRedirects(url, isKnown, signal)
   try {
     if (response.statusCode !== 200)
       throw new Error(`cannot download ${nameOf(from)}: the server answers ${response.statusCode}`)
@@ -41,7 +41,7 @@ export async function download (
 }
 
 /** Follow redirects. Every URL on the way must use HTTPS, unless the hash of the file is known. */
-async function follow (
+async function followRedirects (
   url: string, isKnown: boolean, signal: AbortSignal
 ): Promise<{ readonly from: URL, readonly response: IncomingMessage }> {
   let from = new URL(url)

@@ -76,7 +76,7 @@ async function finish (
     await mkdir(files)
     await rename(path, join(files, 'kernel'))
     if (initrd !== '') await copyToFile(readFrom(initrd, signal), join(files, 'initrd'))
-    return await packed(files, parameters, tools)
+    return await packKernelImage(files, parameters, tools)
   }
   if (found.type === 'qcow2') {
     say('checking it')
@@ -122,10 +122,10 @@ async function convert (
 async function importDemo (tools: ImportTools): Promise<Imported> {
   const files = join(tools.work, 'files')
   const { parameters } = await makeDemoGuest(files)
-  return await packed(files, parameters, tools)
+  return await packKernelImage(files, parameters, tools)
 }
 
-async function packed (
+async function packKernelImage (
   files: string, parameters: string, { work, signal }: ImportTools
 ): Promise<Imported> {
   const path = join(work, 'kernel.tar')

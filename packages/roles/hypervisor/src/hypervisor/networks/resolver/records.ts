@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { NamedGuest } from '@hivemind/contracts'
 import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
-import { readVm, type Vm } from '../../../shared/vm.ts'
+import { hasNode, readVm, type Vm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
 import type { Applications, ChosenServers, NameRecord } from './scopes.ts'
 
@@ -55,7 +55,7 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
   const all = [...vms.values()].map(readVm).filter(vm => typeof vm !== 'string')
   const claimants = claimantsIn(all)
   const guests = all.flatMap(vm => {
-    if (vm.parent === '') return []
+    if (!hasNode(vm)) return []
     const report = reported.get(vm.parent)
     const guest = report?.get(vm.id)
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []

@@ -3,7 +3,7 @@
  * so guests with several networks need one resolver for all of them. Each set of networks is a scope with its own.
  * Replicas that name their own name servers, or visit the network of another application, have a separate scope. Pure.
  */
-import { contains, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
+import { contains, isVxlan, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
 import { guestPart, type GuestPort, nodePrefix } from '../names.ts'
 
 export const ZONE = 'hive.internal'
@@ -86,7 +86,7 @@ const hasWayOut = ({ networks }: Scope): boolean => networks.some(({ gateway }) 
  */
 export function hostsFile (scope: Scope, records: readonly NameRecord[], all: readonly Network[]): string {
   const isIn = (networks: readonly Network[], address: string): boolean => networks.some(one => contains(one, address))
-  const spanning = all.filter(({ bridge }) => bridge === '')
+  const spanning = all.filter(isVxlan)
   const visible = records.filter(({ type, address }) => isIn(scope.networks, address) ||
     (type === 'service' && hasWayOut(scope) && !isIn(spanning, address))).filter(one => !isShadowed(one, scope))
   const lines = [...Map.groupBy(visible, ({ type, name }) => `${name}.${type}.${ZONE}`)].flatMap(([full, found]) => {

@@ -19,7 +19,7 @@ import { Headroom, POLL_MS, SPACE_NEEDED } from './headroom.ts'
 import { findParents, parentsOf } from './parents.ts'
 import type { Readable } from 'node:stream'
 import { changedDisk, ownEntries } from '../../os/untrusted-paths.ts'
-import { feed, outputOf } from '../../os/tar.ts'
+import { outputOf, pipeInto } from '../../os/tar.ts'
 
 /** Only the snapshot for a backup can be changed. */
 type Purpose = 'backup' | 'export' | 'copy' | 'move'
@@ -178,7 +178,7 @@ export const sendSnapshot = (snapshot: VolumeSnapshot, signal: AbortSignal): Asy
  *   also outside of the chroot
  */
 export async function receiveAt (stream: Readable, point: string, signal: AbortSignal): Promise<void> {
-  await feed(['btrfs', 'receive', '--quiet', '--chroot', point], stream, signal, ['setpriv', '--pdeathsig', 'KILL'])
+  await pipeInto(['btrfs', 'receive', '--quiet', '--chroot', point], stream, signal, ['setpriv', '--pdeathsig', 'KILL'])
 }
 
 /** @param root - the empty subvolume of a new file system, as `makeFileSystem` gives it; it is replaced */

@@ -98,7 +98,7 @@ function guestRow (vm: Vm, { node, id, guest, image }: Input): ResourceRow {
 }
 
 /** @throws if a name is taken, a resource is invalid, or the node with the archive cannot run the guest */
-function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
+function expectImportable (vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
   const names = new Set([
     vm.name,
     ...rows.map(({ name }) => name),
@@ -164,7 +164,7 @@ async function * importGuest (given: Input, context: PlacementAskContext): Messa
   // The volumes are written first, so that a container never finds one of them missing or empty.
   const rows = [...volumeRows(vm, given), guestRow(vm, given)]
   const added = image.isNew && given.image !== undefined ? [{ ...given.image, id: '', name: image.name }] : []
-  check(vm, rows, given.node, { ...view, images: [...view.images, ...added] })
+  expectImportable(vm, rows, given.node, { ...view, images: [...view.images, ...added] })
   for (const { id: _, name, ...definition } of added) await resources.create(IMAGE_KIND, name, { definition })
   if (given.replace) {
     const unused = vm.volumes?.filter(({ name }) => !given.guest.volumes.some(one => one.name === name))

@@ -16,7 +16,7 @@ const WAIT_MS = 10_000
 
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
-function describe (kept: KeptDisks, view: PlacementAskContext['view']) {
+function describeKeptDisks (kept: KeptDisks, view: PlacementAskContext['view']) {
   const [{ id, name, host, run, deleteAt }, why] = [kept, whyKept(kept, view)]
   const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
   return { name, id, node: host.name, state, why, expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString() }
@@ -56,7 +56,7 @@ export const keptAsks: Asks = {
     z.strictObject({}),
     (_, { view }: PlacementAskContext) =>
       allKept(view)
-        .map(kept => describe(kept, view))
+        .map(kept => describeKeptDisks(kept, view))
         .sort((one, other) => one.name.localeCompare(other.name)),
     { reads: true }
   ),

@@ -5,6 +5,7 @@
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { startAdvice } from '../../../shared/advice.ts'
+import { hasNode } from '../../../shared/vm.ts'
 import { findVm, guestName } from '../../cluster/lookup.ts'
 import { guestState } from '../../guests/state.ts'
 import type { PlacementAskContext } from '../../view.ts'
@@ -16,7 +17,7 @@ const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: lette
 
 export function locate (name: string, context: PlacementAskContext): { readonly on: string, readonly vm: string } {
   const vm = findVm(name, context.view)
-  if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
+  if (!hasNode(vm)) throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
   const { state, problem } = guestState(vm, context.view)
   if (state === 'unknown') throw new Error(`cannot ask the node of ${vm.name}: ${problem}`)
   return { on: vm.parent, vm: vm.id }

@@ -57,7 +57,7 @@ export async function createMissingVolumes (
   return made
 }
 
-function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
+function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = lastFact(volume, view)?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
@@ -134,13 +134,13 @@ export const volumeAsks: Asks = {
     z.strictObject({}),
     (_, context) =>
       volumesIn(context.view)
-        .map(one => describe(one, context))
+        .map(one => describeVolume(one, context))
         .sort((one, other) => (one.name < other.name ? -1 : 1)),
     { fromLog: true }
   ),
   'volume-show': defineAsk(
     z.strictObject({ name }),
-    ({ name }, context) => describe(findVolume(name, context.view), context),
+    ({ name }, context) => describeVolume(findVolume(name, context.view), context),
     { fromLog: true }
   ),
   'volume-remove': defineAsk(

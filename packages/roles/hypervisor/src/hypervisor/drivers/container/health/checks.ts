@@ -9,7 +9,7 @@ import type { GuestPlace, Process } from '../../../driver.ts'
 import { type Check, readRun, type RunRecord, writeRun } from '../run-record.ts'
 import { CheckShell } from './check-shell.ts'
 import { execute } from '../exec/exec.ts'
-import { afterCheck, type Health, isRoutine, postponed, type Stage, STARTING } from './rules.ts'
+import { afterCheck, type Health, isRoutine, postponeIfEarly, type Stage, STARTING } from './rules.ts'
 import { failedCheckOf } from '../output.ts'
 import { stageOf } from './stage.ts'
 
@@ -87,7 +87,7 @@ export class HealthChecks {
     const findStage = (): Stage =>
       ports === undefined || watched.health.state === 'healthy' ? 'serving' : stageOf(pid, ports)
     const stage = findStage()
-    const later = postponed(watched.health, check, performance.now() - watched.zeroMs, stage)
+    const later = postponeIfEarly(watched.health, check, performance.now() - watched.zeroMs, stage)
     if (later !== null) {
       watched.health = later
       return
@@ -111,7 +111,7 @@ export class HealthChecks {
   }
 }
 
-async function beginningOf (stream: Readable): Promise<string> {
+async function readTruncated (stream: Readable): Promise<string> {
   let kept = Buffer.alloc(0)
   for await (const chunk of stream) {
     if (kept.length < OUTPUT_BYTES_MAX) kept = Buffer.concat([kept, chunk as Buffer])
@@ -141,7 +141,7 @@ async function runInShell (place: Place, watched: Watched): Promise<string | nul
 async function runWithRunc (place: Place, check: Check): Promise<Result> {
   const program = execute(place, { command: check.command })
   program.stdin.end()
-  const ended = Promise.all([program.exit, beginningOf(program.stdout), beginningOf(program.stderr)])
+  const ended = Promise.all([program.exit, readTruncated(program.stdout), readTruncated(program.stderr)])
   const { result: [code, ...texts], lateness } = await inTime(ended, check, program)
   return { failure: lateness || failureOf(code), output: texts.filter(Boolean).map(text => `${text}\n`).join('') }
 }

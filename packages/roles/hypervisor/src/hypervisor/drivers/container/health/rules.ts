@@ -20,7 +20,7 @@ const DAY_MS = 86_400_000
 const DEFAULTS: Check = { command: [], intervalMs: 30_000, timeoutMs: 30_000, retries: 3, startMs: 0 }
 
 /** Merge the guest's check with that of its image, whose numbers are untrusted. @returns undefined for no check */
-export function checkOf (own: HealthCheck = {}, image: Check | null = null): Check | undefined {
+export function effectiveCheck (own: HealthCheck = {}, image: Check | null = null): Check | undefined {
   const { intervalMs, timeoutMs, startMs, ...rest } = image ?? DEFAULTS
   const { command = rest.command, retries = rest.retries } = own
   const msOf = (seconds: number | undefined, ms: number): number =>
@@ -71,7 +71,7 @@ export const isRoutine = ({ state, failures }: Health, { retries }: Check): bool
   state === 'healthy' && failures === 0 && retries > 1
 
 /** @returns when to look again, if it is too early for a check; otherwise null */
-export function postponed (health: Health, { intervalMs }: Check, atMs: number, stage: Stage): Health | null {
+export function postponeIfEarly (health: Health, { intervalMs }: Check, atMs: number, stage: Stage): Health | null {
   const dueMs = health.checkedMs + intervalMs
   if (health.state !== 'starting' || stage === 'serving' || atMs >= dueMs) return null
   return { ...health, nextMs: Math.min(dueMs, atMs + STARTING_MS) }

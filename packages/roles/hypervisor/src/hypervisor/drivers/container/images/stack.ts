@@ -50,7 +50,7 @@ async function unpackLayer (
     mkdirSync(partial, { mode: 0o700 })
     const root = join(partial, FILES)
     const listed = await extractLayer(path, root, signal)
-    await adapt({ root, listed, whiteout: join(partial, 'whiteout') }, '/', below, false)
+    await adaptToOverlay({ root, listed, whiteout: join(partial, 'whiteout') }, '/', below, false)
     await run('sync', ['--file-system', partial])
     renameSync(partial, unpacked)
   } catch (error) {
@@ -68,7 +68,9 @@ interface Extracted { readonly root: string, readonly listed: Listed, readonly w
  * @param below - the same directory in the lower layers that show through, the highest one first
  * @param isHiding - whether a directory above hides all that lower layers have
  */
-async function adapt (layer: Extracted, path: string, below: readonly Path[], isHiding: boolean): Promise<void> {
+async function adaptToOverlay (
+  layer: Extracted, path: string, below: readonly Path[], isHiding: boolean
+): Promise<void> {
   await pause() // A layer can have 100,000 directories, and the agent ends a role that is silent for long.
   const directory = pathIn(layer.root, path)
   const isListed = layer.listed.has(path)
@@ -82,11 +84,12 @@ async function adapt (layer: Extracted, path: string, below: readonly Path[], is
     // A container may open no devices of its image, and an overlay takes one of them for a whiteout.
     if (name.startsWith(WHITEOUT) || entry.isBlockDevice() || entry.isCharacterDevice())
       await remove(pathIn(directory, name))
-    else if (entry.isDirectory()) await adapt(layer, join(path, name), directoriesIn(below, name), isHidden(name))
+    else if (entry.isDirectory())
+      await adaptToOverlay(layer, join(path, name), directoriesIn(below, name), isHidden(name))
   }
   if (isHiding || entries.some(({ name }) => name.startsWith(WHITEOUT))) {
     const lower = new Set(below.flatMap(namesIn))
-    for (const name of lower) if (isHidden(name)) hide(pathIn(directory, name), layer.whiteout)
+    for (const name of lower) if (isHidden(name)) addWhiteout(pathIn(directory, name), layer.whiteout)
   }
   copyAttributes(attributes, directory)
 }
@@ -103,7 +106,7 @@ function directoriesIn (layers: readonly Path[], name: string): readonly Path[] 
 }
 
 /** Node cannot make devices, so whiteouts are hard links to one device. A new one is made at the limit of links. */
-function hide (path: Path, whiteout: string): void {
+function addWhiteout (path: Path, whiteout: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return
   try {
     if (!existsSync(whiteout)) runSync('mknod', [whiteout, 'c', '0', '0'])

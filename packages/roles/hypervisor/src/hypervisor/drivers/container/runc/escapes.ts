@@ -7,7 +7,7 @@ const ESCAPES = [
 ] as const
 
 /** Numbers that sort as the releases do. Debian writes `1.1.5+ds1` and `1.0.0~rc93`. */
-function partsOf (version: string): readonly number[] {
+function parseVersion (version: string): readonly number[] {
   const [, major, minor, patch, candidate] = /^(\d+)\.(\d+)\.(\d+)(?:[-~]rc\.?(\d+))?/.exec(version) ?? []
   return [major ?? 0, minor ?? 0, patch ?? 0, candidate ?? Number.MAX_SAFE_INTEGER].map(Number)
 }
@@ -16,8 +16,8 @@ const compare = (one: readonly number[], other: readonly number[]): number =>
   one.map((part, index) => part - (other[index] ?? 0)).find(difference => difference !== 0) ?? 0
 
 function hasFix (version: string, fixedIn: readonly string[]): boolean {
-  const own = partsOf(version)
-  const fix = fixedIn.map(partsOf).findLast(one => compare(one.slice(0, 2), own) <= 0)
+  const own = parseVersion(version)
+  const fix = fixedIn.map(parseVersion).findLast(one => compare(one.slice(0, 2), own) <= 0)
   return fix !== undefined && compare(own, fix) >= 0
 }
 

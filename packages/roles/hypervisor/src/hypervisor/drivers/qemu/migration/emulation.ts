@@ -15,7 +15,7 @@ const PADDING_KIB = 8
 const FIXED_IN = 9
 
 /** The KiB of memory that a guest gets beyond its definition. */
-export const paddingFor = ({ vm }: Pick<GuestPlace, 'vm'>, accelerator: Accelerator): number =>
+export const memoryPaddingFor = ({ vm }: Pick<GuestPlace, 'vm'>, accelerator: Accelerator): number =>
   accelerator === 'tcg' && !needsWholeMiB(processorOf(vm)) ? PADDING_KIB : 0
 
 const version = z.object({ qemu: z.object({ major: z.int() }) })

@@ -12,7 +12,7 @@ import {
 } from '../../../driver.ts'
 import { architecture, startOptions } from '../capabilities.ts'
 import { blockFiles, commandLine, diskPath } from '../command-line.ts'
-import { checkOwnDisks, createDisks, ensureVariables, originOf } from '../disks.ts'
+import { createDisks, ensureVariables, expectSelfContainedDisks, originOf } from '../disks.ts'
 import { findProcess, type QemuProcess, readRun, startProcess, writeRun } from '../qemu-process.ts'
 import type { Qmp } from '../qmp.ts'
 import { dropCopies } from '../snapshots.ts'
@@ -47,7 +47,7 @@ async function receive (
   guest: Guest, key: Buffer, { paddingKiB = 0 }: Machine = {}
 ): Promise<Readonly<Record<string, number>>> {
   const { vm, signal } = guest
-  checkOwnDisks(guest)
+  expectSelfContainedDisks(guest)
   // If the disks exist already, they are on a shared storage, and the running guest uses them.
   const isShared = vm.disks.some(({ name }) => existsSync(diskPath(guest.disks, name)))
   if (!isShared) await createDisks(guest)
