@@ -111,7 +111,7 @@ export class GuestWorker {
     const isCurrent = this.#node.isCurrent(vm)
     if (isVolume(vm) && isCurrent) await this.#node.tendStandbys(place)
     const local = await this.#observe(place, driver)
-    const peer = !isMoving(vm) ? null : this.#node.peerOf(vm)
+    const peer = isMoving(vm) ? this.#node.peerOf(vm) : null
     const context: StepContext = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
       isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.mustUnmount(vm),

@@ -37,15 +37,15 @@ export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity):
   const context = { group, view, reviseAlone }
   if (vm.id === leader.id) return reviseLeader(vm, context)
   if (isPlaced(vm)) return reviseFollower(vm, leader, context)
-  return isVolume(vm) ? install(vm, leader, context) : reviseAlone(vm)
+  return isVolume(vm) ? installVolume(vm, leader, context) : reviseAlone(vm)
 }
 
 const hasArrived = (revision: Revision | null): boolean => revision?.change.moved !== undefined
-const stay = (reason: string): Revision => ({ change: { moveTo: '' }, reason })
+const cancelMove = (reason: string): Revision => ({ change: { moveTo: '' }, reason })
 
 /** Revise the leader. Its move is completed only when all other members are copied, and fails if one of them fails. */
 function reviseLeader (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | null {
-  if (isFollowing(vm)) return stay('its group stays')
+  if (isFollowing(vm)) return cancelMove('its group stays')
   const revision = reviseAlone(vm)
   if (revision?.change.moveTo && group.some(isPendingJob)) return null
   const others = group.filter(one => one.id !== vm.id && isPlaced(one))
@@ -66,7 +66,8 @@ function reviseFollower (vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext
   const reason = `it follows ${leader.name}`
   if (vm.parent !== target && !isMoving(leader) && isOff(vm.parent, view) && canLeaveLostNode(vm, view))
     return { change: { moveTo: '', problem: '' }, parent: target, reason }
-  if (isMoving(vm) && (vm.moveTo !== target || vm.parent === target)) return stay(`it stays with ${leader.name}`)
+  if (isMoving(vm) && (vm.moveTo !== target || vm.parent === target))
+    return cancelMove(`it stays with ${leader.name}`)
   if (isMoving(vm)) {
     if (!isFollowing(vm)) return { change: { followed: vm.move }, reason }
     return leader.parent === target ? reviseAlone(vm) : null
@@ -88,7 +89,7 @@ function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
 }
 
 /** A volume gets its disk when a container needs it. */
-function install (volume: Vm, leader: Vm, { group, view }: GroupContext): Revision | null {
+function installVolume (volume: Vm, leader: Vm, { group, view }: GroupContext): Revision | null {
   if (isMoving(leader) || !group.some(({ wanted }) => wanted === 'running')) return null
   // A node keeps data of this volume that the log does not know. A new, empty disk would hide that data.
   if (!hasNode(volume) && keeperOf(volume, view.hosts.values()) !== undefined) return null

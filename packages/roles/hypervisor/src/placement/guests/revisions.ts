@@ -24,7 +24,7 @@ export interface Revision {
 /** @returns null when nothing is to be changed */
 export function reviseVm (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacity: ClusterCapacity): Revision | null {
   const host = hosts.get(vm.parent)
-  if (host === undefined) return !hasNode(vm) ? findNode(vm, [...hosts.values()], capacity) : null
+  if (host === undefined) return hasNode(vm) ? null : findNode(vm, [...hosts.values()], capacity)
   const elsewhere = restartElsewhere(vm, host, capacity)
   if (elsewhere !== null) return elsewhere
   const fact = host.reachable ? host.guests.get(factName(vm.id)) : undefined
@@ -42,11 +42,11 @@ export function reviseVm (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capac
 /** Give a node to a guest that has none: the node with its disks, or the best node for a new installation. */
 function findNode (vm: Vm, hosts: readonly Host[], capacity: ClusterCapacity): Revision | null {
   if (!vm.installed || keeperOf(vm, hosts) !== undefined) return null
-  if (vm.placed === vm.install) {
+  if (wasGivenToNode(vm)) {
     // Any node could claim to have the disks of a replica, and would then get its secret.
     if (vm.type === 'replica') return null
     // All nodes see shared disks, and the node that has left may still write to them.
-    if (isOnShared(vm, hosts)) return null
+    if (isOnSharedStorage(vm, hosts)) return null
     const owner = hosts.find(({ guests }) => {
       const fact = guests.get(factName(vm.id))
       return fact?.install === vm.install && fact.origin === vm.moved
@@ -66,7 +66,10 @@ function findNode (vm: Vm, hosts: readonly Host[], capacity: ClusterCapacity): R
       }
 }
 
-const isOnShared = ({ storage }: Vm, hosts: Iterable<Host>): boolean =>
+/** Whether a node was given the present installation, so that its disks may exist somewhere. */
+const wasGivenToNode = ({ placed, install }: Vm): boolean => placed === install
+
+const isOnSharedStorage = ({ storage }: Vm, hosts: Iterable<Host>): boolean =>
   [...hosts].some(({ offer }) => offer?.storages[storage]?.shared === true)
 
 /** Fail a guest over to another node, if its own node is certainly off and its disks are on a shared storage. */
@@ -97,11 +100,11 @@ export function whyBlocked (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, cap
   if (!hasNode(vm) && vm.installed) {
     const keeper = keeperOf(vm, hosts.values())
     if (keeper !== undefined) return `${keeper.name} keeps disks of it; to use them: hivemind vm adopt ${vm.name}`
-    if (vm.placed !== vm.install) {
+    if (!wasGivenToNode(vm)) {
       const isFound = capacity.rank(vm).some(({ score }) => score !== null)
       return isFound ? '' : `no node can run it: ${capacity.explainRefusal(vm)}`
     }
-    if (!isOnShared(vm, hosts.values())) return DISKS_LOST
+    if (!isOnSharedStorage(vm, hosts.values())) return DISKS_LOST
     return 'its node has left the cluster, and may still run it. If it is off, choose another one: ' +
       `hivemind resource change vm/${vm.name} --parent NODE`
   }
@@ -130,6 +133,7 @@ function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefin
   if (!target.reachable) return giveUp(`${target.name} is unreachable`)
   // A follower continues its move, because a machine is not deleted once the first member of the group has arrived.
   if (target.isLeaving && vm.followed !== move) return giveUp(`the machine ${target.name} is being deleted`)
+  // Each node computes `exchanged` with `completedTransfer` in `hypervisor/guests/step.ts`.
   if (fact?.exchanged.endsWith(`-${move}`) === true && fact.exchanged === other?.exchanged)
     return {
       change: { moveTo: '', moved: move, made: vm.install, problem: '' },
@@ -182,5 +186,5 @@ export const isSameRefusal = (one: string, other: string): boolean => withoutNum
 /** The fields that order a fresh installation, on the guest's present node or on the node that it will get. */
 export function nextInstallation (vm: Pick<Vm, 'install' | 'parent' | 'placed'>): Partial<VmFields> {
   const install = vm.install + 1
-  return { installed: true, install, placed: !hasNode(vm) ? vm.placed : install, stamp: newStamp() }
+  return { installed: true, install, placed: hasNode(vm) ? install : vm.placed, stamp: newStamp() }
 }

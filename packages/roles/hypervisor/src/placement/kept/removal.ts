@@ -2,7 +2,8 @@
  * Removes the resources of guests so that their disks expire.
  *
  * A node cannot tell a removed resource from one that the log has lost. So the resource is first marked, and removed
- * when its node has saved that mark. If that fails, the disks stay until somebody discards them.
+ * when its node has saved that mark. If that fails, the disks stay until somebody discards them. The node's side
+ * is in `hypervisor/guests/kept/keeper.ts`.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { incomplete, type ResourceRow } from '@hivemind/role'
@@ -23,7 +24,8 @@ function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): b
 }
 
 /** Whether the node has saved the mark. */
-const isNoted = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolean => lastFact(vm, view)?.mayExpire === true
+const isMarkSaved = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolean =>
+  lastFact(vm, view)?.mayExpire === true
 
 /**
  * @param vms - stopped guests or unused volumes, from the view
@@ -63,7 +65,7 @@ async function markForExpiry (
   )
   const marked = new Set(wanted.filter((_, index) => results[index]?.error === undefined))
   const endMs = performance.now() + WAIT_MS
-  while (performance.now() < endMs && [...marked].some(row => !isNoted(row, context.view)))
+  while (performance.now() < endMs && [...marked].some(row => !isMarkSaved(row, context.view)))
     await delay(POLL_MS, undefined, { signal: context.signal })
   return rows.map(row => marked.has(row) ? { ...row, version: row.version + 1 } : row)
 }
@@ -72,6 +74,7 @@ function retentionNote (vm: Vm, { view, dryRun }: PlacementAskContext): string {
   const host = view.hosts.get(vm.parent)
   if (!vm.installed || host === undefined) return ''
   const isOld = !supportsKeptDisks(host.offer)
-  const time = isOld || dryRun || isNoted(vm, view) ? `for ${host.offer?.keepRemovedDays ?? 0} days` : 'until discarded'
+  const willExpire = isOld || dryRun || isMarkSaved(vm, view)
+  const time = willExpire ? `for ${host.offer?.keepRemovedDays ?? 0} days` : 'until discarded'
   return `its disks are kept on ${host.name} ${time}${isOld ? '' : `; to undo: hivemind vm adopt ${vm.name}`}`
 }

@@ -35,8 +35,9 @@ const NOT_IN_LOG = 'the log does not have the guest'
 
 const savedRow = ({ id, kind, name, definition, tags }: ResourceRow): SavedRow => ({ id, kind, name, definition, tags })
 
-/** Whether `vm undefine` was about to remove the resource. */
-const isOrdered = ({ binding, saved }: Provenance): boolean => saved.row.definition['removed'] === binding.version
+/** Whether `vm undefine` was about to remove the resource. `placement/kept/removal.ts` sets the mark. */
+const hasRemovalMark = ({ binding, saved }: Provenance): boolean =>
+  saved.row.definition['removed'] === binding.version
 
 export class Keeper {
   readonly #id: string
@@ -83,7 +84,7 @@ export class Keeper {
   async #withVm (vm: Vm, isDiscarded: boolean): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
     const log = this.#node.clusterLog.now()
     const rows = this.#node.clusterLog.rowsOf(vm)
-    const found = this.#find(vm)
+    const found = this.#locateDisks(vm)
     const { disks, file, known } = found
     const verdict = judgeDisks(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
     this.marks = { lineage: log.lineage }
@@ -111,7 +112,7 @@ export class Keeper {
     const isOtherLog = binding.log !== known?.binding.log
     const isUnfinished = isOtherLog && disks.install === 0 && !disks.isShared && this.#actions.file.present !== null
     if (isUnfinished) await this.#dropCopy(place)
-    if (isOtherLog && known !== null) await this.#forgetEnd(place)
+    if (isOtherLog && known !== null) await this.#forgetShutdown(place)
     const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
       rows.length === this.#rows.length && rows.every((one, index) => one === this.#rows[index])
     if (isOtherLog || !isSame || !file.isSaved) {
@@ -146,7 +147,7 @@ export class Keeper {
   }
 
   /** Forget that the guest shut itself down. Another log may reuse the number of that start, which must then run. */
-  async #forgetEnd (place: GuestPlace): Promise<void> {
+  async #forgetShutdown (place: GuestPlace): Promise<void> {
     if (this.#actions.file.present === null) return
     const { process, ended } = await this.#node.driver(place.vm.driver).status(place)
     if (process === 'none' && ended > 0) this.#actions.file.write(place.vm, { asked: ended })
@@ -167,15 +168,16 @@ export class Keeper {
       return 'gone'
     }
     this.#report.name = record.name
-    const found = this.#find(this.#recorded())
+    const found = this.#locateDisks(this.#recordedVm())
     const { disks, file, known } = found
     const log = this.#node.clusterLog.now()
     this.marks = { lineage: log.lineage }
     if (record.isReplica === true) return await this.#dropReplica(found, log)
     if (isDiscarded) return await this.#delete(found)
-    if (disks.install === 0 || (await this.#isElsewhere(found)))
-      return log.hasCaughtUp ? await this.#leave(found) : 'rest'
-    const isRemoved = known !== null && isOrdered(known) && known.binding.log.startsWith(logName(log, disks.isShared))
+    if (disks.install === 0 || (await this.#isHeldByOtherNode(found)))
+      return log.hasCaughtUp ? await this.#abandon(found) : 'rest'
+    const isRemoved = known !== null && hasRemovalMark(known) &&
+      known.binding.log.startsWith(logName(log, disks.isShared))
     if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
       file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
@@ -183,6 +185,7 @@ export class Keeper {
     const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
     const kept = await this.#publishKept(found, why, null)
     if (neverExpires(kept) || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
+    // A deletion cannot be undone, so read the latest log first: the guest may just have been adopted.
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
   }
@@ -211,28 +214,28 @@ export class Keeper {
   }
 
   /** Whether another node has the disks, and nothing of the guest runs here. */
-  async #isElsewhere ({ place, disks }: LocatedDisks): Promise<boolean> {
+  async #isHeldByOtherNode ({ place, disks }: LocatedDisks): Promise<boolean> {
     if (disks.isHolder || disks.mayBeHolder === true) return false
     const driver = this.#node.driver(disks.driver)
     return (await driver.status(place)).process !== 'running' && driver.isInUse?.(place) !== true
   }
 
   /** The guest as this node has started it. */
-  #recorded (): Vm {
+  #recordedVm (): Vm {
     const { name = this.#id, definition, driver, storage } = this.#actions.file.present ?? {}
     return restoreVm(this.#id, name, { ...definition, driver, storage })
   }
 
   /** Look at the disks where they are, which may not be where the log expects them. */
-  #find (vm: Vm): LocatedDisks {
+  #locateDisks (vm: Vm): LocatedDisks {
     const record = this.#actions.file.present
-    const isElsewhere = record !== null && record.install > 0 &&
+    const recordDiffers = record !== null && record.install > 0 &&
       (record.storage !== vm.storage || record.driver !== vm.driver)
-    const other = isElsewhere ? this.#findAt(this.#recorded()) : null
-    return other !== null && other.disks.install > 0 && other.disks.isHolder ? other : this.#findAt(vm)
+    const other = recordDiffers ? this.#disksOf(this.#recordedVm()) : null
+    return other !== null && other.disks.install > 0 && other.disks.isHolder ? other : this.#disksOf(vm)
   }
 
-  #findAt (vm: Vm): LocatedDisks {
+  #disksOf (vm: Vm): LocatedDisks {
     const record = this.#actions.file.present
     const place = this.#actions.placeOf(vm)
     const { driver, storage } = vm
@@ -284,7 +287,7 @@ export class Keeper {
   }
 
   /** Forget a guest whose disks here are incomplete, or belong to another node. */
-  async #leave (found: LocatedDisks): Promise<'gone'> {
+  async #abandon (found: LocatedDisks): Promise<'gone'> {
     if (!found.disks.isShared) return await this.#delete(found)
     const driver = this.#node.driver(found.disks.driver)
     await driver.stop(found.place)
