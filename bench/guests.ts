@@ -33,7 +33,9 @@ const fleet = new Fleet()
 try {
   const { client } = await fleet.init()
   await fleet.join('b', 'a')
-  const at = fileURLToPath(new URL('../packages/roles/hypervisor/test/placement/instant-hypervisor.ts', import.meta.url))
+  const at = fileURLToPath(
+    new URL('../packages/roles/hypervisor/test/placement/instant-hypervisor.ts', import.meta.url)
+  )
   await client.call('role-enable', { body: { source: { type: 'path', at } } })
   await client.call('role-enable', { body: { source: { type: 'package', at: 'placement' } } })
   const ask = async (ask: string, input: Readonly<Record<string, unknown>>): Promise<unknown> => {

@@ -3,11 +3,11 @@ import { Resolver } from 'node:dns/promises'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runSync } from '@hivemind/system'
-import { SshClients } from '../../packages/tools/lab/src/clients/ssh-clients.ts'
 import { local } from '../../packages/roles/fleet/src/local/local.ts'
 import { MachineDirectory } from '../../packages/roles/fleet/src/local/machine-directory.ts'
 import { killProcesses } from '../../packages/roles/fleet/src/local/machine-processes.ts'
 import { interfaceOf } from '../../packages/roles/fleet/src/local/network.ts'
+import { SshClients } from '../../packages/tools/lab/src/clients/ssh-clients.ts'
 import { expectOk, Fleet, until } from '../../test/support/fleet.ts'
 
 export const CAPACITY = 10

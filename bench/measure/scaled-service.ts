@@ -3,9 +3,9 @@
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { HttpClients } from '../../packages/tools/lab/src/clients/http-clients.ts'
 import { local } from '../../packages/roles/fleet/src/local/local.ts'
 import { MachineDirectory } from '../../packages/roles/fleet/src/local/machine-directory.ts'
+import { HttpClients } from '../../packages/tools/lab/src/clients/http-clients.ts'
 import { expectOk, Fleet, run, until } from '../../test/support/fleet.ts'
 import { freePort } from '../../test/support/ports.ts'
 import type { Trace } from './load-traces.ts'

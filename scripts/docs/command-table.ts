@@ -18,7 +18,9 @@ export function commandTable (root: string): [path: string, text: string] {
       .flatMap(file => rowsOf(join(root, COMMANDS, file), `./${file}`)),
     ...rowsOf(join(root, LAB), '@hivemind/lab')
   ]
-  return [`${COMMANDS}/table.ts`, `/** Made by \`npm run docs -- --fix\` from the definitions of the commands; edit there. */
+  return [
+    `${COMMANDS}/table.ts`,
+    `/** Made by \`npm run docs -- --fix\` from the definitions of the commands; edit there. */
 import { type AnyCommand, anyCommand } from '@hivemind/command'
 
 export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {

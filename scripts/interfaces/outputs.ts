@@ -76,5 +76,7 @@ function fieldsOf (value: unknown, path: string): string[] {
   if (Array.isArray(value)) return [`${path}: array`, ...value.flatMap(item => fieldsOf(item, `${path}[]`))]
   if (value === null) return [`${path}: null`]
   if (typeof value !== 'object') return [`${path}: ${typeof value}`]
-  return Object.entries(value).flatMap(([key, inner]) => fieldsOf(inner, `${path}.${key.replace(/\w{32,}/, 'ID')}`))
+  return Object.entries(value).flatMap(([key, inner]) =>
+    fieldsOf(inner, `${path}.${key.replace(/\w{32,}|[0-9a-f]{16}/, 'ID')}`)
+  )
 }

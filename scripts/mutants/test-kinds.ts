@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findTests, usesAgents } from '../testing/files.ts'
-import { type Mutant, type PackageName, packageOf } from './mutant.ts'
 import { folderOfPackage } from '../workspaces.ts'
+import { type Mutant, type PackageName, packageOf } from './mutant.ts'
 
 /** Kinds of tests, the cheapest first. */
 export const KINDS = ['text', 'unit', 'property', 'simulation'] as const

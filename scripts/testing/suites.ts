@@ -55,7 +55,9 @@ const COMPUTING: readonly string[] = [
 
 /** They start many real processes or connections, and wait for their timers. */
 const WAITING: readonly string[] = [
-  ...inPackage('agent', `roles/roles roles/footprint/programs roles/role-sdk roles/requests/writes roles/footprint/cleanup roles/account
+  ...inPackage(
+    'agent',
+    `roles/roles roles/footprint/programs roles/role-sdk roles/requests/writes roles/footprint/cleanup roles/account
     roles/supervision/last-good-settings roles/supervision/process-limits roles/supervision/role-sleep
     processes/processes replication/log-client http/exactly-once`),
   ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),

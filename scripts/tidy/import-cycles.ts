@@ -30,7 +30,10 @@ export function importCycles (sources: readonly Source[]): Problem[] {
  * single subfolder may both use the files beside it and be used by them, since it is a part of their folder.
  */
 export function folderCycles (sources: readonly Source[]): Problem[] {
-  const edges = Map.groupBy(sources.filter(({ folder }) => folder === 'src').flatMap(siblingImports), ({ from }) => from)
+  const edges = Map.groupBy(
+    sources.filter(({ folder }) => folder === 'src').flatMap(siblingImports),
+    ({ from }) => from
+  )
   return cyclicGroups(edges).flatMap(group => {
     const [path = '', ...others] = [...group].filter(entry => posix.extname(entry) === '').sort()
     const reason = `import cycle with the folders ${others.map(other => posix.basename(other)).join(', ')}`

@@ -1,17 +1,17 @@
 /** The problems of applications, guests and volumes, while all nodes run. */
 import { findProgram } from '@hivemind/system'
-import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
 import { problemsOf } from '../../packages/roles/deployer/src/rollout/problems.ts'
-import { Model } from '../../packages/roles/deployer/test/model/model.ts'
+import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
 import { ModelClient } from '../../packages/roles/deployer/test/model/client.ts'
+import { Model } from '../../packages/roles/deployer/test/model/model.ts'
 import { serving, shop } from '../../packages/roles/deployer/test/model/shop.ts'
 import {
   conversionProblem, forwardingProblem, fullStorageProblems, growthProblem, hypervisorProblems, memoryKillProblem,
   networkProblem, refusedPortProblem, sharedMemoryProblem, unusableRuncProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
-import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
+import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
 import { failedPromotion } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
 import { readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'

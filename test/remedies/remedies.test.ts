@@ -3,8 +3,8 @@
  * three real agents with all shipped roles, in networks of their own. A type that is quick to cause is raised there;
  * the others come from the real function that finds them. All commands are typed on the real cluster.
  *
- * That is a sweep. CI checks that each type has a case, and `packages/node/cli/test/program/help.test.ts` that the commands
- * exist.
+ * That is a sweep. CI checks that each type has a case, and `packages/node/cli/test/program/help.test.ts` that the
+ * commands exist.
  *
  * Roles: all.
  */

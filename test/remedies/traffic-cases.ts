@@ -5,10 +5,10 @@ import { certificateProblems } from '../../packages/roles/certificates/src/probl
 import { serverProblems } from '../../packages/roles/dns/src/problems.ts'
 import { addressProblems } from '../../packages/roles/floating-ip/src/problems.ts'
 import { clusterProblems } from '../../packages/roles/nginx/src/clusters/monitoring.ts'
+import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
 import {
   idleShadowProblem, proxyProblems, type RouteStatus, routeProblem
 } from '../../packages/roles/nginx/src/problems.ts'
-import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
 import { instanceAt } from '../../packages/roles/nginx/src/routes/instance.ts'
 import { route } from '../../packages/roles/nginx/test/nginx.ts'
 import { usageProblems } from '../../packages/roles/ssh-proxy/src/accounts/problems.ts'

@@ -9,13 +9,13 @@
  */
 import { type ErrorDetails, type Index, isOlder } from '@hivemind/base'
 import { declaresRights } from './access/protected-kinds.ts'
-import { changesSetting } from './settings.ts'
+import type { Draft, RoleSource, RoleSpec } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
 import { hasSelector } from './roles/placement.ts'
+import { changesSetting } from './settings.ts'
 import type { Control } from './state.ts'
 import { put } from './state-hash.ts'
-import type { Draft, RoleSource, RoleSpec } from './entries/envelope.ts'
 
 type Content = Pick<Draft, 'type' | 'body'>
 

@@ -1,4 +1,5 @@
 export { adminsPartOf, kindIn, MUTE_KIND, protectionsToLog } from './access/protected-kinds.ts'
+export { isForVoters, placingFields, readableBy, type SecretAccess } from './access/secret-readers.ts'
 export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
 export {
   type Authority,
@@ -15,10 +16,44 @@ export {
   TOKEN_KIND,
   type TokenPermission
 } from './access/tokens.ts'
-export {
-  checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit
-} from './write-rights.ts'
+export { EVENT_NAME, eventIn } from './cluster/events.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
+export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, isTooOld } from './compat.ts'
+export { resolveJobTask } from './cron/jobs.ts'
+export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
+export type * from './effect.ts'
+export type * from './entries/cron.ts'
+export type * from './entries/envelope.ts'
+export type * from './entries/processes.ts'
+export * from './entries/tasks.ts'
+export { errorFromCode, errorOf, errors } from './errors.ts'
+export { type JournalPosition, recordChange, resourcesSince } from './indexes/change-journal.ts'
+export { childrenOf } from './indexes/child-index.ts'
+export { claimsOf } from './indexes/key-spelling.ts'
+export type * from './input.ts'
+export { isDraining } from './members/drain.ts'
+export { checkAdmission, checkTokenApproval } from './members/join-requests.ts'
+export { admittingToken, isTokenSpent } from './members/join-tokens.ts'
+export { dataOn, hasData } from './members/node-data.ts'
+export { replacedMember } from './members/replacement.ts'
+export { precheck } from './precheck.ts'
+export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
+export {
+  checkProcessRemoved, checkProcessWanted, environmentOf, PROCESS, type Process, processesOf, processId, processOf
+} from './processes/processes.ts'
+export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
+export { KEY } from './registry/shape.ts'
+export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
+export { adoptedKind } from './roles/kind-adoption.ts'
+export { isSameSchema } from './roles/kinds.ts'
+export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
+export {
+  fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, roleAt,
+  writtenEntry
+} from './roles/roles.ts'
+export { archivesOf, copySource, neededArchives } from './roles/source.ts'
+export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
+export { previousAnswer } from './sessions.ts'
 export {
   CREATED_BY,
   defaultOf,
@@ -32,52 +67,17 @@ export {
   storedValue,
   tasksKeepMs
 } from './settings.ts'
-export type * from './entries/cron.ts'
-export { resolveJobTask } from './cron/jobs.ts'
-export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
-export type * from './effect.ts'
-export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, isTooOld } from './compat.ts'
-export type * from './entries/envelope.ts'
-export { EVENT_NAME, eventIn } from './cluster/events.ts'
-export { readEntry, validate } from './validation.ts'
-export { errorFromCode, errorOf, errors } from './errors.ts'
-export type * from './input.ts'
-export { isDraining } from './members/drain.ts'
-export { isUnreachable } from './state.ts'
-export { checkAdmission, checkTokenApproval } from './members/join-requests.ts'
-export { admittingToken, isTokenSpent } from './members/join-tokens.ts'
-export { dataOn, hasData } from './members/node-data.ts'
-export { replacedMember } from './members/replacement.ts'
-export { precheck } from './precheck.ts'
-export type * from './entries/processes.ts'
-export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
-export {
-  checkProcessRemoved, checkProcessWanted, environmentOf, PROCESS, type Process, processesOf, processId, processOf
-} from './processes/processes.ts'
-export { type JournalPosition, recordChange, resourcesSince } from './indexes/change-journal.ts'
-export { childrenOf } from './indexes/child-index.ts'
-export { claimsOf } from './indexes/key-spelling.ts'
-export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
-export { KEY } from './registry/shape.ts'
-export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
-export { adoptedKind } from './roles/kind-adoption.ts'
-export { isSameSchema } from './roles/kinds.ts'
-export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
-export {
-  fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, roleAt,
-  writtenEntry
-} from './roles/roles.ts'
-export { archivesOf, copySource, neededArchives } from './roles/source.ts'
-export { isForVoters, placingFields, readableBy, type SecretAccess } from './access/secret-readers.ts'
-export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
-export { previousAnswer } from './sessions.ts'
 export { type ControlSnapshot, exportState, importState } from './snapshot/snapshot.ts'
 export { start } from './start.ts'
 export type * from './state.ts'
+export { isUnreachable } from './state.ts'
 export { recomputeHash, recordCount } from './state-hash.ts'
 export { step } from './step.ts'
-export * from './entries/tasks.ts'
 export {
   blocksQueue, isNext, openTargets, type RunnableTask, rowKey, type TaskAssignments, type TaskTables, taskAssignments
 } from './tasks/queue-order.ts'
 export { selectHolders } from './tasks/tasks.ts'
+export { readEntry, validate } from './validation.ts'
+export {
+  checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit
+} from './write-rights.ts'

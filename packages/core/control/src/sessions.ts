@@ -21,11 +21,11 @@
 import { type ErrorDetails, LIMITS } from '@hivemind/base'
 import type { Draft } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
-import type { Control, Session } from './state.ts'
-import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf } from './state-hash.ts'
 import {
   addAnswer, answersOf, countOf, eachAnswer, findAnswer, lowestIndex, lowestSequence, type SessionAnswer, takeLowest
 } from './session-answers.ts'
+import type { Control, Session } from './state.ts'
+import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf } from './state-hash.ts'
 
 /** How often old answers are dropped within `answersReach` entries. */
 const SWEEPS = 100

@@ -5,11 +5,11 @@
  * in snapshots and hashed, so their fields must not be renamed.
  */
 import type { ClusterId, Epoch, Fingerprint, Index, NodeId, Tags, Term, WallMs } from '@hivemind/base'
+import type { CatchUp, JobTask } from './entries/cron.ts'
 import type { Accuser, Claim, RoleSource, RoleSpec, TokenProof } from './entries/envelope.ts'
+import type { Target } from './entries/tasks.ts'
 import type { ChangeJournal } from './indexes/change-journal.ts'
 import type { Answers } from './session-answers.ts'
-import type { Target } from './entries/tasks.ts'
-import type { CatchUp, JobTask } from './entries/cron.ts'
 
 export interface Member extends Claim {
   /** Whether it should vote; `Control.voters` says whether it does. */

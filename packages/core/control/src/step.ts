@@ -5,15 +5,16 @@
  */
 import { type ErrorDetails, type Index, invariant } from '@hivemind/base'
 import { applyClusterCreated, applyEpochBumped } from './cluster/epochs.ts'
+import { applyEventAppended } from './cluster/events.ts'
 import { applyClusterRecovered } from './cluster/recovery.ts'
-import { applySettingChanged } from './settings.ts'
-import type { CronBodies } from './entries/cron.ts'
+import { recordAdditions } from './compat.ts'
 import { applyCronAdded, applyCronPaused, applyCronRemoved, applyCronTicked } from './cron/jobs.ts'
 import type { Change, Outcome } from './effect.ts'
-import { recordAdditions } from './compat.ts'
+import type { CronBodies } from './entries/cron.ts'
 import type { Envelope, KnownEnvelope } from './entries/envelope.ts'
-import { applyEventAppended } from './cluster/events.ts'
-import { readEntry } from './validation.ts'
+import type { ProcessBodies } from './entries/processes.ts'
+import type { SecretBodies } from './entries/secrets.ts'
+import type { TaskBodies } from './entries/tasks.ts'
 import { errorFromCode, errorOf } from './errors.ts'
 import type { CommittedEntry } from './input.ts'
 import { applyMemberMoved, applyMemberRenamed, applyMemberTagged } from './members/attributes.ts'
@@ -24,7 +25,6 @@ import { applyTokenCreated, applyTokenRevoked } from './members/join-tokens.ts'
 import { applyMemberRemoved, removeMember } from './members/members.ts'
 import { applyVoterReplaced, applyVotersChanged, setWanted } from './members/voters.ts'
 import { checkEntry } from './precheck.ts'
-import type { ProcessBodies } from './entries/processes.ts'
 import { applyProcessesAdded, applyProcessRemoved, applyProcessWanted } from './processes/processes.ts'
 import { applyKindDefined, applyKindRemoved } from './registry/kinds.ts'
 import { applyResourceChanged, applyResourceCreated, applyResourceRemoved } from './registry/resources.ts'
@@ -33,18 +33,18 @@ import { applyRoleDisabled, applyRoleEnabled, applyRoleGranted, writtenEntry } f
 import {
   applyRoleUpdateBegun, applyRoleUpdateDecided, applyRoleUpdateReported, skipLostTurns
 } from './roles/rolling-update.ts'
-import type { SecretBodies } from './entries/secrets.ts'
 import {
   applySecretKeyChanged, applySecretRemoved, applySecretResealed, applySecretSet
 } from './secrets/secrets.ts'
 import type { SessionAnswer } from './session-answers.ts'
 import { checkSessionWindow, expireAnswers, previousAnswer, rememberAnswer } from './sessions.ts'
+import { applySettingChanged } from './settings.ts'
 import type { Control } from './state.ts'
 import { setFields } from './state-hash.ts'
 import { applyTaskBegun, applyTaskReported } from './tasks/attempts.ts'
-import type { TaskBodies } from './entries/tasks.ts'
 import { mayChangeHolders, reassignTasks } from './tasks/reassignment.ts'
 import { applyTaskAdded, applyTaskCancelled, applyTaskRetried, applyTasksForgotten } from './tasks/tasks.ts'
+import { readEntry } from './validation.ts'
 
 interface Result extends Applied { readonly repeats: SessionAnswer | null }
 const result = (error: ErrorDetails | null, changes: readonly Change[] = []): Result =>

@@ -5,18 +5,18 @@
  * event's payload, are limited where bytes are decoded (`wire`).
  */
 import { type ErrorDetails, LIMITS, wallMs } from '@hivemind/base'
-import { errorOf } from './errors.ts'
-import * as processes from './entries/process-shape.ts'
-import * as registry from './registry/shape.ts'
-import * as roles from './roles/shape.ts'
-import * as secrets from './secrets/shape.ts'
-import * as tasks from './tasks/shape.ts'
-import type { Draft, EntryBodies, EntryType, Envelope, KnownEnvelope } from './entries/envelope.ts'
 import { EVENT_NAME } from './cluster/events.ts'
+import type { Draft, EntryBodies, EntryType, Envelope, KnownEnvelope } from './entries/envelope.ts'
+import * as processes from './entries/process-shape.ts'
 import * as shape from './entries/shape.ts'
 import {
   ACCUSERS_MAX, either, exactly, isObject, listOf, oneOf, type Shape, text, type Wrong, whole, wrongField
 } from './entries/shape.ts'
+import { errorOf } from './errors.ts'
+import * as registry from './registry/shape.ts'
+import * as roles from './roles/shape.ts'
+import * as secrets from './secrets/shape.ts'
+import * as tasks from './tasks/shape.ts'
 
 /** Version of all formats below. */
 const VERSION = 1

@@ -6,13 +6,13 @@
  * checks nothing, and members of older releases agree.
  */
 import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
-import { settingOf } from './settings.ts'
+import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './access/protected-kinds.ts'
 import { everyoneRuns } from './compat.ts'
 import type { Draft, EntryBodies, EntryType, } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import { mayRunOn } from './roles/placement.ts'
+import { settingOf } from './settings.ts'
 import type { Control, JoinRequest, Role } from './state.ts'
-import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './access/protected-kinds.ts'
 
 /** In which the SDK keeps when the schedules of roles ran. */
 const LAST_RUN_KIND = 'role-schedule'

@@ -2,8 +2,8 @@
  * Kinds that an operator defined before a role did: which ones the role can take over, and what to change otherwise.
  */
 import t from 'tap'
-import type { Control, Kind, Resource, Schema } from '../src/state.ts'
 import { adoptedKind } from '../src/roles/kind-adoption.ts'
+import type { Control, Kind, Resource, Schema } from '../src/state.ts'
 
 const text = { type: 'string' } as const
 const wanted = { type: 'object', properties: { cpus: { type: 'integer', minimum: 1 }, image: text } }

@@ -4,13 +4,13 @@
  * Pure.
  */
 import { LIMITS, type NodeId, ticks } from '@hivemind/base'
-import { compareWith, onDigest, onVersions, runRound, scheduleRoundSoon } from './gossip/anti-entropy.ts'
 import { publish } from './contents.ts'
 import type { Effect } from './effect.ts'
-import type { FeedMessage, Input } from './input.ts'
+import { compareWith, onDigest, onVersions, runRound, scheduleRoundSoon } from './gossip/anti-entropy.ts'
 import { cancelPulls, expirePulls, onGive, onPull, pull } from './gossip/pull.ts'
-import { dropUnwanted, isReplica, storeOwn, subscribe } from './replica.ts'
 import { spreadChanges } from './gossip/rumour-mongering.ts'
+import type { FeedMessage, Input } from './input.ts'
+import { dropUnwanted, isReplica, storeOwn, subscribe } from './replica.ts'
 import type { Feed } from './state.ts'
 
 /** @param feed - mutated in place */

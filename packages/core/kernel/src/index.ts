@@ -1,4 +1,5 @@
-export type { EndedGrant } from './state.ts'
+export { degradedReason, isCaughtUp, isDegraded, unreachedLeader } from './consensus/known-leader.ts'
+export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type { AppliedRow, Effect, Peer } from './effect.ts'
 export { errors } from './errors.ts'
 export type * from './input.ts'
@@ -6,12 +7,9 @@ export { isRoleBlocked } from './join/readiness.ts'
 export { type FailureAge, failureAges } from './membership/failure-age.ts'
 export { frameError, stamp } from './membership/peer-authorization.ts'
 export type { QuarantineReason } from './membership/quarantine.ts'
-export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
-export { degradedReason, isCaughtUp, isDegraded, unreachedLeader } from './consensus/known-leader.ts'
-export { forgingRelays, nextHop } from './upstream/log-relay.ts'
 export {
   planRecovery,
   type RecoveryPlan,
@@ -19,10 +17,11 @@ export {
   type ReportedEntry,
   type SurvivorReport
 } from './replication/recovery-plan.ts'
-export { upstreamOf } from './upstream/upstream-selection.ts'
 export { bootstrapEntries, type KernelOptions, type StartedKernel, startKernel } from './start.ts'
-export type { Kernel } from './state.ts'
+export type { EndedGrant, Kernel } from './state.ts'
 export { type ClockStep, readClock, type SteadyClock, startClock } from './steady-clock.ts'
 export { step } from './step.ts'
 export type * from './tools.ts'
+export { forgingRelays, nextHop } from './upstream/log-relay.ts'
+export { upstreamOf } from './upstream/upstream-selection.ts'
 export * from './view.ts'

@@ -15,9 +15,9 @@ import { reconcileInterval } from './assignments/reconcile-loop.ts'
 import { idleTicksInQuarantine } from './membership/quarantine.ts'
 import { ticksToHello } from './replication/leader-discovery.ts'
 import { ticksToSnapshot } from './replication/snapshot-trigger.ts'
-import { ticksToUpstreamCheck } from './upstream/upstream-selection.ts'
 import { SWEEP_TICKS } from './requests/request-forwarding.ts'
 import type { Kernel } from './state.ts'
+import { ticksToUpstreamCheck } from './upstream/upstream-selection.ts'
 
 /** At most one second by default. */
 export const IDLE_TICKS_MAX = 50

@@ -5,9 +5,9 @@
  * Pure. Thesis 3.10 (leadership transfer).
  */
 import { ticks } from '@hivemind/base'
+import { stepRaft } from './consensus/consensus.ts'
 import type { Effects } from './effect.ts'
 import { stepFailureDetector } from './membership/failure-detector.ts'
-import { stepRaft } from './consensus/consensus.ts'
 import type { Kernel } from './state.ts'
 
 /** Do not wait longer for a leadership transfer: an election would be finished by then. */

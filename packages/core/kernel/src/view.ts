@@ -23,9 +23,9 @@ import {
 } from '@hivemind/control'
 import { type RaftRole, type RaftView, type Repair, status as raftStatus } from '@hivemind/raft'
 import { type Condition, isStopped } from '@hivemind/swim'
-import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
 import { appliedVoters } from './consensus/applied-configuration.ts'
 import { degradedReason, isDegraded, knownLeader } from './consensus/known-leader.ts'
+import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
 import type { Kernel } from './state.ts'
 
 export interface MemberView {

@@ -16,9 +16,9 @@
  * itself it counts for some seconds, and only if it is at most two election timeouts late.
  */
 import { type NodeId, type Ticks, ticks } from '@hivemind/base'
+import { configurationOf } from './log.ts'
 import { votersOf } from './membership/configuration.ts'
 import { hasQuorum } from './membership/quorum.ts'
-import { configurationOf } from './log.ts'
 import type { Configuration, LeaderState, Progress, Raft } from './state.ts'
 
 /** A delay fades by one tick in so many. A power of two, so that counting ticks one by one or at once is the same. */

@@ -4,10 +4,23 @@
  * Pure. Read state.ts and step.ts first; then election/, replication/, membership/ and reads/. Timeouts are in
  * tick.ts. docs/internals/raft.md gives an overview.
  */
+
+export { checkInvariants } from './diagnostics/invariants.ts'
+export type { ProgressView, RaftView } from './diagnostics/status.ts'
+export {
+  configurationsAfter,
+  entriesBetween,
+  isLearner,
+  leaderOf,
+  status,
+  tailAfter,
+  termAt
+} from './diagnostics/status.ts'
+export type { TraceEntries, TraceEvent, TraceMessage, TraceRow, TraceState } from './diagnostics/tracing.ts'
+export { initialRow, traceRows, traceStateOf } from './diagnostics/tracing.ts'
 export type { Effect } from './effect.ts'
 export { errorOf, errors } from './errors.ts'
 export type { Input, Message, Proposal } from './input.ts'
-export { checkInvariants } from './diagnostics/invariants.ts'
 export { isConfiguration, membersOf, stepToward, votersChanged, votersOf, votesIn } from './membership/configuration.ts'
 export { hasQuorum, quorumIndex, quorumSize } from './membership/quorum.ts'
 export { advance, idleTicks } from './next-deadline.ts'
@@ -25,8 +38,4 @@ export type {
   Repair,
   SnapshotPoint
 } from './state.ts'
-export type { ProgressView, RaftView } from './diagnostics/status.ts'
-export { configurationsAfter, entriesBetween, isLearner, leaderOf, status, tailAfter, termAt } from './diagnostics/status.ts'
 export { step } from './step.ts'
-export type { TraceEntries, TraceEvent, TraceMessage, TraceRow, TraceState } from './diagnostics/tracing.ts'
-export { initialRow, traceRows, traceStateOf } from './diagnostics/tracing.ts'

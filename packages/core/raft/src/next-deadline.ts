@@ -6,8 +6,8 @@
  */
 import { ticks } from '@hivemind/base'
 import { fadeDelays } from './adaptive-timeout.ts'
-import { countSilence, hasPendingWork, isReplyExpected } from './replication/heartbeat-interval.ts'
 import { lastIndexOf } from './log.ts'
+import { countSilence, hasPendingWork, isReplyExpected } from './replication/heartbeat-interval.ts'
 import { hasUnsentCommitIndex } from './replication/sender.ts'
 import type { LeaderState, Progress, Raft } from './state.ts'
 import { checkQuorumTicks, isQuorumActive } from './tick.ts'

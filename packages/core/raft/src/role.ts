@@ -4,9 +4,9 @@
  * Pure.
  */
 import { draw, type NodeId, type Term, type Ticks, ticks } from '@hivemind/base'
+import { configurationAt, lastIndexOf } from './log.ts'
 import { votesIn } from './membership/configuration.ts'
 import { type Ready, reportError } from './ready.ts'
-import { configurationAt, lastIndexOf } from './log.ts'
 import type { Raft } from './state.ts'
 
 export function resetElectionTimer (raft: Raft): void {

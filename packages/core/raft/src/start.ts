@@ -4,8 +4,8 @@
  * Pure.
  */
 import { type Index, index, invariant, type NodeId, type Prng, ticks } from '@hivemind/base'
-import { isSoleVoter } from './membership/configuration.ts'
 import { configurationOf, lastIndexOf, lastTermOf, openLog } from './log.ts'
+import { isSoleVoter } from './membership/configuration.ts'
 import { resetElectionTimer } from './role.ts'
 import type { Entry, HardState, Raft, RaftTimes, Repair, SnapshotPoint } from './state.ts'
 

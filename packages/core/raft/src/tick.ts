@@ -12,14 +12,14 @@
 import { type NodeId, ticks } from '@hivemind/base'
 import { fadeDelays, recordLateTick, replySlack } from './adaptive-timeout.ts'
 import { preCampaign } from './election/campaign.ts'
-import { sendTimeoutNow } from './replication/leadership-transfer.ts'
+import { configurationOf, lastIndexOf } from './log.ts'
 import { proposeLeavingJoint } from './membership/membership-change.ts'
 import { hasQuorum } from './membership/quorum.ts'
 import type { Ready } from './ready.ts'
 import {
   countSilence, endIdle, hasPendingWork, isHeartbeatDue, startHeartbeatInterval
 } from './replication/heartbeat-interval.ts'
-import { configurationOf, lastIndexOf } from './log.ts'
+import { sendTimeoutNow } from './replication/leadership-transfer.ts'
 import { broadcastHeartbeat, offerSnapshot, sendCommitIndex } from './replication/sender.ts'
 import { becomeFollower, mayCampaign } from './role.ts'
 import type { LeaderState, Raft } from './state.ts'

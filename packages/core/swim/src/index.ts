@@ -13,12 +13,20 @@ export {
 export { UPDATES_MAX } from './gossip.ts'
 export { hasFailed, isStopped, STOP_GRACE_TICKS } from './graceful-stop.ts'
 export { BOOTS_MAX, INCARNATION_MAX, REFUTATIONS_MAX } from './incarnation.ts'
-export { INDIRECT_PROBERS, INDIRECT_PROBES_MAX } from './probes/indirect-probe.ts'
 export type { Input, SwimMessage } from './input.ts'
-export { HEALTH_MAX } from './probes/local-health.ts'
 export { advance, idleTicks } from './next-deadline.ts'
+export { INDIRECT_PROBERS, INDIRECT_PROBES_MAX } from './probes/indirect-probe.ts'
+export { HEALTH_MAX } from './probes/local-health.ts'
 export { ACK_TIMEOUT_TICKS, PROBE_PERIOD_TICKS } from './probes/probe.ts'
-export { emptyRings, FULL_MESH_MAX, OBSERVERS, observersOf, probeSetOf, type Rings, updateRings } from './probes/probe-set.ts'
+export {
+  emptyRings,
+  FULL_MESH_MAX,
+  OBSERVERS,
+  observersOf,
+  probeSetOf,
+  type Rings,
+  updateRings
+} from './probes/probe-set.ts'
 export { compareStatus, mergeStatus, type ReportedStatus, STATUSES, type Status } from './reported-status.ts'
 export { start } from './start.ts'
 export { type Condition, conditionOf, type Peer, type Swim, type Update } from './state.ts'

@@ -5,8 +5,8 @@
  * records are never overwritten.
  */
 import { HivemindError, type Index, type Term } from '@hivemind/base'
-import { continuesChain } from './format/chain.ts'
 import { errorOf } from './errors.ts'
+import { continuesChain } from './format/chain.ts'
 import { CHAIN_BYTES, decodeRecord, ENTRY, HEADER_BYTES, readU64, recordBytes } from './format/format.ts'
 import { lastIndexOf, type Segment } from './segment.ts'
 import type { Base, StoredEntry } from './types.ts'

@@ -6,17 +6,17 @@
  */
 import { createHash } from 'node:crypto'
 import { HivemindError, type Index, index, type Term, term } from '@hivemind/base'
-import { NO_CHAIN, sameChain } from './format/chain.ts'
 import { type Disk, type DiskFile, isFull } from './disk.ts'
 import { errorOf } from './errors.ts'
+import { NO_CHAIN, sameChain } from './format/chain.ts'
 import { CHAIN_BYTES, HEADER_BYTES, SEGMENT_BYTES_MAX, type State, segmentSeed, VERSION } from './format/format.ts'
-import { type ReadBuffer, readBufferFor, readSegment } from './read-buffer.ts'
 import type { Cursor } from './format/record-encoder.ts'
+import { type LostEntries, type ParsedSegment, parseSegment } from './format/segment-parser.ts'
+import { type ReadBuffer, readBufferFor, readSegment } from './read-buffer.ts'
 import {
   eraseTornTail, fileBytesFor, PREALLOCATED_NAME, preallocateFile, removeSegments, repairHeader, rewriteUnconfirmed,
   type Segment, segmentName, sequenceOf, startSegment
 } from './segment.ts'
-import { type LostEntries, type ParsedSegment, parseSegment } from './format/segment-parser.ts'
 import type { Base, Damage, Repair, RestoredLog } from './types.ts'
 
 export interface Sizes { readonly segmentBytes: number, readonly ringSlots: number, readonly owner: Uint8Array }

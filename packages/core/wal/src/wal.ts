@@ -4,11 +4,11 @@
  * Uses the disk through the writer.
  */
 import { HivemindError, type Index, invariant, LIMITS } from '@hivemind/base'
-import { chainsAfter, NO_CHAINS, shortHash } from './format/chain.ts'
 import { type Disk, nodeDisk } from './disk.ts'
 import { EntryCache } from './entry-cache.ts'
 import { findSpan, readPosition, readSpan, type Span } from './entry-reader.ts'
 import { errorOf } from './errors.ts'
+import { chainsAfter, NO_CHAINS, shortHash } from './format/chain.ts'
 import { CHAIN_BYTES, recordBytes, SEGMENT_BYTES_MAX, VOTE_BYTES_MAX } from './format/format.ts'
 import { type OpenedLog, openLog, ownerOf, type Sizes } from './recovery.ts'
 import { fileBytesFor } from './segment.ts'

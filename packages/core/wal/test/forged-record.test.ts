@@ -5,10 +5,10 @@
 import { index } from '@hivemind/base'
 import t from 'tap'
 import { ENTRY, STATE, type State, segmentSeed } from '../src/format/format.ts'
-import { chainAfter, NO_CHAIN } from '../src/index.ts'
 import { type Cursor, encodeGroup, type LogRecord } from '../src/format/record-encoder.ts'
-import { ownerOf } from '../src/recovery.ts'
 import { type ParsedSegment, parseSegment } from '../src/format/segment-parser.ts'
+import { chainAfter, NO_CHAIN } from '../src/index.ts'
+import { ownerOf } from '../src/recovery.ts'
 import { batch, entry, openSmall, SMALL } from './fixtures/logs.ts'
 import { MemoryDisk } from './fixtures/memory-disk.ts'
 

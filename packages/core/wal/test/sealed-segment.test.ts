@@ -5,8 +5,8 @@
 import t from 'tap'
 import { segmentSeed } from '../src/format/format.ts'
 import { encodeGroup, sealRecord } from '../src/format/record-encoder.ts'
-import { ownerOf } from '../src/recovery.ts'
 import { type ParsedSegment, parseSegment } from '../src/format/segment-parser.ts'
+import { ownerOf } from '../src/recovery.ts'
 import { batch, entry, openSmall, SMALL } from './fixtures/logs.ts'
 import { MemoryDisk } from './fixtures/memory-disk.ts'
 

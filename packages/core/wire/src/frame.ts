@@ -1,16 +1,16 @@
 /** Frames of the four protocols between members: a stamp and one message. */
 import { LIMITS } from '@hivemind/base'
 import type { Framed, Stamp } from '@hivemind/kernel'
-import { fromAsk, toAsk } from './messages/ask.ts'
 import { BOUNDS } from './bounds.ts'
 import { fastDecodeAppend, fastEncodeAppend } from './fast-path/append-frame.ts'
-import { fromFeed, toFeed } from './messages/feed.ts'
 import { name, required } from './fields.ts'
 import { hivemind } from './generated/messages.js'
-import { decodeMessage, encodedBytes } from './protobuf.ts'
+import { fromAsk, toAsk } from './messages/ask.ts'
+import { fromFeed, toFeed } from './messages/feed.ts'
 import { checkOrder, fromRaft, toRaft } from './messages/raft.ts'
 import { toStamp } from './messages/stamp.ts'
 import { fromSwim, toSwim } from './messages/swim.ts'
+import { decodeMessage, encodedBytes } from './protobuf.ts'
 
 /**
  * Encode a frame. Its protocol is not part of it: the receiver knows it from the stream.

@@ -13,16 +13,23 @@
  * The schemas are in proto/; generate.ts generates src/generated/ from them.
  */
 
-export { advertisedAddressBytes } from './messages/advertised-address.ts'
 export { BOUNDS } from './bounds.ts'
-export { type BroadcastMessage, decodeBroadcast, encodeBroadcast } from './messages/broadcast.ts'
-export { type CallFrame, type CallMessage, decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from './messages/call.ts'
-export { digestBytes } from './messages/digest.ts'
 export { configurationOf, type EntryKind, entryOf } from './entry.ts'
 export { decodeEnvelope, encodeEnvelope, readEnvelope } from './envelope.ts'
 export { errors } from './errors.ts'
-export { signedContentsBytes } from './messages/feed.ts'
 export { decodeFrame, encodeFrame } from './frame.ts'
+export { advertisedAddressBytes } from './messages/advertised-address.ts'
+export { type BroadcastMessage, decodeBroadcast, encodeBroadcast } from './messages/broadcast.ts'
+export {
+  type CallFrame,
+  type CallMessage,
+  decodeCall,
+  decodeCallFrame,
+  encodeCall,
+  encodeCallFrame
+} from './messages/call.ts'
+export { digestBytes } from './messages/digest.ts'
+export { signedContentsBytes } from './messages/feed.ts'
 export { decodeJoin, decodeJoinReply, encodeJoin, encodeJoinReply } from './messages/join.ts'
 export {
   decodePull, decodePullFrame, encodePull, encodePullFrame, pullRequestBytes, signedFrameBytes

@@ -12,8 +12,8 @@ import { fromDraft, readEnvelope } from '../src/envelope.ts'
 import { fastDecodeAppend, fastEncodeAppend } from '../src/fast-path/append-frame.ts'
 import { fastDecodeEnvelope, fastEncodeEnvelope } from '../src/fast-path/envelope.ts'
 import { hivemind } from '../src/generated/messages.js'
-import { decodeMessage } from '../src/protobuf.ts'
 import { fromRaft, toRaft } from '../src/messages/raft.ts'
+import { decodeMessage } from '../src/protobuf.ts'
 
 const runs = { numRuns: 500 }
 const count = fc.oneof(fc.nat(), fc.maxSafeNat().map(large => large % 2 ** 49), fc.constantFrom(0, 127, 128, 2 ** 32))

@@ -11,13 +11,13 @@ import { parseArgs } from 'node:util'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { Agent } from './agent.ts'
 import { printLines, standardError, standardOutput } from './os/logging.ts'
-import { archiveState, finishArchiving } from './storage/rejoin.ts'
 import { endProcess, printError } from './os/process-exit.ts'
-import { closeInheritedFiles } from './processes/spawn.ts'
 import { notifySupervisor } from './os/readiness.ts'
+import { closeInheritedFiles } from './processes/spawn.ts'
 import { forgetFailedJoin, waitForSettings } from './standby.ts'
 import { DataDirectory } from './storage/data-directory.ts'
 import { isDiskFull, startWithSpace } from './storage/disk-full.ts'
+import { archiveState, finishArchiving } from './storage/rejoin.ts'
 
 /** The process ends after this time even when the shutdown is not complete. */
 const STOP_MS = 10_000

@@ -1,13 +1,13 @@
 /** The steps of a shutdown: closing the parts of an agent in order, and recording why the cluster has fenced it. */
 import { utimes } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Logger } from './os/logging.ts'
-import type { DataDirectory } from './storage/data-directory.ts'
-import type { Storage } from './storage/startup-recovery.ts'
 import type { Effect } from '@hivemind/kernel'
+import type { Logger } from './os/logging.ts'
 import { printError } from './os/process-exit.ts'
 import type { SecretService } from './secrets/service.ts'
+import type { DataDirectory } from './storage/data-directory.ts'
 import { writeQuarantine } from './storage/rejoin.ts'
+import type { Storage } from './storage/startup-recovery.ts'
 
 /** Limits of a shutdown, since a disk may hang. */
 export const SHUTDOWN_MS = {

@@ -5,9 +5,9 @@
  */
 import { existsSync, type FSWatcher, rmSync, watch } from 'node:fs'
 import { standardOutput } from './os/logging.ts'
-import { readRejoin } from './storage/rejoin.ts'
 import { notifySupervisor } from './os/readiness.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
+import { readRejoin } from './storage/rejoin.ts'
 
 /** Polling interval for systems that have no file watches left. */
 const POLL_MS = 1_000

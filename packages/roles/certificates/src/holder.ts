@@ -1,6 +1,5 @@
 /** The holder of the role: it keeps the certificates in line with routes and settings, and starts their orders. */
 import type { Sleep } from '@hivemind/role'
-import { followAuthority } from './transitions.ts'
 import { certificateNameFor, replacementNameFor } from './certificate.ts'
 import { clearLegacyFailure } from './compat.ts'
 import type { Config } from './config.ts'
@@ -8,6 +7,7 @@ import { Orders } from './orders.ts'
 import { certificateProblems } from './problems.ts'
 import { type Polls, Renewals } from './renewals.ts'
 import { type CertificatesContext, change, create, remove } from './store.ts'
+import { followAuthority } from './transitions.ts'
 import { isFor, uncovered, unneeded, type View } from './view.ts'
 
 /** The most resources that one pass writes. Each write changes the view, so another pass follows for the rest. */

@@ -7,7 +7,6 @@ import { CERTIFICATE } from '@hivemind/contracts'
 import type { Client } from 'acme-client'
 import { AuthorityError, newKey, openAccount, thumbprintOf, UNREACHABLE } from './acme/authority.ts'
 import { completeOrder, type OpenOrder, placeOrder } from './acme/order.ts'
-import { afterFailure, authorityTag, isAnswer } from './transitions.ts'
 import {
   ACCOUNT_SECRET,
   type Certificate,
@@ -15,8 +14,8 @@ import {
   isGivenUp,
   keySecret,
   orderSecret,
-  ZONES_UNKNOWN,
-  wasIssued
+  wasIssued,
+  ZONES_UNKNOWN
 } from './certificate.ts'
 import { findRecordNames, type RecordNames, sharedZones } from './challenges/delegation.ts'
 import { prepareAnswers } from './challenges/readiness.ts'
@@ -32,6 +31,7 @@ import {
   timeText
 } from './store.ts'
 import { orderPauseMs, renewalTime } from './timing.ts'
+import { afterFailure, authorityTag, isAnswer } from './transitions.ts'
 
 /** The most orders that run at a time. */
 const ORDERS_MAX = 4

@@ -1,6 +1,6 @@
 /** The problems and metrics of certificates: those that are missing, have expired, or soon will. Pure. */
 import { gauge, type Metric, type Problem } from '@hivemind/role'
-import { type Certificate, covers, isOptionalWildcard, wildcardBases, wasIssued } from './certificate.ts'
+import { type Certificate, covers, isOptionalWildcard, wasIssued, wildcardBases } from './certificate.ts'
 import { OVERDUE } from './timing.ts'
 import type { View } from './view.ts'
 

@@ -5,10 +5,10 @@
 import { X509Certificate } from 'node:crypto'
 import { AuthorityError } from './acme/authority.ts'
 import { askRenewalInfo, certificateId, renewalInfoUrl, type Suggestion } from './acme/renewal-info.ts'
-import { isFrom } from './transitions.ts'
 import type { Certificate } from './certificate.ts'
 import { type CertificatesContext, change, readOptional, timeText } from './store.ts'
 import { failedPollDelayMs, POLL_MS, pollDelayMs, suggestedTime } from './timing.ts'
+import { isFrom } from './transitions.ts'
 
 interface Poll { readonly at: number, readonly failures: number }
 /** The next poll by fingerprint. */

@@ -4,10 +4,11 @@
  * The CA is kept in tags of the resource, because a cluster that began with release 0.1.1 refuses new fields until all
  * its nodes are upgraded.
  */
+
+import { AuthorityError, UNREACHABLE } from './acme/authority.ts'
 import { type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, shortened, wasIssued } from './certificate.ts'
 import { type Change, type Stored, timeText } from './store.ts'
 import { renewalTime, retryDelayMs } from './timing.ts'
-import { AuthorityError, UNREACHABLE } from './acme/authority.ts'
 
 /** A directory as the value of a tag. */
 export const authorityTag = (directory: string): string => shortened(directory.replace(/[^\w.:/@+-]/g, '_'), 128)

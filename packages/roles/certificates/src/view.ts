@@ -12,9 +12,9 @@ import {
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import {
-  type Certificate, covers, isPrivate, nameProblem, readCertificate, REFUSALS_MAX, refusalsOf, wildcardBases,
-  ZONES_UNKNOWN,
-  wasIssued
+  type Certificate, covers, isPrivate, nameProblem, REFUSALS_MAX, readCertificate, refusalsOf,
+  wasIssued, wildcardBases,
+  ZONES_UNKNOWN
 } from './certificate.ts'
 import { hasLegacyFailure } from './compat.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'

@@ -2,7 +2,6 @@
 import type { RoleState } from '@hivemind/role'
 import t from 'tap'
 import { AuthorityError, UNREACHABLE } from '../src/acme/authority.ts'
-import { afterFailure, followAuthority } from '../src/transitions.ts'
 import {
   type Certificate,
   certificateNameFor,
@@ -22,6 +21,7 @@ import {
   retryDelayMs,
   suggestedTime
 } from '../src/timing.ts'
+import { afterFailure, followAuthority } from '../src/transitions.ts'
 import { selectView, uncovered, unneeded } from '../src/view.ts'
 
 const DAY_MS = 86_400_000

@@ -5,8 +5,8 @@
  * then, nodes of release 0.1.2 may read the log, so nothing is written that they would misread.
  */
 import {
-  formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, readFacts, REPLICAS_FEATURE,
-  RUNTIME_OPTIONS, type ServiceSpec
+  formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, REPLICAS_FEATURE,
+  RUNTIME_OPTIONS, readFacts, type ServiceSpec
 } from '@hivemind/contracts'
 import type { View } from './view.ts'
 

@@ -5,7 +5,7 @@
  * each service, and shares it with other releases for as long as that service does not change. A *run* is one
  * execution of a scheduled job or of `app run`.
  */
-import { defineKind, type DefinitionOf, type Kind, RUN_STATES, serviceSpec, shadowOrder } from '@hivemind/contracts'
+import { type DefinitionOf, defineKind, type Kind, RUN_STATES, serviceSpec, shadowOrder } from '@hivemind/contracts'
 import * as z from 'zod'
 
 const SHADOW_PHASES = ['cloning', 'shadowing', 'clearing'] as const

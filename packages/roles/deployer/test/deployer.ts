@@ -5,8 +5,8 @@ import type { ResourceRow, Role } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { deployerRole } from '../src/index.ts'
 import { APP, type App } from '../src/kinds.ts'
-import { GRACE_MS } from '../src/pruning/pruner.ts'
 import { OrderQueue } from '../src/orders/queue.ts'
+import { GRACE_MS } from '../src/pruning/pruner.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 export type Services = Readonly<Record<string, Fields>>

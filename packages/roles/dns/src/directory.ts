@@ -12,13 +12,13 @@ import {
 import { ChallengeRecords } from './challenges/records.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
-import { ServiceAvailability } from './zone/service-availability.ts'
 import { type Host, SERVERS, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'
 import type { ZoneHistory } from './zone/history.ts'
 import { Machines } from './zone/machines.ts'
 import { type Apexes, hostRecords, nodeName, type Records, staticRecords } from './zone/records.ts'
+import { ServiceAvailability } from './zone/service-availability.ts'
 
 /** The directory after a change. */
 export interface View { readonly directory: Directory }

@@ -2,12 +2,12 @@
 import type { PublishedService } from '@hivemind/role'
 import { config as schema } from '../src/config.ts'
 import { Responder, type ResponderOptions } from '../src/queries/responder.ts'
-import { ServiceAvailability } from '../src/zone/service-availability.ts'
 import type { Host, StaticRecord } from '../src/view.ts'
 import { type Name, type NameKey, parseName } from '../src/wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from '../src/zone/builder.ts'
 import type { ZoneHistory } from '../src/zone/history.ts'
 import { hostRecords, nodeName, type Records, staticRecords } from '../src/zone/records.ts'
+import { ServiceAvailability } from '../src/zone/service-availability.ts'
 import type { Zone } from '../src/zone/zone.ts'
 
 export interface View { readonly hosts: readonly Host[], readonly records: readonly StaticRecord[] }

@@ -11,17 +11,17 @@ import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { PriceList } from './machines/price-list.ts'
 import { Provisioner } from './machines/provisioner.ts'
-import type { FleetContext, FleetView } from './view.ts'
-import { followsConnections, type MachineRow, type PoolRow, type ProviderName } from './pool.ts'
-import {
-  type Condition, dataProblems, type Failure, type FleetStatus, obstacleProblems, poolProblems, type PoolStatus,
-  uncheckedProblems
-} from './problems.ts'
 import { DECISION_EVENT, readDecision } from './policy/decision-log.ts'
 import { isLost, type Statistic } from './policy/load-policy.ts'
+import { followsConnections, type MachineRow, type PoolRow, type ProviderName } from './pool.ts'
+import {
+  type Condition, dataProblems, type Failure, type FleetStatus, obstacleProblems, type PoolStatus,poolProblems,
+  uncheckedProblems
+} from './problems.ts'
 import { Presence, ReportLog } from './reports/connection-reports.ts'
-import { Scaler, scaledMachine } from './scaler.ts'
 import { WaitLog } from './reports/wait-log.ts'
+import { Scaler, scaledMachine } from './scaler.ts'
+import type { FleetContext, FleetView } from './view.ts'
 
 /** The clock and the outside services of the fleet, which tests replace. */
 export interface FleetEnvironment {

@@ -4,8 +4,8 @@ import { notify } from './budgets/budget-watch.ts'
 import { moduleOf } from './config.ts'
 import { Fleet, type FleetEnvironment } from './fleet.ts'
 import { local } from './local/local.ts'
-import type { FleetContext } from './view.ts'
 import type { FleetStatus } from './problems.ts'
+import type { FleetContext } from './view.ts'
 
 const REAL: FleetEnvironment = {
   now: Date.now,

@@ -8,14 +8,14 @@ import {
 import { defineRole } from '@hivemind/role'
 import { announceAsks, announceCommands } from './commands/announce.ts'
 import { fleetAsks, fleetCommands } from './commands/fleet.ts'
-import { loadAsks, loadCommands, scaleAsks, scaleCommands } from './commands/scale.ts'
 import { poolAsks, poolCommands, refreshAsks, refreshCommands } from './commands/pool.ts'
+import { loadAsks, loadCommands, scaleAsks, scaleCommands } from './commands/scale.ts'
 import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
 import { fleetMetrics } from './metrics.ts'
+import { DECISION_EVENT } from './policy/decision-log.ts'
 import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem } from './pool.ts'
 import { fleetProblems } from './problems.ts'
-import { DECISION_EVENT } from './policy/decision-log.ts'
 import { LOAD_KIND, SPENDING_KIND, selectView } from './view.ts'
 
 const asksOf = (holder: FleetHolder) => ({

@@ -1,8 +1,8 @@
 /** Machines, spending and budgets as metrics. Amounts are in the provider's currency. Pure. */
 import { MACHINE_STATES } from '@hivemind/contracts'
 import { gauge, type Metric } from '@hivemind/role'
-import { spendingOf } from './spending.ts'
 import type { FleetStatus } from './problems.ts'
+import { spendingOf } from './spending.ts'
 import type { FleetView } from './view.ts'
 
 const STATES = [...MACHINE_STATES, 'spare', 'unreachable']

@@ -2,8 +2,8 @@
 import { CLOUD_NAMES, type Order } from '@hivemind/clouds'
 import { type Announcement, type DefinitionOf, MACHINE, POOL } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { type Config, hasProvider } from './config.ts'
 import { parseSchedule } from '@hivemind/role/cron'
+import { type Config, hasProvider } from './config.ts'
 
 /** The providers that are shipped. The settings of the role may have further ones. */
 export const PROVIDERS: readonly string[] = [...CLOUD_NAMES, 'local']

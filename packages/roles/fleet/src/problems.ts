@@ -5,11 +5,11 @@
 import { isLeaving, type MachineState } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
-import { amountText, monthOf } from './spending.ts'
 import { REFUSED } from './machines/provisioner.ts'
-import { type MachineRow, type PoolRow, PROVIDERS } from './pool.ts'
-import type { FleetView, InvalidPool } from './view.ts'
 import type { Obstacles } from './policy/change.ts'
+import { type MachineRow, type PoolRow, PROVIDERS } from './pool.ts'
+import { amountText, monthOf } from './spending.ts'
+import type { FleetView, InvalidPool } from './view.ts'
 
 /** State of a machine, since when, and why. */
 export interface Condition extends Pick<MachineRow, 'since' | 'reason'> {

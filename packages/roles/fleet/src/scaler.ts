@@ -6,21 +6,21 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { MachineState } from '@hivemind/contracts'
-import { affordable, budgetsOf } from './spending.ts'
 import { type Cause, deletionStateOf, enterState } from './machines/machine-records.ts'
 import { UNREACHED } from './machines/port-checks.ts'
 import type { PriceList } from './machines/price-list.ts'
 import { REFUSED } from './machines/provisioner.ts'
-import type { FleetContext, FleetView } from './view.ts'
-import { billedOf, MACHINES, type MachineRow, POOLS, type PoolRow, weightsOf } from './pool.ts'
-import type { WaitLog } from './reports/wait-log.ts'
 import { announcedAt, startMsOf } from './policy/announcements.ts'
 import { type Change, type Decision, isChange } from './policy/change.ts'
 import {
-  causeOfDecision, decideOn, DECISION_EVENT, DecisionFilter, type Inputs, recordOf
+  causeOfDecision, DECISION_EVENT, DecisionFilter, decideOn, type Inputs, recordOf
 } from './policy/decision-log.ts'
-import { outsideRoom, type ReportLog } from './reports/connection-reports.ts'
 import type { ScaledMachine } from './policy/load-policy.ts'
+import { billedOf, MACHINES, type MachineRow, POOLS, type PoolRow, weightsOf } from './pool.ts'
+import { outsideRoom, type ReportLog } from './reports/connection-reports.ts'
+import type { WaitLog } from './reports/wait-log.ts'
+import { affordable, budgetsOf } from './spending.ts'
+import type { FleetContext, FleetView } from './view.ts'
 
 export interface ScalerOptions {
   readonly now: () => number

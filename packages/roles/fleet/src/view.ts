@@ -20,9 +20,9 @@ import {
 import {
   addressesOf, type Context, type FeedRow, type MemberRow, type ResourceRow, type RoleState
 } from '@hivemind/role'
-import { type Ledger, ledger } from './spending.ts'
-import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import type { Config } from './config.ts'
+import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
+import { type Ledger, ledger } from './spending.ts'
 
 export type FleetContext = Context<Config, FleetView>
 

@@ -9,11 +9,11 @@ import type { Address, AddressDefinition } from './address.ts'
 import { Assignments } from './assignments.ts'
 import type { Config } from './config.ts'
 import {
-  COMMAND_MS, decide, type Decision, explainChange, formerAfterTake, type FormerLease, freeAt, RENEW_MS, renewableUntil
+  COMMAND_MS, type Decision, decide, explainChange, type FormerLease, formerAfterTake, freeAt, RENEW_MS, renewableUntil
 } from './decisions.ts'
 import { HolderWatch } from './holder-watch.ts'
 import { announce, type Binding, bindingOf, isPresent, removeAddress, renewAddress } from './interfaces.ts'
-import { ReadinessReports } from './readiness-reports.ts'
+import type { ReadinessReports } from './readiness-reports.ts'
 import type { AddressView, View } from './view.ts'
 
 
@@ -235,7 +235,11 @@ export class AddressKeeper {
   }
 
   /** Whether no other node can have an address any more. */
-  #hasFormerLeaseEnded ({ address: { former, version } }: AddressView, state: LocalState, context: KeeperContext): boolean {
+  #hasFormerLeaseEnded (
+    { address: { former, version } }: AddressView,
+    state: LocalState,
+    context: KeeperContext
+  ): boolean {
     const nowMs = bootMs()
     if (state.takeover?.version !== version)
       state.takeover = { version, seenMs: nowMs, answer: null, askedMs: -Infinity }

@@ -1,6 +1,6 @@
 /** The resource `address`: an IP address that one node has at a time, and which node that is. Pure. */
 import { CLOUD_NAMES } from '@hivemind/clouds'
-import { ADDRESS, defineKind, type DefinitionOf, readDefinition } from '@hivemind/contracts'
+import { ADDRESS, type DefinitionOf, defineKind, readDefinition } from '@hivemind/contracts'
 import { ipFamily, type ResourceRow } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import * as z from 'zod'

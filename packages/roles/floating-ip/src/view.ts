@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
-import { type Address, ADDRESSES, readAddress } from './address.ts'
+import { ADDRESSES, type Address, readAddress } from './address.ts'
 
 
 /** Topic on which each node publishes whether it is ready for each IP address. */

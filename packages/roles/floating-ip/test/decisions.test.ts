@@ -2,7 +2,7 @@
 import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
 import {
-  type Decision, decide, formerAfterTake, freeAt, LEASE_MS, LIFETIME_S, renewableUntil, type Observation
+  type Decision, decide, formerAfterTake, freeAt, LEASE_MS, LIFETIME_S, type Observation, renewableUntil
 } from '../src/decisions.ts'
 
 const base: Observation = {

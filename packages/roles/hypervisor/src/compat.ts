@@ -6,7 +6,7 @@
  */
 import { REPLICAS_FEATURE } from '@hivemind/contracts'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
-import { hasFeature, type HypervisorFact, type MoveFact } from './shared/facts.ts'
+import { type HypervisorFact, hasFeature, type MoveFact } from './shared/facts.ts'
 import { LAYERS_FEATURE } from './shared/image.ts'
 import { RUN_OPTIONS } from './shared/run-options.ts'
 import { VOLUME_DRIVER } from './shared/volume.ts'

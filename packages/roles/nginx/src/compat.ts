@@ -2,10 +2,10 @@
  * What the role needs only to work beside balancers of earlier releases. A balancer leaves out every route that has a
  * field which it does not know, so such fields must not be written until all balancers are upgraded. Pure.
  */
-import { isStream, isUdp, publishersOf, readFacts, ROUTES } from '@hivemind/contracts'
-import type { Route } from './routes/route.ts'
+import { isStream, isUdp, publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
 import type { MemberRow, PublishedService, RoleState } from '@hivemind/role'
 import { addressOf, type Config, portOf } from './config.ts'
+import type { Route } from './routes/route.ts'
 import { TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
 
 /**

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import type { ConfigCheck, RolePort } from '@hivemind/role'
 import { addressOf, type Config, httpsPortOf, portOf } from './config.ts'
+import { CERTIFICATES, MODULES, NGINX } from './files.ts'
 import { hostsOf, isWildcard, Ports } from './listeners/ports.ts'
 import { type ListeningSocket, listeningSockets } from './listeners/sockets.ts'
-import { CERTIFICATES, MODULES, NGINX } from './files.ts'
 
 /** Debian's packages without which nginx does not start, with a file of each. */
 const REQUIRED = {

@@ -17,12 +17,12 @@ import type { Problem } from '@hivemind/role'
 import { substitutesOf } from './clusters/monitoring.ts'
 import type { Exchange } from './clusters/other-clusters.ts'
 import { admitsByName, heldPools } from './routes/groups.ts'
-import type { Offer } from './selection/offers.ts'
+import type { Instance } from './routes/instance.ts'
 import type { Route } from './routes/route.ts'
 import { isProxied } from './routes/target.ts'
 import { permitFor } from './routes/target-rule.ts'
+import type { Offer } from './selection/offers.ts'
 import type { InvalidRoute } from './view.ts'
-import type { Instance } from './routes/instance.ts'
 
 /** A route that nginx serves. */
 export interface RouteStatus {

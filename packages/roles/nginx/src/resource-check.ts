@@ -4,8 +4,8 @@ import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role
 import type { Config } from './config.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
 import { type Route, readRoute } from './routes/route.ts'
-import { readShadow, targetsOf } from './selection/shadows.ts'
 import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
+import { readShadow, targetsOf } from './selection/shadows.ts'
 import type { View } from './view.ts'
 
 /** A client need not know these fields, so they keep their values if a write leaves them out. */

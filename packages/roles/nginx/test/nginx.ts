@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { config } from '../src/config.ts'
+import { FILES, MODULES, NGINX } from '../src/files.ts'
 import { renderConfig, type Settings } from '../src/nginx/config-text.ts'
 import { prepareDirectory } from '../src/nginx/directory.ts'
-import { FILES, MODULES, NGINX } from '../src/files.ts'
-import { type Route, readRoute } from '../src/routes/route.ts'
 import { type Instance, instanceAt, type Pools } from '../src/routes/instance.ts'
+import { type Route, readRoute } from '../src/routes/route.ts'
 
 const NEEDED = [NGINX, `${MODULES}/ngx_http_lua_module.so`, '/usr/share/lua/5.1/cjson']
 export const skip = spawnSync('ls', NEEDED).status !== 0 && 'needs nginx with its Lua module'

@@ -2,11 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { SHADOW_TALLIES, type ShadowReport, shadowReport } from '@hivemind/contracts'
 import { targetPool } from '../src/routes/groups.ts'
+import type { Instance } from '../src/routes/instance.ts'
 import type { Route } from '../src/routes/route.ts'
 import { readShadow, type SelectedShadow } from '../src/selection/shadows.ts'
 import { Shadows } from '../src/shadow/shadows.ts'
 import { TapQueue } from '../src/taps/tap-queue.ts'
-import type { Instance } from '../src/routes/instance.ts'
 import { Nginx } from './nginx.ts'
 
 const MEMBERS = [{ id: 'a', name: 'a', reachable: true, publishes: [SHADOW_TALLIES.name] }]

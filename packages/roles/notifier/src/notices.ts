@@ -2,10 +2,11 @@
  * Decides which notices are due, because a problem has lasted, has become worse or has ended, and makes one message of
  * them. Pure.
  */
+
+import { createHash } from 'node:crypto'
 import type { Cluster, ClusterProblem, Severity } from '@hivemind/role'
 import type { Config } from './config.ts'
 import type { Sent } from './view.ts'
-import { createHash } from 'node:crypto'
 
 export type Notice =
   | { readonly state: 'began', readonly problem: ClusterProblem }

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { PACKAGE_BYTES_MAX } from '@hivemind/contracts'
 import { syncFile } from '@hivemind/system'
+import { fetchFromAny, fileSize, hashFile, limitBytes, PartialFile } from '@hivemind/system/transfer'
 import type { PackageFile } from './server.ts'
 import type { WantedPackage } from './view.ts'
-import { fetchFromAny, fileSize, hashFile, limitBytes, PartialFile } from '@hivemind/system/transfer'
 
 /**
  * How long an unwanted package is kept. It may just have been added, and not be known yet, or be wanted by machines

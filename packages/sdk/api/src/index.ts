@@ -2,7 +2,7 @@
  * `@hivemind/api`: the client, and what it shares with the agent. Of the route definitions only types are exported
  * here, so importing the client does not load zod.
  */
-export * from './credentials/access-token.ts'
+
 export * from './address.ts'
 export * from './client/client.ts'
 export * from './client/ndjson-reader.ts'
@@ -12,14 +12,16 @@ export type {
   Vms
 } from './client/vms.ts'
 export * from './compat.ts'
+export * from './credentials/access-token.ts'
+export * from './credentials/join-token.ts'
+export * from './credentials/login-link.ts'
+export * from './credentials/recovery-key.ts'
 export * from './errors.ts'
 export * from './event.ts'
 export * from './limits.ts'
 export * from './log-objects.ts'
-export * from './credentials/login-link.ts'
 export * from './paths.ts'
 export * from './permissions.ts'
-export * from './credentials/recovery-key.ts'
 export type { Https } from './routes/access/https.ts'
 export type { Access as CallerAccess } from './routes/access/sessions.ts'
 export type { Broadcast } from './routes/cluster/broadcasts.ts'
@@ -50,5 +52,4 @@ export type { Role, RoleHere, RoleUpdate } from './routes/workloads/roles.ts'
 export type { Task, TaskShown } from './routes/workloads/tasks.ts'
 export type { Meta, Problem, Written } from './schemas/envelope.ts'
 export type { Fact, FactKey, HostFacts } from './schemas/facts.ts'
-export * from './credentials/join-token.ts'
 export type * from './types.ts'

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Link } from '../src/machine/reachability.ts'
 import type { Survey } from '../src/machine/survey.ts'
-import { linkRefusals, planSetup, type Inventory } from '../src/setup/plan.ts'
+import { type Inventory, linkRefusals, planSetup } from '../src/setup/plan.ts'
 import { empty, installed, member, SOURCE } from './machines.ts'
 
 const USUAL: Inventory = { named: [], cluster: null, links: [], source: SOURCE, packages: [], needsContext: true }

@@ -5,29 +5,29 @@
  * There is no process and no agent, but the runner is the one that runs in production.
  */
 import { HivemindError } from '@hivemind/base'
-import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/writes.ts'
-import { receiveAsk } from './definition/asks.ts'
+import { MEMBERSHIP_REQUEST } from './context/membership.ts'
 import {
   ADDRESSES_REQUEST, type ClusterProblems, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST,
   silenceRequest
 } from './context/queries.ts'
+import type { ResourceQuery } from './context/resources.ts'
+import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from './context/secrets.ts'
+import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/writes.ts'
+import { receiveAsk } from './definition/asks.ts'
+import type { Role } from './definition/definition.ts'
+import type { ReleaseReason } from './definition/hooks.ts'
+import { errorFrom, errorOf } from './errors.ts'
 import {
   AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
 } from './harness/agent-double.ts'
-import { MEMBERSHIP_REQUEST } from './context/membership.ts'
-import type { ResourceQuery } from './context/resources.ts'
-import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from './context/secrets.ts'
-import type { Role } from './definition/definition.ts'
-import type { Metric } from './monitoring/metrics.ts'
-import type { CheckedProblem } from './monitoring/problems.ts'
-import type { ReleaseReason } from './definition/hooks.ts'
-import { errorFrom, errorOf } from './errors.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
+import type { Metric } from './monitoring/metrics.ts'
+import type { CheckedProblem } from './monitoring/problems.ts'
 import type { AskTerms } from './protocol/messages.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
-import { Runner } from './runner/runner.ts'
 import type { RunnerEvent } from './runner/host.ts'
+import { Runner } from './runner/runner.ts'
 import type { Cluster, LogPosition, RoleFact, RoleState, Self } from './state/state.ts'
 
 export interface HarnessOptions {

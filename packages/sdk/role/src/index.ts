@@ -28,12 +28,20 @@ export type { ProcessInput } from './manifest/process-template.ts'
 export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './monitoring/metrics.ts'
 export type { Problem, Severity } from './monitoring/problems.ts'
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
-export { missing, type MissingFacts } from './state/missing-facts.ts'
+export { type MissingFacts, missing } from './state/missing-facts.ts'
 export {
-  addressesOf, availabilityOf, instancesByService, instancesOf, type PublishedService, publishedServices, rankOf,
-  serviceAddresses, type ServiceInstance, SERVICES
+  addressesOf,
+  availabilityOf,
+  instancesByService,
+  instancesOf,
+  type PublishedService,
+  publishedServices,
+  rankOf,
+  SERVICES,
+  type ServiceInstance,
+  serviceAddresses
 } from './state/services.ts'
+export type * from './state/state.ts'
 export {
   type ChangedResource, type StateTracker, type TrackedResources, trackResources
 } from './state/state-tracker.ts'
-export type * from './state/state.ts'

@@ -1,9 +1,9 @@
 /** `@hivemind/role/protocol`: the part of the SDK that the agent uses to talk to role processes. */
 export * from './compat.ts'
 export {
-  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, needsRequest, type NewJoinToken, type RoleOnNode
+  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NewJoinToken, needsRequest, type RoleOnNode
 } from './context/membership.ts'
-export { type ProcessStatus, type ProgramRequest, programRequest, type ProgramSpec } from './context/programs.ts'
+export { type ProcessStatus, type ProgramRequest, type ProgramSpec, programRequest } from './context/programs.ts'
 export { type ServedInstance, serveRequest } from './context/publishing.ts'
 export {
   ADDRESSES_REQUEST, BACKUP_REQUESTS, type ClusterProblem, type ClusterProblems, EVENTS_REQUEST, eventsRequest,

@@ -1,9 +1,9 @@
 /** Clients of the demos come and go in waves, and their pools have room for all of them. */
 import t from 'tap'
-import { requirePrograms } from '../src/harness/programs.ts'
-import { clientsAt, poolFor } from '../src/demos/fleet-plan.ts'
 import { isOwnNetwork } from '../src/cluster/own-network.ts'
+import { clientsAt, poolFor } from '../src/demos/fleet-plan.ts'
 import { HANDLING_MS, requestsAt, SLOTS, poolFor as webPoolFor } from '../src/demos/web-plan.ts'
+import { requirePrograms } from '../src/harness/programs.ts'
 
 const PLAN = { clients: 60, capacity: 10, waveMs: 60_000 }
 

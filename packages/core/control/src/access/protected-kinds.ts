@@ -6,10 +6,10 @@
  */
 import { canonical } from '@hivemind/base'
 import type { Draft, EntryBodies, ResourceSpec, RoleSpec } from '../entries/envelope.ts'
+import { OPTIONAL_LEVELS, type Protections } from '../entries/protections.ts'
 import { SHIPPED_PROTECTIONS } from '../generated/shipped-protections.ts'
 import { isClaimAboutSecrets } from '../secrets/secrets.ts'
 import type { Control, Resource } from '../state.ts'
-import { OPTIONAL_LEVELS, type Protections } from '../entries/protections.ts'
 import { PERSON_KIND, TOKEN_KIND } from './tokens.ts'
 
 type Roles = Pick<Control, 'roles'>

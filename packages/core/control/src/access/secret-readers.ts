@@ -5,8 +5,9 @@
  * Only the role that owns a secret can grant it by placement, with `protects.secrets`. So a resource that names any
  * other secret gets nothing.
  */
-import { valuesIn } from './protected-kinds.ts'
+
 import type { Control } from '../state.ts'
+import { valuesIn } from './protected-kinds.ts'
 
 export type SecretAccess = Pick<Control, 'secrets' | 'roles' | 'resources' | 'children' | 'voters'>
 

@@ -5,9 +5,9 @@
  */
 import { NAMES } from '@hivemind/base'
 import type { Change } from '../effect.ts'
+import type { EntryBodies, Envelope } from '../entries/envelope.ts'
 import type { Control } from '../state.ts'
 import { countEvent } from '../state-hash.ts'
-import type { EntryBodies, Envelope } from '../entries/envelope.ts'
 
 export const EVENT_NAME = NAMES.event.pattern
 

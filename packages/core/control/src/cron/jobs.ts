@@ -6,12 +6,12 @@
  */
 import { type ErrorDetails, type Index, LIMITS, readSelector, type WallMs, wallMs } from '@hivemind/base'
 import type { Change } from '../effect.ts'
+import type { CronBodies, JobTask } from '../entries/cron.ts'
 import type { EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Control, CronJob, CronTick } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { applyTaskAdded, checkAction, checkTaskAdded, selectHolders } from '../tasks/tasks.ts'
-import type { CronBodies, JobTask } from '../entries/cron.ts'
 
 const unknownJob = (id: string): ErrorDetails => errorOf('HIVE_CRON_UNKNOWN', `there is no job "${id}"`)
 

@@ -5,9 +5,9 @@
  * and is counted, and changes nothing else.
  */
 import type { ClusterId, Epoch, Index, NodeId, Tags, WallMs } from '@hivemind/base'
-import type { Protections } from './protections.ts'
 import type { CronBodies } from './cron.ts'
 import type { ProcessBodies, ProcessTemplate } from './processes.ts'
+import type { Protections } from './protections.ts'
 import type { SecretBodies } from './secrets.ts'
 import type { ActionSpec, TaskBodies } from './tasks.ts'
 

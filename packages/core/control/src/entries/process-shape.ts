@@ -4,12 +4,12 @@
  * Pure.
  */
 import { LIMITS, NAMES } from '@hivemind/base'
+import type { ProcessDefinition } from './processes.ts'
 import * as shape from './shape.ts'
 import {
   type Check, check, either, exactly, isObject, listOf, named, oneOf, type Shape, shaped, text, utf8Bytes, whole,
   wrongField
 } from './shape.ts'
-import type { ProcessDefinition } from './processes.ts'
 
 export const template = named(NAMES.word)
 const shortText = shape.bounded(1_024)

@@ -4,12 +4,12 @@
  * Pure. A removed identity does not come back (tombstones); its name is free for another node.
  */
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
-import { checkFailedPolicy } from '../settings.ts'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf, unknownMember } from '../errors.ts'
 import { detachChildren } from '../registry/resources.ts'
 import { releaseRoles } from '../roles/roles.ts'
+import { checkFailedPolicy } from '../settings.ts'
 import { type Control, isUnreachable, type Member } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { forgetFailure } from './failures.ts'

@@ -5,9 +5,9 @@
  * again when it is approved, since the old node may return in between.
  */
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
-import { checkFailedPolicy } from '../settings.ts'
 import type { Change } from '../effect.ts'
 import { errorOf } from '../errors.ts'
+import { checkFailedPolicy } from '../settings.ts'
 import { type Control, isUnreachable, type JoinRequest } from '../state.ts'
 import { removeMember } from './members.ts'
 

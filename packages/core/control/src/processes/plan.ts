@@ -6,6 +6,7 @@
  */
 import { type ErrorDetails, LIMITS } from '@hivemind/base'
 import type { EntryBodies } from '../entries/envelope.ts'
+import type { ProcessDefinition, ProcessRequest, ProcessTemplate } from '../entries/processes.ts'
 import { errorOf, unknownMember } from '../errors.ts'
 import { childrenOf } from '../indexes/child-index.ts'
 import { definition as storable } from '../registry/shape.ts'
@@ -13,7 +14,6 @@ import { holderText, nameKey } from '../registry/unique-keys.ts'
 import { mayRunOn, type Placement } from '../roles/placement.ts'
 import { checkRoleEnabled } from '../roles/roles.ts'
 import type { Control, Member, Role } from '../state.ts'
-import type { ProcessDefinition, ProcessRequest, ProcessTemplate } from '../entries/processes.ts'
 
 /** A process before it has an id. */
 export interface PlannedProcess {

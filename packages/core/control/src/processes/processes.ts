@@ -7,6 +7,8 @@
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
+import { definitionOf } from '../entries/process-shape.ts'
+import type { ProcessDefinition } from '../entries/processes.ts'
 import { errorOf } from '../errors.ts'
 import { childrenOf, type ResourceTree } from '../indexes/child-index.ts'
 import { applyResourceRemoved, checkResourceRemoved } from '../registry/resources.ts'
@@ -14,9 +16,7 @@ import { keysOf, updateKeys } from '../registry/unique-keys.ts'
 import { applyRoleEnabled } from '../roles/roles.ts'
 import type { Control, Resource } from '../state.ts'
 import { put } from '../state-hash.ts'
-import type { ProcessDefinition } from '../entries/processes.ts'
 import { planProcesses } from './plan.ts'
-import { definitionOf } from '../entries/process-shape.ts'
 
 export const PROCESS = 'process'
 

@@ -11,7 +11,7 @@ import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Control, Kind, Resource, Schema } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { conform, type Conformed, keyFields, schemaProblem, shown } from './schema.ts'
+import { type Conformed, conform, keyFields, schemaProblem, shown } from './schema.ts'
 import { definition as definitionShape } from './shape.ts'
 
 type Kinds = Pick<Control, 'kinds'>

@@ -6,8 +6,8 @@
 import { type ErrorDetails, usualKey } from '@hivemind/base'
 import type { Draft, EntryBodies, EntryType, KnownEnvelope } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
-import type { Control, Resource, Schema } from '../state.ts'
 import { claimsOf } from '../indexes/key-spelling.ts'
+import type { Control, Resource, Schema } from '../state.ts'
 import { conformToKind } from './kinds.ts'
 import { holderText, keysOf } from './unique-keys.ts'
 

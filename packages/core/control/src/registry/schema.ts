@@ -7,8 +7,8 @@
  */
 import { NAMES } from '@hivemind/base'
 import { isObject } from '../entries/shape.ts'
-import { isPlain, KEY } from './shape.ts'
 import type { Schema } from '../state.ts'
+import { isPlain, KEY } from './shape.ts'
 
 /** A valid definition with its defaults, and the unique keys that it claims. */
 export interface Conformed {

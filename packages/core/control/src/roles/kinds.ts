@@ -9,8 +9,8 @@ import { canonical, type ErrorDetails, type Index, LIMITS, type WallMs } from '@
 import type { KindSpec } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { checkExistingResources } from '../registry/kinds.ts'
-import type { Control, Kind, Schema } from '../state.ts'
 import { schemaProblem } from '../registry/schema.ts'
+import type { Control, Kind, Schema } from '../state.ts'
 import { put } from '../state-hash.ts'
 
 export type KindTables = Pick<Control, 'kinds' | 'resources'>

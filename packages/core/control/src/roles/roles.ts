@@ -9,12 +9,12 @@
  * member that the role may run on; (3) later grants have higher fences.
  */
 import { type ErrorDetails, type Index, LIMITS, type NodeId } from '@hivemind/base'
-import { OPTIONAL_LEVELS } from '../entries/protections.ts'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf, KnownEnvelope, RoleSpec, RoleWritableType } from '../entries/envelope.ts'
+import type { ProcessTemplate } from '../entries/processes.ts'
+import { OPTIONAL_LEVELS } from '../entries/protections.ts'
 import { errorOf } from '../errors.ts'
 import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
-import type { ProcessTemplate } from '../entries/processes.ts'
 import { drop, put } from '../state-hash.ts'
 import { checkRoleKinds, defineRoleKinds, type KindTables } from './kinds.ts'
 import { runsOn } from './placement.ts'

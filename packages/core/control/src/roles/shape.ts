@@ -4,11 +4,11 @@
  * Pure.
  */
 import { LIMITS, NAMES } from '@hivemind/base'
+import { templates, user } from '../entries/process-shape.ts'
 import * as shape from '../entries/shape.ts'
 import {
   type Check, check, either, exactly, listOf, named, oneOf, type Shape, shaped, text, utf8Bytes, whole
 } from '../entries/shape.ts'
-import { templates, user } from '../entries/process-shape.ts'
 import { definition, kind } from '../registry/shape.ts'
 import { selector } from './placement.ts'
 import { source } from './source.ts'

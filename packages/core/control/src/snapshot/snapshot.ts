@@ -5,16 +5,16 @@
  * all lists matters: tables and sessions drop records from the front.
  */
 import { type ErrorDetails, epoch, fingerprintText, type Index, index, type NodeId, type Term } from '@hivemind/base'
-import type {
-  Control, CronJob, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, LedgerRow, Member, NeededRelease,
-  Resource, Role, Secret, SecretKey, Session, Setting, Task, Token, Tombstone
-} from '../state.ts'
 import { errorOf } from '../errors.ts'
 import { addChild } from '../indexes/child-index.ts'
 import { addSpelling } from '../indexes/key-spelling.ts'
 import { definitionBytes } from '../registry/resources.ts'
 import { answersOf, countOf, type StoredAnswers, storedAnswers } from '../session-answers.ts'
 import { start } from '../start.ts'
+import type {
+  Control, CronJob, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, LedgerRow, Member, NeededRelease,
+  Resource, Role, Secret, SecretKey, Session, Setting, Task, Token, Tombstone
+} from '../state.ts'
 import { recomputeHash, rowStartsOf, TABLES } from '../state-hash.ts'
 import { pendingTasks } from '../tasks/tasks.ts'
 import { findDamage } from './shape.ts'

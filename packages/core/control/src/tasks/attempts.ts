@@ -8,11 +8,11 @@
 import { type ErrorDetails, type Index, LIMITS } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
+import { ANY_HOLDER } from '../entries/tasks.ts'
 import { errorOf } from '../errors.ts'
 import { fenceOf } from '../roles/roles.ts'
 import type { Control, LedgerRow, Task } from '../state.ts'
 import { put } from '../state-hash.ts'
-import { ANY_HOLDER } from '../entries/tasks.ts'
 import { isNext, openTargets, rowKey } from './queue-order.ts'
 import { settleTarget, unknownTask } from './tasks.ts'
 

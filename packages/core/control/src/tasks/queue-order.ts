@@ -5,9 +5,9 @@
  * does not block the queue; it works off its tasks in order when it returns.
  */
 import type { NodeId } from '@hivemind/base'
-import { type Control, isUnreachable, type LedgerRow, type Task } from '../state.ts'
-import { fenceOf, holdersOf } from '../roles/roles.ts'
 import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
+import { fenceOf, holdersOf } from '../roles/roles.ts'
+import { type Control, isUnreachable, type LedgerRow, type Task } from '../state.ts'
 
 export type TaskTables = Pick<Control, 'tasks' | 'ledger' | 'pending' | 'roles' | 'grants' | 'members' | 'failures'>
 

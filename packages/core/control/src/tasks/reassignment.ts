@@ -5,10 +5,10 @@
  */
 import { type Index, index as toIndex, wallMs } from '@hivemind/base'
 import type { Change } from '../effect.ts'
-import { type Control, isUnreachable, type LedgerRow, type Task } from '../state.ts'
-import { fenceOf, grantsOf } from '../roles/roles.ts'
-import { put } from '../state-hash.ts'
 import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
+import { fenceOf, grantsOf } from '../roles/roles.ts'
+import { type Control, isUnreachable, type LedgerRow, type Task } from '../state.ts'
+import { put } from '../state-hash.ts'
 import { rowKey } from './queue-order.ts'
 import { settleTarget } from './tasks.ts'
 

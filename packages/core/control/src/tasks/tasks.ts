@@ -12,12 +12,12 @@ import {
 } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
+import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
 import { errorOf } from '../errors.ts'
 import { runsOn } from '../roles/placement.ts'
 import { fenceOf, grantsOf } from '../roles/roles.ts'
 import type { Control, LedgerRow, Role, Task } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
 import { blocksQueue, openTargets, rowKey } from './queue-order.ts'
 
 const NEVER = { endedIndex: toIndex(0), endedAt: wallMs(0) } as const

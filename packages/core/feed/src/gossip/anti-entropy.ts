@@ -11,11 +11,11 @@ import { draw, type NodeId, ticks } from '@hivemind/base'
 import type { Effect } from '../effect.ts'
 import type { FeedMessage, OriginVersion } from '../input.ts'
 import { FEED_LIMITS } from '../limits.ts'
-import { pull, sendDigest } from './pull.ts'
 import { isReplica, storedVersion, wants } from '../replica.ts'
-import { connectedReplicas, sendVersions } from './rumour-mongering.ts'
 import type { Feed } from '../state.ts'
 import { compareVersions } from '../version.ts'
+import { pull, sendDigest } from './pull.ts'
+import { connectedReplicas, sendVersions } from './rumour-mongering.ts'
 
 /** After a change the next round comes soon, in case the rumour about it is lost. */
 export function scheduleRoundSoon (feed: Feed): void {

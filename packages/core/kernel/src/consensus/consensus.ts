@@ -9,8 +9,8 @@ import {
   initialRow, type Message, type Input as RaftInput, status, step, type TraceRow, traceRows, traceStateOf
 } from '@hivemind/raft'
 import type { Effects } from '../effect.ts'
-import { trackProposal } from './in-flight-commands.ts'
 import type { Kernel } from '../state.ts'
+import { trackProposal } from './in-flight-commands.ts'
 import { isLater, provenEntry } from './proven-entry.ts'
 
 export function stepRaft (kernel: Kernel, input: RaftInput, effects: Effects): void {

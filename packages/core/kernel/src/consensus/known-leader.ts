@@ -2,9 +2,9 @@
 
 import { type NodeId, TIMES } from '@hivemind/base'
 import { leaderOf, status as raftStatus } from '@hivemind/raft'
-import { dissentingMember } from './split-cluster.ts'
 import type { Kernel } from '../state.ts'
 import { appliedVoters } from './applied-configuration.ts'
+import { dissentingMember } from './split-cluster.ts'
 
 /** The leader to send requests to; null when none is known. */
 export function currentLeader (kernel: Kernel): NodeId | null {

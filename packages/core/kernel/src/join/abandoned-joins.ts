@@ -9,13 +9,13 @@
  */
 import { ticks } from '@hivemind/base'
 import { type Failure, failedPolicy } from '@hivemind/control'
+import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import type { Effects } from '../effect.ts'
 import { isReturning, removalKey } from '../membership/failed-member-removal.ts'
 import { unreachableTicks } from '../membership/failure-age.ts'
-import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
+import { removalOf, wasNeverReady } from '../proposals/never-ready.ts'
 import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
-import { removalOf, wasNeverReady } from '../proposals/never-ready.ts'
 
 /**
  * Ten minutes by default. A node that loads a large state is not unreachable, and one that lost its network or restarts

@@ -7,9 +7,9 @@
 
 import type { ErrorDetails, NodeId } from '@hivemind/base'
 import { stalePolicy } from '@hivemind/control'
+import { appliedVoters, isInRaftLog } from '../consensus/applied-configuration.ts'
 import { type Effects, note, type Peer } from '../effect.ts'
 import { errorOf } from '../errors.ts'
-import { appliedVoters, isInRaftLog } from '../consensus/applied-configuration.ts'
 import { failPendingRequests } from '../proposals/answers.ts'
 import type { Kernel } from '../state.ts'
 import { admittedPeers } from './peers.ts'

@@ -8,9 +8,9 @@
  */
 import { ticks } from '@hivemind/base'
 import { type Failure, failedPolicy, hasData, settingOf } from '@hivemind/control'
+import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import type { Effects } from '../effect.ts'
 import { removalOf } from '../proposals/never-ready.ts'
-import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 import { unreachableTicks } from './failure-age.ts'

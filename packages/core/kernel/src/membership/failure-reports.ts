@@ -11,13 +11,13 @@
 import { type NodeId, ticks } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import {
-  type Accusation, clearReports, confirmationRequests, decideFailures, expireReports, ownAccusations, recordReport,
-  REPORT_TICKS, REPROPOSE_TICKS, type Verdict
+  type Accusation, clearReports, confirmationRequests, decideFailures, expireReports, ownAccusations,
+  REPORT_TICKS, REPROPOSE_TICKS, recordReport,type Verdict
 } from '@hivemind/swim'
-import type { Effects } from '../effect.ts'
-import type { FailureReport } from '../message.ts'
 import { isEstablishedLeader } from '../consensus/consensus.ts'
 import { currentLeader } from '../consensus/known-leader.ts'
+import type { Effects } from '../effect.ts'
+import type { FailureReport } from '../message.ts'
 import { proposeBatch } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 import { stepFailureDetector } from './failure-detector.ts'

@@ -10,9 +10,9 @@
 import { type NodeId, ticks } from '@hivemind/base'
 import { limitsMembers } from '@hivemind/control'
 import { configurationsAfter } from '@hivemind/raft'
+import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import { type Effects, note } from '../effect.ts'
 import type { Here, KnownPeers } from '../message.ts'
-import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import type { Kernel, VoterReport } from '../state.ts'
 
 /** Reports that are kept. In a larger cluster most of them say the same. */

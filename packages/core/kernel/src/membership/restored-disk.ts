@@ -10,10 +10,10 @@
  */
 import type { NodeId } from '@hivemind/base'
 import { type Message, status } from '@hivemind/raft'
+import { isLater, provenEntry } from '../consensus/proven-entry.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Acknowledged } from '../message.ts'
-import { isLater, provenEntry } from '../consensus/proven-entry.ts'
 import type { Kernel, StartPosition } from '../state.ts'
 import { fence } from './eviction.ts'
 

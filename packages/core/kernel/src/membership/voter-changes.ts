@@ -7,8 +7,8 @@ import { LIMITS, type NodeId } from '@hivemind/base'
 import {
   type Configuration, hasQuorum, type ProgressView, type RaftView, status as raftStatus, stepToward
 } from '@hivemind/raft'
-import { type Effects, note } from '../effect.ts'
 import { stepRaft } from '../consensus/consensus.ts'
+import { type Effects, note } from '../effect.ts'
 import { proposeConfiguration } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 

@@ -7,15 +7,15 @@
 import { drawHex, type ErrorDetails, LIMITS } from '@hivemind/base'
 import { type Draft, errorFromCode, type Outcome, precheck, previousAnswer, withUsualSpelling } from '@hivemind/control'
 import { type Configuration, type Entry, type Proposal, status as raftStatus } from '@hivemind/raft'
+import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
+import { commandKey, waitersOf } from '../consensus/in-flight-commands.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
-import { withReturnedUse } from './never-ready.ts'
 import type { ProposeResult } from '../message.ts'
-import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
 import type { AwaitedEntry, EntryWaiter, Kernel, LeaderRequest, PendingProposal } from '../state.ts'
 import { sessionError } from './agent-sessions.ts'
 import { answerRequester } from './answers.ts'
-import { commandKey, waitersOf } from '../consensus/in-flight-commands.ts'
+import { withReturnedUse } from './never-ready.ts'
 import { writerError } from './writer-check.ts'
 
 /** Entries that only the leader itself may propose. */

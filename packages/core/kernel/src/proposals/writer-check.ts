@@ -1,8 +1,8 @@
 /** Checks that a member writes entries about its own roles and tasks only. Pure. */
 import type { ErrorDetails } from '@hivemind/base'
 import { checkWriter, type Draft, errorFromCode } from '@hivemind/control'
-import { isReturningVoter } from './resigned-voters.ts'
 import type { Kernel, Requester } from '../state.ts'
+import { isReturningVoter } from './resigned-voters.ts'
 
 /** Entries in which a member reports on its own roles and tasks. */
 const OWN_MEMBER_TYPES: ReadonlySet<string> =

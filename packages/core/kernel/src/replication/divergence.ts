@@ -6,11 +6,11 @@
  * has no vote to lose: once a majority of the voters has another history, it archives its own and joins again.
  */
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
+import { appliedVoters } from '../consensus/applied-configuration.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { fence } from '../membership/eviction.ts'
 import type { ActivePull, Kernel } from '../state.ts'
-import { appliedVoters } from '../consensus/applied-configuration.ts'
 
 /** The leader has another history than this node. */
 export function stopOnDivergence (kernel: Kernel, from: NodeId, index: Index, effects: Effects): void {

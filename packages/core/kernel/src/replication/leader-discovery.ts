@@ -6,6 +6,9 @@
  */
 import { draw, type NodeId, TIMES, ticks } from '@hivemind/base'
 import { leaderOf, status as raftStatus } from '@hivemind/raft'
+import { appliedVoters, isNamedAfter } from '../consensus/applied-configuration.ts'
+import { knownLeader } from '../consensus/known-leader.ts'
+import { dissentingMember, isOutOfTouch } from '../consensus/split-cluster.ts'
 import { type Effects, note, type Peer } from '../effect.ts'
 import { reportForeignNode } from '../join/join-admission.ts'
 import { stopIfCloned } from '../membership/advertised-addresses.ts'
@@ -13,11 +16,8 @@ import { fence, isEvictionTrusted, isRecovered, mayHaveOldEpoch } from '../membe
 import { isAdmitted, stamp } from '../membership/peer-authorization.ts'
 import { admittedPeers } from '../membership/peers.ts'
 import { isRaftPeer, isReportBelieved, noteDoubt, queryVoters, recordVoterReport } from '../membership/raft-peers.ts'
-import type { Kernel, VoterReport } from '../state.ts'
-import { dissentingMember, isOutOfTouch } from '../consensus/split-cluster.ts'
 import type { AskMessage, JoinReply } from '../message.ts'
-import { appliedVoters, isNamedAfter } from '../consensus/applied-configuration.ts'
-import { knownLeader } from '../consensus/known-leader.ts'
+import type { Kernel, VoterReport } from '../state.ts'
 import { fetchSnapshot } from './log-follower.ts'
 import { switchToFollow } from './replication-mode.ts'
 

@@ -9,6 +9,8 @@ import { type ErrorDetails, type Index, type NodeId, type Term, ticks, index as 
 import { type ControlSnapshot, importState } from '@hivemind/control'
 import { type Entry, status as raftStatus, termAt } from '@hivemind/raft'
 import { recordUnknownGrants } from '../assignments/ended-grants.ts'
+import { endDoubts, isDegraded } from '../consensus/known-leader.ts'
+import { advanceRaft, restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 import { type Effects, note } from '../effect.ts'
 import type { Input } from '../input.ts'
 import { checkAppliedState } from '../join/state-hash-check.ts'
@@ -16,15 +18,13 @@ import { fenceIfRemoved, fenceIfSuperseded } from '../membership/eviction.ts'
 import { updatePeers } from '../membership/peers.ts'
 import { forwardPending } from '../requests/request-forwarding.ts'
 import type { ActivePull, Kernel } from '../state.ts'
-import { applyEntries } from './applied-entries.ts'
-import { checkRejectedHistory } from './divergence.ts'
-import { endDoubts, isDegraded } from '../consensus/known-leader.ts'
 import { isOutdatedPull, leaveRelay, signersFor } from '../upstream/log-relay.ts'
-import { advanceRaft, restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 import {
   BACKOFF_TICKS, backOff, chooseUpstream, hasBetterUpstream, hasOtherUpstream, isNearlyCaughtUp, isOtherUpstream,
   isStillSilent, silenceTimeout
 } from '../upstream/upstream-selection.ts'
+import { applyEntries } from './applied-entries.ts'
+import { checkRejectedHistory } from './divergence.ts'
 
 const RETRY_TICKS = 5
 /** More entries than this are written at once, fewer may wait for later ones. An idle cluster writes fewer. */

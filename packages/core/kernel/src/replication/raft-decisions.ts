@@ -5,11 +5,11 @@
  */
 import { index, type NodeId, type Term } from '@hivemind/base'
 import { status } from '@hivemind/raft'
+import { trackInherited } from '../consensus/in-flight-commands.ts'
 import { type Effect, type Effects, note, type RaftDecision } from '../effect.ts'
 import { forgetKnownPeers } from '../membership/peers.ts'
-import { trackInherited } from '../consensus/in-flight-commands.ts'
-import { completeRead, failRaftRequest } from '../requests/leader-requests.ts'
 import { proposeConfiguration } from '../proposals/proposals.ts'
+import { completeRead, failRaftRequest } from '../requests/leader-requests.ts'
 import { forwardPending, returnLeaderRequests } from '../requests/request-forwarding.ts'
 import type { Kernel } from '../state.ts'
 import { applyThrough } from './applied-entries.ts'

@@ -1,13 +1,13 @@
 /** Switches between Raft and pulling the log, as the Raft configuration includes this node or not. Pure. */
 
 import { index as toIndex } from '@hivemind/base'
+import { isInRaftLog } from '../consensus/applied-configuration.ts'
+import { stepRaft, traceStart } from '../consensus/consensus.ts'
+import { restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 import { type Effects, note } from '../effect.ts'
 import { stopWatchingJoins } from '../proposals/never-ready.ts'
 import type { Kernel } from '../state.ts'
-import { isInRaftLog } from '../consensus/applied-configuration.ts'
-import { stepRaft, traceStart } from '../consensus/consensus.ts'
 import { stopPull } from './log-follower.ts'
-import { restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 
 /** A leader has this node in its configuration: entries come by Raft from now on. */
 export function switchToRaft (kernel: Kernel, effects: Effects): void {

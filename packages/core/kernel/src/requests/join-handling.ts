@@ -6,18 +6,18 @@
  */
 import type { ErrorDetails, NodeId } from '@hivemind/base'
 import { checkAdmission } from '@hivemind/control'
-import type { Effects } from '../effect.ts'
-import { errorOf } from '../errors.ts'
-import { removalError } from '../membership/eviction.ts'
-import type { HelloMessage, JoinMessage, JoinReply, PreflightMessage } from '../message.ts'
 import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import { degradedReason, isDegraded, knownLeader } from '../consensus/known-leader.ts'
-import { submitRequest } from './request-forwarding.ts'
-import type { Kernel } from '../state.ts'
+import type { Effects } from '../effect.ts'
+import { errorOf } from '../errors.ts'
 import { draftRequest, immediateError, reportForeignNode, wrongClusterError } from '../join/join-admission.ts'
-import { tokenError } from '../proposals/never-ready.ts'
 import { signatureError } from '../join/token-proof.ts'
 import { untrustedError } from '../join/trust.ts'
+import { removalError } from '../membership/eviction.ts'
+import type { HelloMessage, JoinMessage, JoinReply, PreflightMessage } from '../message.ts'
+import { tokenError } from '../proposals/never-ready.ts'
+import type { Kernel } from '../state.ts'
+import { submitRequest } from './request-forwarding.ts'
 
 /** Deadline for the leader's answer: less than the join protocol's own five seconds. */
 const FORWARD_TICKS = 200

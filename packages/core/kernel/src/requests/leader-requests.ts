@@ -6,15 +6,15 @@
  */
 import type { ErrorCode, ErrorDetails, Index, NodeId } from '@hivemind/base'
 import { checkVoterOnly, errorFromCode } from '@hivemind/control'
+import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
+import { knowsInheritedCommands } from '../consensus/in-flight-commands.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { handleJoinRequest } from '../join/join-admission.ts'
 import type { Request } from '../message.ts'
-import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
-import type { Kernel, LeaderRequest } from '../state.ts'
 import { answerRequester } from '../proposals/answers.ts'
-import { knowsInheritedCommands } from '../consensus/in-flight-commands.ts'
 import { holdRequest, propose, resultWithoutEntry } from '../proposals/proposals.ts'
+import type { Kernel, LeaderRequest } from '../state.ts'
 
 
 export function serveRequest (kernel: Kernel, work: LeaderRequest, effects: Effects): void {

@@ -6,13 +6,13 @@
  */
 import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
+import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Answer, AskMessage, Request } from '../message.ts'
-import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
+import { answerLocally, answerRequester, changedOnFailure, endRequest } from '../proposals/answers.ts'
 import type { Kernel, PendingRequest, Requester } from '../state.ts'
 import { withActors } from './actors.ts'
-import { answerLocally, answerRequester, changedOnFailure, endRequest } from '../proposals/answers.ts'
 import { serveRequest } from './leader-requests.ts'
 
 /** Send a request again when the answer takes longer: the frame may have been lost. */

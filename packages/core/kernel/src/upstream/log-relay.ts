@@ -13,12 +13,12 @@
 import { type ErrorDetails, isOlder, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import { limitsMembers } from '@hivemind/control'
 import { leaderOf } from '@hivemind/raft'
+import { appliedVoters } from '../consensus/applied-configuration.ts'
 import { type Effects, note } from '../effect.ts'
 import { countRefusedFrame, isBeforeApproval } from '../membership/peer-authorization.ts'
 import { isRaftPeer, queryPeer, queryVoters, raftPeers } from '../membership/raft-peers.ts'
 import type { RelayedPull } from '../message.ts'
 import type { ActivePull, Kernel } from '../state.ts'
-import { appliedVoters } from '../consensus/applied-configuration.ts'
 import { upstreamOf } from './upstream-selection.ts'
 
 /** The first release that signs and relays. */

@@ -5,10 +5,10 @@
  * (docs/internals/membership.md).
  */
 import { fingerprint, type NodeId, type Ticks, ticks } from '@hivemind/base'
-import { isRecovered } from '../membership/eviction.ts'
-import type { ActivePull, Kernel } from '../state.ts'
 import { appliedVoters } from '../consensus/applied-configuration.ts'
 import { isDegraded } from '../consensus/known-leader.ts'
+import { isRecovered } from '../membership/eviction.ts'
+import type { ActivePull, Kernel } from '../state.ts'
 
 /** Do not use an upstream member again for this long after it failed. */
 export const BACKOFF_TICKS = 50

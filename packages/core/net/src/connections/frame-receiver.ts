@@ -6,13 +6,13 @@
  */
 import { LIMITS } from '@hivemind/base'
 import type { Connection, StreamHandler } from '@libp2p/interface'
-import { admittedPeer, peerIdOf } from './admission-gate.ts'
 import { HEADER_BYTES } from '../framing.ts'
 import { NET_LIMITS } from '../limits.ts'
 import { FRAME_PROTOCOLS, type FrameProtocol, type NetEvents } from '../net.ts'
-import type { FrameSource, Peer, PeerConnections } from './peer-connections.ts'
 import { KEEPALIVE, onClose, readFrames } from '../streams.ts'
 import type { FrameHandlers } from '../transport/index.ts'
+import { admittedPeer, peerIdOf } from './admission-gate.ts'
+import type { FrameSource, Peer, PeerConnections } from './peer-connections.ts'
 
 /** Handles inbound streams of a protocol. */
 export const frameHandler = (

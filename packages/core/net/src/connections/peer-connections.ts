@@ -6,10 +6,10 @@
 import { type NodeId, nodeId } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
 import { splitAddress } from '../addresses.ts'
-import { newCounters } from './counters.ts'
-import { FrameSender } from './frame-sender.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { FrameProtocol, NetEvents, PeerCounters, PeerOptions } from '../net.ts'
+import { newCounters } from './counters.ts'
+import { FrameSender } from './frame-sender.ts'
 
 /** Where frames of one protocol come from: a stream, or the frame transport of a connection. */
 export interface FrameSource {

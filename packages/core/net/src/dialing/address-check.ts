@@ -7,10 +7,10 @@
 import type { NodeId } from '@hivemind/base'
 import type { Libp2p } from 'libp2p'
 import { toMultiaddr, toText } from '../addresses.ts'
+import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+import { NET_LIMITS } from '../limits.ts'
 import { probeAddresses } from './connect-probe.ts'
 import { dialError } from './dial-errors.ts'
-import { NET_LIMITS } from '../limits.ts'
-import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 
 export class AddressCheck {
   readonly #peers: PeerConnections

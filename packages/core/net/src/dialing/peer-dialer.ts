@@ -3,13 +3,13 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import type { Libp2p } from 'libp2p'
 import { toMultiaddr } from '../addresses.ts'
 import { peerIdOf } from '../connections/admission-gate.ts'
-import { probeAddresses } from './connect-probe.ts'
-import { type DialBackoff, recordAttempt, recordFailure, recordUnreachable } from './dial-backoff.ts'
-import { dialError } from './dial-errors.ts'
+import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 import { errorOf } from '../errors.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
-import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+import { probeAddresses } from './connect-probe.ts'
+import { type DialBackoff, recordAttempt, recordFailure, recordUnreachable } from './dial-backoff.ts'
+import { dialError } from './dial-errors.ts'
 
 /** The dials of one peer. */
 interface Dials extends DialBackoff { timer: NodeJS.Timeout | undefined, dialling: boolean, dialledAt: number }

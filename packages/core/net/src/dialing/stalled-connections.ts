@@ -9,10 +9,10 @@
  * The host of a busy or suspended process responds all the time. Such a peer keeps its connections.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { probeAddresses } from './connect-probe.ts'
+import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
-import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+import { probeAddresses } from './connect-probe.ts'
 
 /** No frame has arrived since the first one was sent at `since`. */
 interface Silence { readonly framesReceived: number, since: number }

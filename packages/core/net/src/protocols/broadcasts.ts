@@ -12,10 +12,10 @@ import type { Startable, StreamHandler, Topology } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { Libp2p } from 'libp2p'
 import { admittedPeer } from '../connections/admission-gate.ts'
+import type { PeerConnections } from '../connections/peer-connections.ts'
 import { type Identity, privateKeyOf } from '../identity.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
-import type { PeerConnections } from '../connections/peer-connections.ts'
 
 /** The protocol of gossipsub 1.2. Earlier agents do not know it, and are left out. */
 export const GOSSIPSUB = '/meshsub/1.2.0'

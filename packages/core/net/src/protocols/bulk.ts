@@ -7,11 +7,11 @@
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
 import type { Connection, Stream, StreamHandler } from '@libp2p/interface'
 import { admittedPeer } from '../connections/admission-gate.ts'
+import type { PeerConnections } from '../connections/peer-connections.ts'
 import { errorOf } from '../errors.ts'
 import { checkLength, encodeFrames, HEADER_BYTES } from '../framing.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { BulkWriter, NetEvents, PeerCounters } from '../net.ts'
-import type { PeerConnections } from '../connections/peer-connections.ts'
 import { firstFrame, isWritable, onClose, protocolName, readFrames, sendOn } from '../streams.ts'
 
 /** Answers requests of admitted peers with a stream of frames. */

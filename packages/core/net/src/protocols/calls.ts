@@ -8,11 +8,11 @@ import { LIMITS, type NodeId } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
 import type { Libp2p } from 'libp2p'
 import { toMultiaddr } from '../addresses.ts'
-import { notConnected, requestFrames } from './bulk.ts'
+import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 import { dialError } from '../dialing/dial-errors.ts'
 import { checkLength } from '../framing.ts'
 import { NET_LIMITS } from '../limits.ts'
-import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+import { notConnected, requestFrames } from './bulk.ts'
 
 /**
  * @param own - a connection that nothing else uses

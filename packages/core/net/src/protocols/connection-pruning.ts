@@ -7,10 +7,10 @@
  */
 import type { NodeId } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
-import { GOSSIPSUB } from './broadcasts.ts'
-import { NET_LIMITS } from '../limits.ts'
 import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+import { NET_LIMITS } from '../limits.ts'
 import { KEEPALIVE, protocolName } from '../streams.ts'
+import { GOSSIPSUB } from './broadcasts.ts'
 
 /** Protocols that continue on another connection without a loss that matters. */
 const MOVABLE = [protocolName(KEEPALIVE), GOSSIPSUB]

@@ -9,13 +9,13 @@
 import type { NodeId } from '@hivemind/base'
 import type { Connection, Stream, StreamHandler } from '@libp2p/interface'
 import { admittedPeer, peerIdOf } from '../connections/admission-gate.ts'
-import { ConnectionPruner } from './connection-pruning.ts'
+import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 import { encodeFrames } from '../framing.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
-import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 import { KEEPALIVE, onClose, protocolName, readFrames, sendOn } from '../streams.ts'
 import { frameTransport } from '../transport/index.ts'
+import { ConnectionPruner } from './connection-pruning.ts'
 
 /** A frame is one float: the round trip that the dialling end measured last, so that both ends know it. */
 const FRAME_BYTES = 8

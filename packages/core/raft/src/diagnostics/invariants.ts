@@ -17,9 +17,9 @@
  *     committed.
  */
 import { invariant } from '@hivemind/base'
+import { configurationOf, lastIndexOf, termIn } from '../log.ts'
 import { membersOf } from '../membership/configuration.ts'
 import { changePending, isVoter } from '../membership/membership-change.ts'
-import { configurationOf, lastIndexOf, termIn } from '../log.ts'
 import type { LeaderState, Raft } from '../state.ts'
 import { diskTimeoutOf, quorumTimeoutOf } from '../tick.ts'
 

@@ -4,9 +4,9 @@
  * Pure.
  */
 import { type Index, index, type NodeId, type Term, type Ticks } from '@hivemind/base'
-import { isRecentlyActive } from '../replication/leadership-transfer.ts'
-import { changePending } from '../membership/membership-change.ts'
 import { configurationIndexOf, configurationOf, lastIndexOf, lastTermOf, sliceOf, termIn } from '../log.ts'
+import { changePending } from '../membership/membership-change.ts'
+import { isRecentlyActive } from '../replication/leadership-transfer.ts'
 import type { Configuration, Entry, Progress, Raft, RaftRole, Repair } from '../state.ts'
 
 export interface ProgressView {

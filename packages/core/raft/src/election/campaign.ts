@@ -10,11 +10,11 @@
 import { type NodeId, term as toTerm } from '@hivemind/base'
 import { ownSlack } from '../adaptive-timeout.ts'
 import type { Message } from '../input.ts'
+import { configurationOf, lastIndexOf, lastTermOf } from '../log.ts'
 import { isSoleVoter, votersOf } from '../membership/configuration.ts'
 import { hasQuorum } from '../membership/quorum.ts'
 import { type Ready, send } from '../ready.ts'
 import { becomeLeader } from '../replication/leader.ts'
-import { configurationOf, lastIndexOf, lastTermOf } from '../log.ts'
 import { becomeFollower, enterTerm, extendElectionTimeout, resetElectionTimer } from '../role.ts'
 import type { Raft } from '../state.ts'
 

@@ -13,10 +13,10 @@
  */
 import { type Index, index, LIMITS, type NodeId } from '@hivemind/base'
 import type { Message } from '../input.ts'
+import { batchAfter, configurationOf, lastIndexOf, lastTermOf, termIn } from '../log.ts'
 import { votersOf } from '../membership/configuration.ts'
 import { type Ready, send } from '../ready.ts'
 import { mergeEntries } from '../replication/follower.ts'
-import { batchAfter, configurationOf, lastIndexOf, lastTermOf, termIn } from '../log.ts'
 import type { Raft } from '../state.ts'
 
 type VoteRequest = Message & { type: 'vote-request' }

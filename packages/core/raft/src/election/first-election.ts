@@ -10,8 +10,8 @@
  * It happens once: a node that had a leader, a quorum or a campaign uses the normal timeout.
  */
 import { draw, type NodeId, ticks } from '@hivemind/base'
-import { hasQuorum } from '../membership/quorum.ts'
 import { configurationOf } from '../log.ts'
+import { hasQuorum } from '../membership/quorum.ts'
 import type { Raft } from '../state.ts'
 
 export function startupPeerConnected (raft: Raft, peer: NodeId): void {

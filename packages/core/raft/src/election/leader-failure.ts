@@ -7,10 +7,10 @@
  * vote. If only this node lost its leader, the others deny the pre-vote, and it follows again after the next heartbeat.
  */
 import { index, type NodeId, ticks } from '@hivemind/base'
+import { configurationOf, lastIndexOf } from '../log.ts'
 import { votersOf, votesIn } from '../membership/configuration.ts'
 import type { Ready } from '../ready.ts'
 import { handleReconnect } from '../replication/leader.ts'
-import { configurationOf, lastIndexOf } from '../log.ts'
 import { probe } from '../replication/progress.ts'
 import { randomElectionTimeout } from '../role.ts'
 import type { Raft } from '../state.ts'

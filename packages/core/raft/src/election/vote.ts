@@ -9,8 +9,8 @@
  */
 import { type Index, type NodeId, type Term, ticks } from '@hivemind/base'
 import type { Message } from '../input.ts'
-import { type Ready, send } from '../ready.ts'
 import { lastIndexOf, lastTermOf } from '../log.ts'
+import { type Ready, send } from '../ready.ts'
 import { isSticky, resetElectionTimer } from '../role.ts'
 import type { Raft } from '../state.ts'
 import { requestVote } from './campaign.ts'

@@ -7,8 +7,8 @@
  * may change in one step. Several change through a joint configuration, which any leader leaves once it is committed.
  */
 import { LIMITS } from '@hivemind/base'
-import type { Ready, Reason } from '../ready.ts'
 import { configurationIndexOf, configurationOf } from '../log.ts'
+import type { Ready, Reason } from '../ready.ts'
 import type { Configuration, LeaderState, Raft } from '../state.ts'
 import {
   formatConfiguration, isConfiguration, sameIds, votersChanged, votesIn, withoutOutgoing

@@ -7,14 +7,14 @@
  * write; the cost is that a follower may apply the last write of a burst one tick later.
  */
 import { type Index, index, invariant } from '@hivemind/base'
-import { bestTransferTarget } from './leadership-transfer.ts'
+import { configurationOf, lastIndexOf, sliceOf, termIn } from '../log.ts'
 import { changePending, isVoter, proposeLeavingJoint } from '../membership/membership-change.ts'
 import { quorumIndex } from '../membership/quorum.ts'
-import { startReadRound } from './read-index.ts'
 import { type Ready, send } from '../ready.ts'
 import { becomeFollower } from '../role.ts'
 import type { LeaderState, Raft } from '../state.ts'
-import { configurationOf, lastIndexOf, sliceOf, termIn } from '../log.ts'
+import { bestTransferTarget } from './leadership-transfer.ts'
+import { startReadRound } from './read-index.ts'
 import { broadcastHeartbeat, laneOf, sendCommitIndex } from './sender.ts'
 
 /** Raise the commit index to `to`. It never falls. */

@@ -7,12 +7,12 @@
  */
 import { type Index, index, type NodeId, term } from '@hivemind/base'
 import type { Message } from '../input.ts'
-import { grantLease } from './leader-lease.ts'
+import { entryAt, lastIndexOf, lastWithTermAtMost, termIn } from '../log.ts'
 import { appendEntries, type Ready, send, truncateEntries } from '../ready.ts'
 import type { Entry, Raft } from '../state.ts'
 import { commitThrough } from './commit.ts'
 import { awaitNextHeartbeat } from './heartbeat-interval.ts'
-import { entryAt, lastIndexOf, lastWithTermAtMost, termIn } from '../log.ts'
+import { grantLease } from './leader-lease.ts'
 
 type AppendRequest = Message & { type: 'append-request' }
 

@@ -8,9 +8,9 @@
  */
 import { ticks } from '@hivemind/base'
 import { ownSlack } from '../adaptive-timeout.ts'
+import { configurationOf, lastIndexOf } from '../log.ts'
 import { extendElectionTimeout } from '../role.ts'
 import type { LeaderState, Progress, Raft } from '../state.ts'
-import { configurationOf, lastIndexOf } from '../log.ts'
 
 /** The leader has work: the next heartbeat follows soon. */
 export function endIdle ({ times }: Raft, leaderState: LeaderState): void {

@@ -14,8 +14,8 @@
  *    leases.
  */
 import { type NodeId, ticks } from '@hivemind/base'
-import { hasQuorum } from '../membership/quorum.ts'
 import { configurationOf } from '../log.ts'
+import { hasQuorum } from '../membership/quorum.ts'
 import type { LeaderState, Progress, Raft } from '../state.ts'
 
 const usesLeases = ({ times }: Raft): boolean => (times.leaseTicks ?? 0) > 0

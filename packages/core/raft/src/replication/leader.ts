@@ -8,18 +8,18 @@
  */
 import { type Index, index, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import { recordLateReply } from '../adaptive-timeout.ts'
-import { sendTimeoutNow } from './leadership-transfer.ts'
 import type { Message, Proposal } from '../input.ts'
+import { configurationOf, lastIndexOf, lastWithTermAtMost, sliceOf } from '../log.ts'
 import { isSoleVoter, membersOf, votesIn } from '../membership/configuration.ts'
 import { changeError } from '../membership/membership-change.ts'
-import { recordLeaseGrant } from './leader-lease.ts'
-import { handleRoundReply } from './read-index.ts'
 import { appendEntries, type Ready, type Reason, reportError, reportNotLeader } from '../ready.ts'
 import type { Configuration, Entry, LeaderState, Progress, Raft } from '../state.ts'
 import { advanceCommit } from './commit.ts'
 import { endIdle } from './heartbeat-interval.ts'
-import { configurationOf, lastIndexOf, lastWithTermAtMost, sliceOf } from '../log.ts'
+import { recordLeaseGrant } from './leader-lease.ts'
+import { sendTimeoutNow } from './leadership-transfer.ts'
 import { assumeLogMatches, newProgress, probe, recordMatch, recordReply, replicate } from './progress.ts'
+import { handleRoundReply } from './read-index.ts'
 import { broadcastAppends, sendAppends, sendEmptyAppend } from './sender.ts'
 
 const NOTHING = new Uint8Array(0)

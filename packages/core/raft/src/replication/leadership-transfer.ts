@@ -8,11 +8,11 @@
  * ever started a transfer relies on no lease (reads/leader-lease.ts).
  */
 import { type NodeId, ticks } from '@hivemind/base'
-import { type Ready, reportError, reportNotLeader, send } from '../ready.ts'
-import { endIdle } from './heartbeat-interval.ts'
 import { configurationOf, lastIndexOf } from '../log.ts'
-import { laneOf, sendAppends } from './sender.ts'
+import { type Ready, reportError, reportNotLeader, send } from '../ready.ts'
 import type { LeaderState, Progress, Raft } from '../state.ts'
+import { endIdle } from './heartbeat-interval.ts'
+import { laneOf, sendAppends } from './sender.ts'
 
 /** Start a transfer. Without a target, a running transfer continues. */
 export function transferLeadership (raft: Raft, ready: Ready, to: NodeId | null, id: number | undefined): void {

@@ -9,9 +9,9 @@
  * acknowledge, since that only reports what is on its disk now.
  */
 import { index } from '@hivemind/base'
+import { termIn } from '../log.ts'
 import type { Ready } from '../ready.ts'
 import type { Raft } from '../state.ts'
-import { termIn } from '../log.ts'
 
 /** End the repair if the log is complete again. */
 export function finishRepair (raft: Raft, ready: Ready): void {

@@ -8,13 +8,13 @@
  * earlier leaders committed.
  */
 import { LIMITS, type NodeId } from '@hivemind/base'
+import { configurationOf } from '../log.ts'
 import { hasQuorum } from '../membership/quorum.ts'
 import { type Ready, reportError, reportNotLeader } from '../ready.ts'
-import { endIdle } from './heartbeat-interval.ts'
-import { configurationOf } from '../log.ts'
-import { broadcastHeartbeat } from './sender.ts'
 import type { LeaderState, Raft } from '../state.ts'
+import { endIdle } from './heartbeat-interval.ts'
 import { holdsLease } from './leader-lease.ts'
+import { broadcastHeartbeat } from './sender.ts'
 
 export function readIndex (raft: Raft, ready: Ready, id: number): void {
   const { leaderState } = raft

@@ -5,11 +5,11 @@
  * that must have an entry (thesis 10.2.1).
  */
 import { index, LIMITS, type NodeId } from '@hivemind/base'
-import { leaseRequest } from './leader-lease.ts'
+import { batchAfter, lastIndexOf, termIn } from '../log.ts'
 import { type Ready, send } from '../ready.ts'
 import type { Entry, LeaderState, Progress, Raft } from '../state.ts'
 import { endIdle, nextHeartbeatTicks } from './heartbeat-interval.ts'
-import { batchAfter, lastIndexOf, termIn } from '../log.ts'
+import { leaseRequest } from './leader-lease.ts'
 import { awaitSnapshot, maySend, recordSent } from './progress.ts'
 
 const NO_ENTRIES: readonly Entry[] = []

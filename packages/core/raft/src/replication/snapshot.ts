@@ -6,12 +6,12 @@
  */
 import { type Index, index, type NodeId } from '@hivemind/base'
 import type { Message } from '../input.ts'
+import { compactThrough, lastIndexOf, restartLog, termIn } from '../log.ts'
 import type { Ready } from '../ready.ts'
 import { becomeFollower } from '../role.ts'
 import type { Raft, SnapshotPoint } from '../state.ts'
 import { afterCommit, commitThrough, moveCommit } from './commit.ts'
 import { acceptAppend } from './follower.ts'
-import { compactThrough, lastIndexOf, restartLog, termIn } from '../log.ts'
 
 /** Drop applied entries from memory, but keep `trailing` for followers that are a little behind. */
 export function compactLog (raft: Raft, through: Index, trailing: number): void {

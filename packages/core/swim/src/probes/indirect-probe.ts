@@ -8,8 +8,8 @@ import { draw, type NodeId, ticks } from '@hivemind/base'
 import type { Effect } from '../effect.ts'
 import { send } from '../gossip.ts'
 import type { SwimMessage } from '../input.ts'
-import { ACK_TIMEOUT_TICKS, probe } from './probe.ts'
 import type { IndirectProbe, Peer, Swim } from '../state.ts'
+import { ACK_TIMEOUT_TICKS, probe } from './probe.ts'
 
 /** SWIM's k. With three, when one message of ten is lost, about one in two thousand suspicions is wrong. */
 export const INDIRECT_PROBERS = 3

@@ -6,8 +6,8 @@
 import { draw, type NodeId, type Ticks, ticks } from '@hivemind/base'
 import type { Effect } from '../effect.ts'
 import { send } from '../gossip.ts'
-import { improveHealth, scaledTimeout } from './local-health.ts'
 import type { Peer, Swim } from '../state.ts'
+import { improveHealth, scaledTimeout } from './local-health.ts'
 
 /** One probe a second: the load of a node does not depend on the size of the cluster. */
 export const PROBE_PERIOD_TICKS = ticks(50)

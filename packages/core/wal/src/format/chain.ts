@@ -5,8 +5,8 @@
  * Pure.
  */
 import { hash } from 'node:crypto'
-import { CHAIN_BYTES, copyChain, KIND_NUMBER, writeU64 } from './format.ts'
 import type { EntryKind } from '../types.ts'
+import { CHAIN_BYTES, copyChain, KIND_NUMBER, writeU64 } from './format.ts'
 
 export const NO_CHAIN: Uint8Array = new Uint8Array(CHAIN_BYTES)
 /** The hashes of an empty batch. */

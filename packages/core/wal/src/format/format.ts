@@ -5,8 +5,8 @@
  * Pure. All numbers are little-endian; golden tests fix the bytes. Decoders return null for invalid input.
  */
 import type { Index, NodeId, Term } from '@hivemind/base'
-import { crc32c } from './crc32c.ts'
 import type { Base, EntryKind, Repair } from '../types.ts'
+import { crc32c } from './crc32c.ts'
 
 export const VERSION = 1
 export const SUPERBLOCK_BYTES = 128

@@ -3,12 +3,13 @@
  *
  * Pure.
  */
+
+import type { ChainedEntries, EntryKind, LogEntry } from '../types.ts'
 import {
   CHAIN_BYTES, ENTRY, encodeRecord, encodeSlot, HEADER_BYTES, type RecordFields, type RecordType, RING_AT, recordBytes,
   SEAL, SLOT_BYTES, STATE, type State, slotAt, stateBytes, TRUNCATE
 } from './format.ts'
 import { CHECKSUM_BYTES, checksumAfter } from './segment-checksum.ts'
-import type { ChainedEntries, EntryKind, LogEntry } from '../types.ts'
 
 /** Position of the next record in a segment, and what it refers to. */
 export interface Cursor {

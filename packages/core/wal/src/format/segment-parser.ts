@@ -5,6 +5,7 @@
  * missing, its write was torn; if only the body is missing, it may have been acknowledged.
  */
 import type { Index, Term } from '@hivemind/base'
+import type { Base } from '../types.ts'
 import { chainAfter, sameChain } from './chain.ts'
 import { readCheckedPrefix, readSealedSegment } from './checksummed-range.ts'
 import {
@@ -14,7 +15,6 @@ import {
 import { findUnconfirmed, repairedRing } from './header-ring.ts'
 import type { Cursor } from './record-encoder.ts'
 import { checksumAfter } from './segment-checksum.ts'
-import type { Base } from '../types.ts'
 
 /** Entries that the segment held, or may have held, and that cannot be read. */
 export interface LostEntries { readonly through: number, readonly term: number }

@@ -4,18 +4,18 @@
  * After a failed write or sync nothing is written any more: what the disk holds is unknown.
  */
 import { HivemindError, type Index, invariant } from '@hivemind/base'
-import { NO_CHAINS } from '../format/chain.ts'
 import { type Disk, writeDurably } from '../disk.ts'
 import { DiskSpace, ignoreFull, isFullError } from '../disk-space.ts'
 import { errorOf } from '../errors.ts'
+import { NO_CHAINS } from '../format/chain.ts'
 import { ENTRY, recordsAt, type State, TRUNCATE } from '../format/format.ts'
-import { afterPendingCallbacks, GroupCommitDelay } from './group-commit-delay.ts'
-import { Preallocation } from './preallocation.ts'
 import { type Cursor, encodeGroup, type LogRecord, sealRecord, type Write } from '../format/record-encoder.ts'
+import { checksumBytes } from '../format/segment-checksum.ts'
 import type { OpenedLog, Sizes } from '../recovery.ts'
 import { eraseTornTail, fileBytesFor, removeSegments, type Segment, startSegment, takeVoided } from '../segment.ts'
-import { checksumBytes } from '../format/segment-checksum.ts'
 import type { Base, ChainedEntries } from '../types.ts'
+import { afterPendingCallbacks, GroupCommitDelay } from './group-commit-delay.ts'
+import { Preallocation } from './preallocation.ts'
 import { WriteBuffer } from './write-buffer.ts'
 import {
   bytesOf, changesLog, countFitting, type MaintenanceJob, type PendingAppend, planWrite, type QueuedJob, RESERVE_BYTES,

@@ -2,10 +2,10 @@
 import type { AdvertisedAddresses, SignedAddresses } from '@hivemind/kernel'
 import { BOOTS_MAX } from '@hivemind/swim'
 import { BOUNDS } from '../bounds.ts'
-import { addresses } from './digest.ts'
 import { cluster, count, fixedBytes, node, required, text } from '../fields.ts'
 import { hivemind } from '../generated/messages.js'
 import { encodedBytes } from '../protobuf.ts'
+import { addresses } from './digest.ts'
 
 /** Separates signatures of advertised addresses from all others. */
 const DOMAIN = new TextEncoder().encode('hivemind whereabouts 1\n')

@@ -2,12 +2,12 @@
 import { LIMITS } from '@hivemind/base'
 import type { Answer, AskMessage, ProposeResult, Request } from '@hivemind/kernel'
 import { fromDraft, toDraft } from '../envelope.ts'
-import { fromErrorDetails, toErrorDetails } from './error-details.ts'
 import { malformed } from '../errors.ts'
 import {
   count, epochField, indexField, learners, list, name, node, nodeOrNull, required, termField
 } from '../fields.ts'
 import type { hivemind } from '../generated/messages.js'
+import { fromErrorDetails, toErrorDetails } from './error-details.ts'
 import { fromJoinReply, fromJoinRequest, toJoinReply, toJoinRequest } from './join.ts'
 
 type Raw = hivemind.AskFrame.$Properties

@@ -1,11 +1,11 @@
 /** Calls: requests of an agent to another one, and the frames of their answers (proto/call.proto). */
 import { type ErrorDetails, LIMITS } from '@hivemind/base'
 import { BOUNDS } from '../bounds.ts'
-import { fromErrorDetails, toErrorDetails } from './error-details.ts'
 import { malformed } from '../errors.ts'
 import { text } from '../fields.ts'
 import { hivemind } from '../generated/messages.js'
 import { decodeMessage, encodedBytes } from '../protobuf.ts'
+import { fromErrorDetails, toErrorDetails } from './error-details.ts'
 
 export interface CallMessage {
   /** Which request, such as `role-ask`. */

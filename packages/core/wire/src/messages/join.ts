@@ -5,10 +5,7 @@ import type {
   AddressConfirmation, HelloMessage, JoinMessage, JoinReply, JoinRequestMessage, PreflightMessage, PreflightReply,
   SignedTokenProof
 } from '@hivemind/kernel'
-import { fromSignedAddress, toSignedAddress } from './advertised-address.ts'
 import { BOUNDS } from '../bounds.ts'
-import { addresses, fromPeers, fromSignedDigest, toPeers, toSignedDigest } from './digest.ts'
-import { fromErrorDetails, toErrorDetails } from './error-details.ts'
 import { malformed } from '../errors.ts'
 import {
   cluster, count, enumField, epochField, fixedBytes, hexHash, name, node, nodeOrNull, required, text, truncate, voters,
@@ -16,6 +13,9 @@ import {
 } from '../fields.ts'
 import { hivemind } from '../generated/messages.js'
 import { decodeMessage, encodedBytes } from '../protobuf.ts'
+import { fromSignedAddress, toSignedAddress } from './advertised-address.ts'
+import { addresses, fromPeers, fromSignedDigest, toPeers, toSignedDigest } from './digest.ts'
+import { fromErrorDetails, toErrorDetails } from './error-details.ts'
 
 const STANDINGS = ['stranger', 'member'] as const
 const REACHED = ['unchecked', 'reached', 'unreached'] as const

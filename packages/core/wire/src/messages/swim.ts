@@ -1,11 +1,11 @@
 /** Messages of failure detection (proto/swim.proto). Source: SWIM 3.1, 4.1. */
 import type { Acknowledged, SwimFrameMessage } from '@hivemind/kernel'
 import { type Accusation, BOOTS_MAX, INCARNATION_MAX, type SwimMessage, UPDATES_MAX, type Update } from '@hivemind/swim'
-import { fromSignedAddress, toSignedAddress } from './advertised-address.ts'
 import { BOUNDS } from '../bounds.ts'
 import { malformed } from '../errors.ts'
 import { count, enumField, indexField, list, node, termField } from '../fields.ts'
 import type { hivemind } from '../generated/messages.js'
+import { fromSignedAddress, toSignedAddress } from './advertised-address.ts'
 
 type Raw = hivemind.SwimFrame.$Properties
 

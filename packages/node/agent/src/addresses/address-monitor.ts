@@ -3,21 +3,22 @@
  * assigned yet, or a port that an earlier process still holds. Afterwards it compares the network interfaces every few
  * seconds. When an address in use is gone, as after a new DHCP lease, it chooses and advertises another.
  */
+
+import { rmSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
+import type { Control } from '@hivemind/control'
+import type { Input } from '@hivemind/kernel'
 import { type Net, splitAddress } from '@hivemind/net'
 import type { Logger } from '../os/logging.ts'
+import { notifySupervisor } from '../os/readiness.ts'
 import type { Settings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { chooseAddresses, isLoopback, isWildcard, type NodeAddresses } from './node-addresses.ts'
 import type { PeerSearch } from './peer-search.ts'
 import type { ReachabilityCheck } from './reachability.ts'
-import type { Input } from '@hivemind/kernel'
-import type { Control } from '@hivemind/control'
-import { rmSync } from 'node:fs'
-import { setTimeout as delay } from 'node:timers/promises'
-import { notifySupervisor } from '../os/readiness.ts'
 
 const INTERVAL_MS = 3_000
 

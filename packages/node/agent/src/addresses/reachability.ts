@@ -5,12 +5,13 @@
  * Any host may ask, so a node that is not a member is dialled only at the host from which it asks. Otherwise strangers
  * could make this agent connect to any address.
  */
+
+import { lookup } from 'node:dns/promises'
+import { networkInterfaces } from 'node:os'
 import { type ClusterId, HivemindError, type NodeId } from '@hivemind/base'
 import type { AddressConfirmation, Kernel, PreflightMessage } from '@hivemind/kernel'
 import { type Net, splitAddress } from '@hivemind/net'
 import { decodeJoinReply, encodeJoin } from '@hivemind/wire'
-import { lookup } from 'node:dns/promises'
-import { networkInterfaces } from 'node:os'
 
 const RETRY_MS = 15_000
 const DEADLINE_MS = 5_000

@@ -4,10 +4,11 @@
  *
  * The agent never waits for the audit log. When a record cannot be written, the agent warns once and goes on.
  */
+
+import { type ChildProcess, spawn } from 'node:child_process'
 import { appendFile, rename, rm, stat } from 'node:fs/promises'
 import { RateLimit } from '@hivemind/base'
 import type { Log } from '../os/logging.ts'
-import { type ChildProcess, spawn } from 'node:child_process'
 
 export interface AuditRecord {
   readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'secret-used' | 'secret-refused' | 'debug-changed'

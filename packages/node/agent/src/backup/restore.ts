@@ -10,8 +10,9 @@ import {
   chmodSync, createReadStream, lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync,
   writeFileSync
 } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import {
-  decodeText, fingerprint, fingerprintText, HivemindError, index as toIndex, type NodeId, parseJson, term as toTerm,
+  decodeText, fingerprint, fingerprintText, HivemindError, type NodeId, parseJson, index as toIndex, term as toTerm,
   wallMs
 } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, nextLineage } from '@hivemind/control'
@@ -21,7 +22,7 @@ import { encodeState } from '@hivemind/wire'
 import { chooseAddresses } from '../addresses/node-addresses.ts'
 import { errorOf } from '../errors.ts'
 import { CODE_DIRECTORY } from '../processes/account.ts'
-import { accessRevocations, forceConfiguration, type ForcedEntry } from '../recovery/forced-configuration.ts'
+import { accessRevocations, type ForcedEntry, forceConfiguration } from '../recovery/forced-configuration.ts'
 import { ArchiveStore } from '../roles/code/archive-store.ts'
 import { type RestoredSecrets, restoreSecrets } from '../secrets/keyring.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
@@ -29,7 +30,6 @@ import { VERSION } from '../version.ts'
 import { type BackupMeta, damaged } from './format.ts'
 import { pauseWork, type RestoredWork, restoredWork } from './paused-work.ts'
 import { checkBackup } from './verification.ts'
-import { dirname, join, resolve } from 'node:path'
 
 export interface RestoreChoices {
   readonly dataDir: string

@@ -11,9 +11,9 @@ import { HivemindError, type WallMs } from '@hivemind/base'
 import { type Control, type CronBodies, type CronJob, nextCronTick } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { hasChangedDays, parseSchedule, type Schedule, timesBetween } from '@hivemind/role/cron'
-import type { Logger } from '../os/logging.ts'
-import { CHANGED_DAYS_WARNING } from '../compat.ts'
 import { draftOf } from '../calls/drafts.ts'
+import { CHANGED_DAYS_WARNING } from '../compat.ts'
+import type { Logger } from '../os/logging.ts'
 
 interface SchedulerOptions {
   readonly jobs: () => Control['jobs']

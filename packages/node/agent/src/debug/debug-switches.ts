@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import type { DebugChange, DebugSettings } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { TraceRow } from '@hivemind/raft'
-import type { Logger } from '../os/logging.ts'
 import type { NodeProblem } from '../monitoring/finding.ts'
+import type { Logger } from '../os/logging.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 
 interface DebugSwitchesOptions {

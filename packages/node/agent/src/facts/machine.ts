@@ -6,8 +6,8 @@
  * privileges.
  */
 import type { Fact } from '@hivemind/api'
-import type { SystemReader } from './system-reader.ts'
 import { LIMITS } from '@hivemind/base'
+import type { SystemReader } from './system-reader.ts'
 
 const DMI = 'sys/class/dmi/id'
 

@@ -2,12 +2,13 @@
  * Reads the history of objects from the log: the entries about each, who wrote them, and what caused them. A `History`
  * serves one query, and reads no entry twice.
  */
-import { type Index, index as toIndex, type NodeId } from '@hivemind/base'
-import { nameKey, type ObjectEntries } from './object-index.ts'
-import type { LogRow } from './log-rows.ts'
+
+import type { Story } from '@hivemind/api'
+import { type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import { type Control, type Envelope, type KnownEnvelope, readEntry, writtenEntry } from '@hivemind/control'
 import type { NodeView } from '@hivemind/kernel'
-import type { Story } from '@hivemind/api'
+import type { LogRow } from './log-rows.ts'
+import { nameKey, type ObjectEntries } from './object-index.ts'
 
 /** The part of a node from which its history is read. `LocalNode` describes each member. */
 export interface HistorySource {

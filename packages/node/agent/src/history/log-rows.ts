@@ -1,8 +1,8 @@
 /** Log entries as rows of the API. */
 import type { LogRow as ApiRow } from '@hivemind/api'
+import type { Epoch, Index, Term } from '@hivemind/base'
 import { type Envelope, eventIn } from '@hivemind/control'
 import { timeText } from '../os/time.ts'
-import type { Epoch, Index, Term } from '@hivemind/base'
 
 /** An applied entry as it is read from the log. */
 export interface LogRow {

@@ -8,8 +8,8 @@ import { dirname } from 'node:path'
 import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
 import { settingOf } from '@hivemind/control'
 import { listenUnix } from '../http/listeners/sockets.ts'
-import type { LocalNode } from '../status/local-node.ts'
 import type { Logger } from '../os/logging.ts'
+import type { LocalNode } from '../status/local-node.ts'
 
 const CONNECTIONS_MAX = 64
 const CONNECTION_MS = 3_000

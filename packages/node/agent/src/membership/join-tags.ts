@@ -11,8 +11,8 @@ import type { NodeId, Tags } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { replaceFileSync } from '@hivemind/system'
-import type { Logger } from '../os/logging.ts'
 import { draftOf } from '../calls/drafts.ts'
+import type { Logger } from '../os/logging.ts'
 
 interface JoinTagsOptions {
   readonly self: { readonly id: NodeId, readonly name: string }

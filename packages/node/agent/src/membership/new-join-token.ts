@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { encodeJoinToken, tokenProof } from '@hivemind/api'
 import { type ClusterId, invariant, type NodeId, signedTokenId, type Tags, type WallMs } from '@hivemind/base'
 import type { Control, EntryBodies } from '@hivemind/control'
-import { storedProof } from './token-signature.ts'
 import { supportsSignedTokens } from '../compat.ts'
+import { storedProof } from './token-signature.ts'
 
 type Fact = EntryBodies['token-created']
 interface ClusterView { readonly cluster: { readonly id: ClusterId } | null, readonly voters: readonly NodeId[] }

@@ -10,8 +10,8 @@ import type { Control } from '@hivemind/control'
 import { openWal, sameChain, type Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import { rowOf } from '../history/log-rows.ts'
-import { COMPARED_FILE, DROPPED_FILE } from './recovery-findings.ts'
 import { rowsOf } from '../recovery/survivor.ts'
+import { COMPARED_FILE, DROPPED_FILE } from './recovery-findings.ts'
 
 /**
  * Compare an archived log with that of the running node, which has caught up.

@@ -7,15 +7,18 @@
  * it, the problems are found again a little later.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
 import { clusterStatus, degradedReason, isDegraded } from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
 import type { Wal } from '@hivemind/wal'
-import type { AgentContext } from '../runtime/runtime.ts'
 import { draftOf } from '../calls/drafts.ts'
+import type { HistorySource } from '../history/history.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
@@ -27,9 +30,6 @@ import {
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
 import { VoterRecords } from './voter-records.ts'
-import type { HistorySource } from '../history/history.ts'
-import { join } from 'node:path'
-import { replaceFileSync } from '@hivemind/system'
 
 /** Reports on the roles that this node holds. */
 export interface RoleReporter {

@@ -8,8 +8,8 @@ import {
   type Control, isDraining, isUnreachable, type JournalPosition, MUTE_KIND, type Resource, resourcesSince
 } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
-import { isNode, withCauses } from './merge.ts'
 import { byUrgency, keyOf, RANKS } from './finding.ts'
+import { isNode, withCauses } from './merge.ts'
 
 /** The definition of a mute resource: the problem as it was when somebody muted it. */
 export interface Mute

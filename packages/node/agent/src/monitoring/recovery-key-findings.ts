@@ -4,9 +4,9 @@
  * the answer is derived from the entries around the change.
  */
 import { type Control, presentSecretKey, unseenKeyClaim } from '@hivemind/control'
+import { wasMadeUnseen } from '../compat.ts'
 import type { HistorySource } from '../history/history.ts'
 import type { Finding } from './finding.ts'
-import { wasMadeUnseen } from '../compat.ts'
 
 const UNSEEN: Finding = {
   role: '', type: 'recovery-key-unseen', object: 'secrets', severity: 'warning', afterMs: 0,

@@ -7,6 +7,7 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { closeSync, constants, mkdirSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { environmentOf, type Process, type ProcessDefinition } from '@hivemind/control'
@@ -15,15 +16,14 @@ import type { Logger } from '../os/logging.ts'
 import { RunningTime } from '../os/time.ts'
 import type { Account } from './account.ts'
 import { openOutputLog, rotateOutputLog } from './output-log.ts'
-import { setChildPriority, spawnChild } from './spawn.ts'
+import type { ProcessStatus } from './process-status.ts'
 import {
   findByHome, HOME_VARIABLE, loadState, removeHome, saveState, signalGroup, signalProcess
 } from './saved-state.ts'
-import type { ProcessStatus } from './process-status.ts'
+import { setChildPriority, spawnChild } from './spawn.ts'
 import {
   type DesiredState, type Effect, type Input, initialLifecycle, isRunning, type Lifecycle, step
 } from './state-machine.ts'
-import { open } from 'node:fs/promises'
 
 interface ProcessSupervisorOptions {
   /** Name of this node. */

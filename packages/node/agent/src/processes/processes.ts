@@ -6,10 +6,10 @@ import type { Publication } from '@hivemind/feed'
 import { errorOf } from '../errors.ts'
 import type { Logger } from '../os/logging.ts'
 import { accountFor } from './account.ts'
-import { homeOf } from './saved-state.ts'
 import { readOutputLog } from './output-log.ts'
 import { statusKey } from './process-status.ts'
 import { ProcessSupervisor } from './process-supervisor.ts'
+import { homeOf } from './saved-state.ts'
 
 interface ProcessesOptions {
   readonly self: NodeId

@@ -6,13 +6,13 @@
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { StopPolicy } from '@hivemind/control'
 import {
   environmentOf, identityOf, isAlive, type ProcessIdentity, processIds, replaceFileSync, sendSignal, statOf
 } from '@hivemind/system'
-import type { Phase } from './state-machine.ts'
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger } from '../os/logging.ts'
+import type { Phase } from './state-machine.ts'
 
 export interface SavedState {
   readonly version: number

@@ -6,10 +6,10 @@
  */
 import { randomBytes } from 'node:crypto'
 import {
-  type Epoch, HivemindError, type Index, index as toIndex, type NodeId, type Term, type WallMs
+  type Epoch, HivemindError, type Index, type NodeId, type Term, index as toIndex, type WallMs
 } from '@hivemind/base'
 import {
-  allTokens, type Claim, type Control, type Draft, endOfToken, type EntryBodies, type Envelope, exportState,
+  allTokens, type Claim, type Control, type Draft, type EntryBodies, type Envelope, endOfToken, exportState,
   importState, step
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'

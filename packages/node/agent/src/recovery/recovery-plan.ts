@@ -11,7 +11,7 @@ import { decodeEnvelope } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
 import { clearQuarantine } from '../storage/rejoin.ts'
 import { VERSION } from '../version.ts'
-import { accessRevocations, forceConfiguration, type ForcedEntry, joinRevocations } from './forced-configuration.ts'
+import { accessRevocations, type ForcedEntry, forceConfiguration, joinRevocations } from './forced-configuration.ts'
 import { type Survey, surveyMembers } from './member-survey.ts'
 import { openSurvivor, readReport, type Survivor } from './survivor.ts'
 

@@ -6,7 +6,7 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { decodeText, HivemindError, type Index, index as toIndex, LIMITS, parseJson } from '@hivemind/base'
+import { decodeText, HivemindError, type Index, LIMITS, parseJson, index as toIndex } from '@hivemind/base'
 import { type Control, importState, start, step } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { ReplacedVoters, ReportedEntry, SurvivorReport } from '@hivemind/kernel'

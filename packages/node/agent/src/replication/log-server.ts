@@ -3,7 +3,7 @@
  * behind. It serves only entries that are applied here.
  */
 import { hash } from 'node:crypto'
-import { type Index, index as toIndex, LIMITS, type Term, term as toTerm } from '@hivemind/base'
+import { type Index, LIMITS, type Term, index as toIndex, term as toTerm } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { ClusterStatus, PullFrame, PullMessage } from '@hivemind/kernel'

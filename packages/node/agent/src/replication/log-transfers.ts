@@ -7,8 +7,8 @@ import type { BulkWriter, Identity, Net } from '@hivemind/net'
 import { decodePull, decodePullFrame, encodePull } from '@hivemind/wire'
 import type { Logger } from '../os/logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
-import { EntryFrames, type LogServerOptions, refuseRelay, serveLog } from './log-server.ts'
 import { LogClient, type LogClientOptions } from './log-client.ts'
+import { EntryFrames, type LogServerOptions, refuseRelay, serveLog } from './log-server.ts'
 import { signingWriter } from './signed-frames.ts'
 
 /** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */

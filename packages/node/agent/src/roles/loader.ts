@@ -2,26 +2,27 @@
  * The agent's entry to roles. It loads roles.ts when the first role is enabled or inspected, so that a node without
  * roles spends no memory on that code.
  */
-import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
-import type { AskVoter } from '../secrets/voter-requests.ts'
+
 import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
 import { type Answer, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
 import { applyJoinTags } from '../membership/join-tags.ts'
-import type { RoleReports } from './role-reports.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
-import { hasRecords } from './footprint/cleanup-records.ts'
-import type { CodeUsage, RoleCode } from './code/role-code.ts'
-import type { LocalRoleStatus } from './process/local-status.ts'
+import type { AskVoter } from '../secrets/voter-requests.ts'
 import { explainErrors } from './code/manifest-changes.ts'
+import type { CodeUsage, RoleCode } from './code/role-code.ts'
+import { hasRecords } from './footprint/cleanup-records.ts'
 import { hasPrograms } from './footprint/program-file.ts'
+import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
+import type { LocalRoleStatus } from './process/local-status.ts'
+import type { NodeServices } from './process/node-services.ts'
 import type { HandlerOptions } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
-import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
+import type { RoleReports } from './role-reports.ts'
 import type { Roles, RolesOptions } from './roles.ts'
-import type { NodeServices } from './process/node-services.ts'
 
 /** The calls between agents about roles. reach/handlers.ts answers them, and is loaded with the first one. */
 const ROLE_CALLS: readonly string[] =

@@ -3,15 +3,15 @@
  * that the agent sees in the role itself.
  */
 import { HivemindError } from '@hivemind/base'
+import { shippedRoleOf } from '@hivemind/catalogue'
 import type { Control, RoleSpec } from '@hivemind/control'
 import {
   LIST_METRICS, LIST_PROBLEMS, oneLine, parseMetrics, parseProblems, type RoleMetrics
 } from '@hivemind/role/protocol'
-import type { LocalRoleStatus } from './process/local-status.ts'
 import type { Finding } from '../monitoring/finding.ts'
-import { shippedRoleOf } from '@hivemind/catalogue'
-import { changedParts } from './code/manifest-changes.ts'
 import { VERSION } from '../version.ts'
+import { changedParts } from './code/manifest-changes.ts'
+import type { LocalRoleStatus } from './process/local-status.ts'
 
 export interface ReportingRole {
   readonly manifest: RoleSpec | null

@@ -10,12 +10,12 @@
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
 import { type Control, type EntryBodies, holdersOf, type Role } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
+import { ADMISSION, type Admission, type AdmissionInput, oneLine } from '@hivemind/role/protocol'
+import { draftOf } from '../calls/drafts.ts'
 import { RunningTime } from '../os/time.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
-import { ADMISSION, type Admission, type AdmissionInput, oneLine } from '@hivemind/role/protocol'
 import type { AnswerPart, RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
-import { draftOf } from '../calls/drafts.ts'
 
 interface RollingUpdateOptions extends AdmissionOptions {
   readonly self: { readonly id: NodeId, readonly name: string }

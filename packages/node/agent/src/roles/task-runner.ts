@@ -6,19 +6,28 @@
  * an earlier process of this agent started counts as interrupted, unless its result is on disk. If the holder that was
  * chosen for a task with `--any` does not start it within two seconds, another holder does.
  */
-import type { ErrorDetails, Index } from '@hivemind/base'
-import {
-  type Control, type EntryBodies, fenceOf, type LedgerRow, rowKey, type RunnableTask, type Target, type Task,
-  taskAssignments, type TaskTables
-} from '@hivemind/control'
-import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
-import type { Logger } from '../os/logging.ts'
-import { decodeEnvelope } from '@hivemind/wire'
+
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ErrorDetails, Index } from '@hivemind/base'
+import {
+  type Control,
+  type EntryBodies,
+  fenceOf,
+  type LedgerRow,
+  type RunnableTask,
+  rowKey,
+  type Target,
+  type Task,
+  type TaskTables,
+  taskAssignments
+} from '@hivemind/control'
+import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
 import { replaceFileSync } from '@hivemind/system'
-import type { NodeServices } from './process/node-services.ts'
+import { decodeEnvelope } from '@hivemind/wire'
 import { draftOf } from '../calls/drafts.ts'
+import type { Logger } from '../os/logging.ts'
+import type { NodeServices } from './process/node-services.ts'
 
 /** The part of a role supervisor that runs actions. */
 export interface ActionRunner {

@@ -7,20 +7,20 @@ import { decodeJoinToken, tokenProof } from '@hivemind/api'
 import { clusterId, HivemindError, nodeId, prng, index as toIndex, wallMs } from '@hivemind/base'
 import { CREATED_BY } from '@hivemind/control'
 import { bootstrapEntries, type JoinPlan, type StartedKernel, startKernel, type Tools } from '@hivemind/kernel'
+import { type Identity, signBytes, verifySignature } from '@hivemind/net'
 import type { Entry } from '@hivemind/raft'
 import type { Wal } from '@hivemind/wal'
-import { accountActor } from '../audit/actors.ts'
-import { readFailureAges } from '../membership/failure-age-file.ts'
-import { readQuarantine, readRejoin } from '../storage/rejoin.ts'
-import type { Settings } from '../settings.ts'
-import type { DataDirectory } from '../storage/data-directory.ts'
-import type { Storage } from '../storage/startup-recovery.ts'
-import { VERSION } from '../version.ts'
-import { type Identity, signBytes, verifySignature } from '@hivemind/net'
 import {
   advertisedAddressBytes, decodeEnvelope, digestBytes, encodeEnvelope, signedContentsBytes
 } from '@hivemind/wire'
+import { accountActor } from '../audit/actors.ts'
+import { readFailureAges } from '../membership/failure-age-file.ts'
 import { verifyRequest } from '../membership/token-signature.ts'
+import type { Settings } from '../settings.ts'
+import type { DataDirectory } from '../storage/data-directory.ts'
+import { readQuarantine, readRejoin } from '../storage/rejoin.ts'
+import type { Storage } from '../storage/startup-recovery.ts'
+import { VERSION } from '../version.ts'
 
 export interface BootstrappedNode {
   readonly started: StartedKernel

@@ -5,32 +5,32 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Control, type ControlSnapshot, exportState } from '@hivemind/control'
+import type { Db } from '@hivemind/db'
 import {
-  type Answer, type AppliedRow, clusterStatus, type Effect, failureAges, idleTicks, type Input, type Kernel, nextHop,
-  type NodeView, type Request, stamp, step, view, withOwnHash
+  type Answer, type AppliedRow, clusterStatus, type Effect, failureAges, type Input, idleTicks, type Kernel,
+  type NodeView, nextHop,type Request, stamp, step, view, withOwnHash
 } from '@hivemind/kernel'
 import type { FrameProtocol, Identity, Net, NetEvents } from '@hivemind/net'
+import type { Wal } from '@hivemind/wal'
 import { decodeFrame } from '@hivemind/wire'
 import { dialBack } from '../addresses/reachability.ts'
+import type { PeerCalls } from '../calls/peer-calls.ts'
+import { LogIndexes } from '../history/log-indexes.ts'
 import { FailureAgeFile } from '../membership/failure-age-file.ts'
 import { JoinProtocol } from '../membership/join-protocol.ts'
+import type { Logger } from '../os/logging.ts'
+import { WallClock } from '../os/time.ts'
 import { LogTransfers } from '../replication/log-transfers.ts'
 import { AppliedIndex } from '../storage/applied-index.ts'
+import type { DataDirectory } from '../storage/data-directory.ts'
 import { diskFullError } from '../storage/disk-full.ts'
-import { LogIndexes } from '../history/log-indexes.ts'
 import { LogLane } from '../storage/log-lane.ts'
 import { encodeSnapshot, SnapshotStore } from '../storage/snapshot-store.ts'
 import { firstEntryToKeep } from '../storage/startup-recovery.ts'
 import { Clock } from './clock.ts'
 import { FrameCache } from './frame-cache.ts'
 import { PauseDetector } from './pause-detector.ts'
-import { WallClock } from '../os/time.ts'
-import type { Db } from '@hivemind/db'
-import type { Wal } from '@hivemind/wal'
-import type { Logger } from '../os/logging.ts'
-import type { DataDirectory } from '../storage/data-directory.ts'
 import type { TraceFile } from './trace-file.ts'
-import type { PeerCalls } from '../calls/peer-calls.ts'
 
 export interface RuntimeOptions {
   readonly kernel: Kernel

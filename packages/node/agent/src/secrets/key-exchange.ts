@@ -11,11 +11,11 @@
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, isUnreachable, presentSecretKey } from '@hivemind/control'
 import type { PeerCalls } from '../calls/peer-calls.ts'
+import { supportsSecrets } from '../compat.ts'
 import { errorOf } from '../errors.ts'
 import type { Logger } from '../os/logging.ts'
 import { createKey, keyId } from './cipher.ts'
 import { type Keyring, keysFrom } from './keyring.ts'
-import { supportsSecrets } from '../compat.ts'
 
 export interface KeyExchangeOptions {
   readonly self: NodeId

@@ -6,12 +6,12 @@
  * about to replace it, so only older ones are dropped.
  */
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { parseRecoveryKey } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import type { Control } from '@hivemind/control'
 import { errorOf } from '../errors.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { KEY_BYTES, keyId, unseal } from './cipher.ts'
-import { parseRecoveryKey } from '@hivemind/api'
-import type { Control } from '@hivemind/control'
 
 export const KEY_FILE = 'secrets.key'
 

@@ -8,9 +8,9 @@
  */
 import type { NodeId } from '@hivemind/base'
 import { type Control, type Draft, presentSecretKey, rotationClaim, unseenKeyClaim } from '@hivemind/control'
+import { type ChangeNote, draftOf } from '../calls/drafts.ts'
 import { seal, unseal } from './cipher.ts'
 import type { KeyExchangeOptions } from './key-exchange.ts'
-import { type ChangeNote, draftOf } from '../calls/drafts.ts'
 import { type LogWriter, writeAll } from './writes.ts'
 
 export interface RotationOptions extends LogWriter, Pick<KeyExchangeOptions, 'self' | 'control' | 'keyring'> {

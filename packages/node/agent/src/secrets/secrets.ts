@@ -10,13 +10,13 @@ import {
   presentSecretKey, readableBy, rotationClaim, type Secret, unseenKeyClaim
 } from '@hivemind/control'
 import type { ProposeResult, } from '@hivemind/kernel'
-import { errorOf } from '../errors.ts'
 import { actorFor } from '../audit/actors.ts'
+import { type ChangeNote, draftOf } from '../calls/drafts.ts'
+import { errorOf } from '../errors.ts'
 import { createKey, keyId, seal, unseal } from './cipher.ts'
 import { KeyExchange, type KeyExchangeOptions } from './key-exchange.ts'
 import { decodeRecoveryKey } from './keyring.ts'
 import { Rotation, type RotationOptions } from './rotation.ts'
-import { type ChangeNote, draftOf } from '../calls/drafts.ts'
 import type {
   SecretRead, SecretReadRequest, SecretRotated, SecretRotateRequest, SecretSetRequest, SecretWriteRequest,
   SecretWritten, VoterRequests

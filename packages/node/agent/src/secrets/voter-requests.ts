@@ -5,9 +5,9 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, checkVoterOnly } from '@hivemind/control'
 import type { Origin } from '@hivemind/role/protocol'
 import type { AuditLog } from '../audit/audit-log.ts'
+import type { ChangeNote } from '../calls/drafts.ts'
 import { askVoters, type PeerCalls } from '../calls/peer-calls.ts'
 import { errorOf } from '../errors.ts'
-import type { ChangeNote } from '../calls/drafts.ts'
 
 /** A null value, or null roles, stay as they are. */
 export interface SecretSetRequest extends ChangeNote {

@@ -1,13 +1,13 @@
 /** The status of this node in the form of the API. The routes, `hivemind-lite` and bug reports all show it. */
 import type { ClusterProblem, DebugState, Joining, Meta, ProblemSummary, Status } from '@hivemind/api'
+import { underCauses } from '@hivemind/api/health'
 import { missingCapabilities } from '@hivemind/control'
 import type { NodeView } from '@hivemind/kernel'
-import { quorumOf } from './quorum.ts'
-import type { AgentStatus, LocalNode } from './local-node.ts'
-import { timeText } from '../os/time.ts'
-import { problemOf } from './problem-details.ts'
-import { underCauses } from '@hivemind/api/health'
 import type { ClusterProblem as KnownProblem } from '@hivemind/role/protocol'
+import { timeText } from '../os/time.ts'
+import type { AgentStatus, LocalNode } from './local-node.ts'
+import { problemOf } from './problem-details.ts'
+import { quorumOf } from './quorum.ts'
 
 /** A node and the length of its ticks, which is all that a report about it needs. */
 export interface StatusSource { readonly node: LocalNode, readonly tickMs: number }

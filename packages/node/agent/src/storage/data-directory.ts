@@ -9,7 +9,7 @@ import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import {
-  clusterId, decodeText, type ErrorDetails, HivemindError, index as toIndex, LIMITS, nodeId, term as toTerm
+  clusterId, decodeText, type ErrorDetails, HivemindError, LIMITS, nodeId, index as toIndex, term as toTerm
 } from '@hivemind/base'
 import type { KnownPeer, KnownPeers, Peer } from '@hivemind/kernel'
 import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hivemind/net'

@@ -2,10 +2,11 @@
  * What the agent does while its disk is full: a leader refuses writes, and a starting agent waits for space, because
  * without a supervisor it would stay down.
  */
+
+import { setTimeout as delay } from 'node:timers/promises'
 import type { ErrorDetails } from '@hivemind/base'
 import type { NodeView, Request } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
-import { setTimeout as delay } from 'node:timers/promises'
 
 /** @returns null when the disk has space, or when another node is the leader and can accept the write */
 export function diskFullError (request: Request, wal: Pick<Wal, 'full'>, view: () => NodeView): ErrorDetails | null {

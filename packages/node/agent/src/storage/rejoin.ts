@@ -6,11 +6,11 @@
  * peers to join through. Identity, boot number and settings remain: it is the same member, and needs no token.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
-import type { QuarantineReason } from '@hivemind/kernel'
-import type { DataDirectory } from './data-directory.ts'
 import { join } from 'node:path'
 import { HivemindError, LIMITS, type NodeId, nodeId } from '@hivemind/base'
+import type { QuarantineReason } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
+import type { DataDirectory } from './data-directory.ts'
 
 const QUARANTINE_FILE = 'quarantine.json'
 

@@ -7,8 +7,8 @@
  */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { HivemindError, type Index } from '@hivemind/base'
-import type { Db, Snapshot } from '@hivemind/db'
 import type { ControlSnapshot } from '@hivemind/control'
+import type { Db, Snapshot } from '@hivemind/db'
 import { concatStateSteps, encodeStateSlices } from '@hivemind/wire'
 
 /** Retry interval when the disk is full. */

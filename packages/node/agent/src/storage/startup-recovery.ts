@@ -10,8 +10,8 @@ import type { Entry, Repair } from '@hivemind/raft'
 import { type Damage, NO_CHAIN, openWal, type Wal, type WalOptions } from '@hivemind/wal'
 import { decodeState, entryOf } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
-import { readRejoin } from './rejoin.ts'
 import type { DataDirectory } from './data-directory.ts'
+import { readRejoin } from './rejoin.ts'
 
 const READ_BYTES = 4 * 1024 * 1024
 type OnFull = NonNullable<WalOptions['onFull']>

@@ -2,8 +2,9 @@
  * Puts an entry into words, as a clause such as `ann drained node/b: the disk is replaced`. If the writer did not say
  * what it did, the clause lists the changed fields.
  */
-import { authorOf, type Entry, type History, resourceOf } from '../history/history.ts'
+
 import { isDeepStrictEqual } from 'node:util'
+import { authorOf, type Entry, type History, resourceOf } from '../history/history.ts'
 
 /** How many entries of a role are searched for its previous settings. */
 const ROLE_ENTRIES_MAX = 20

@@ -7,8 +7,8 @@ import { enableCommandOf } from '@hivemind/catalogue'
 import { type Dependency, dependenciesOf, type Halt } from '@hivemind/catalogue/dependencies'
 import { holdersOf, type Member, type Resource, runsOn } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
-import type { Applied } from '../status/local-node.ts'
 import type { Registration } from '../monitoring/targets.ts'
+import type { Applied } from '../status/local-node.ts'
 
 export interface Observations {
   readonly problems: readonly ClusterProblem[]

@@ -5,9 +5,9 @@
  * Limit: entries that an earlier release wrote may tell less.
  */
 import type { Explanation, Story } from '@hivemind/api'
+import { authorOf, type Entry, type History, isMeasurement, resourceOf } from '../history/history.ts'
 import { timeText } from '../os/time.ts'
 import { clauseOf } from './clauses.ts'
-import { authorOf, type Entry, type History, isMeasurement, resourceOf } from '../history/history.ts'
 import type { Subject } from './subjects.ts'
 
 /** Limits the stories of an object, besides those of its `lasting` entries. */

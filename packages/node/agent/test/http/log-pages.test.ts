@@ -5,8 +5,8 @@
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import type { LocalNode, LogRow } from '../../src/status/local-node.ts'
 import { LogPages } from '../../src/http/streams/log-pages.ts'
+import type { LocalNode, LogRow } from '../../src/status/local-node.ts'
 
 /** A log whose entries have a payload of `bytes`. */
 class CountedLog implements Pick<LocalNode, 'readLog'> {

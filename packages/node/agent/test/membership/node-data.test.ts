@@ -1,7 +1,7 @@
 /** Data that a role keeps on a node, and that no resource describes. */
 import t from 'tap'
-import { dataNames, expectNoData } from '../../src/membership/node-data.ts'
 import { declaredObservations, ObservationFeed } from '../../src/facts/observations.ts'
+import { dataNames, expectNoData } from '../../src/membership/node-data.ts'
 
 const control = {
   roles: new Map(), resources: new Map(), children: new Map(), members: new Map(), failures: new Map()

@@ -4,8 +4,8 @@ import { brotliCompressSync } from 'node:zlib'
 import t from 'tap'
 import { Debounce, type NodeProblem } from '../../src/monitoring/finding.ts'
 import { mayReport, mergeProblems } from '../../src/monitoring/merge.ts'
-import { expositionText } from '../../src/status/metrics.ts'
 import { decodeProblems, encodeProblems } from '../../src/monitoring/problem-fact.ts'
+import { expositionText } from '../../src/status/metrics.ts'
 
 const FINDING = {
   role: 'nginx',

@@ -1,8 +1,8 @@
 /** The log tells whether release 0.1.2 has made a key that nobody saw. */
 import type { Control } from '@hivemind/control'
 import t from 'tap'
-import { RecoveryKeyCheck } from '../../src/monitoring/recovery-key-findings.ts'
 import { draftOf } from '../../src/calls/drafts.ts'
+import { RecoveryKeyCheck } from '../../src/monitoring/recovery-key-findings.ts'
 
 const [member, key] = ['12D3KooWa' as never, '1'.repeat(32)]
 const note = { actor: 'leader', reason: '' }

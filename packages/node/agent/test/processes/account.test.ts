@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
 import type { Control, ProcessDefinition, Resource } from '@hivemind/control'
 import t from 'tap'
-import { stopLeftovers } from '../../src/processes/saved-state.ts'
 import { type ProcessStatus, readStatus } from '../../src/processes/process-status.ts'
 import { Processes } from '../../src/processes/processes.ts'
+import { stopLeftovers } from '../../src/processes/saved-state.ts'
 
 const skip = process.getuid?.() === 0 ? false : 'only root runs a process as another account'
 const self = nodeId('a')

@@ -11,10 +11,10 @@ import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
 import type { Control, ProcessDefinition, Resource } from '@hivemind/control'
 import t from 'tap'
-import { checkHealth } from '../../src/processes/process-supervisor.ts'
-import { HOME_VARIABLE, stopLeftovers, stopWithoutAgent } from '../../src/processes/saved-state.ts'
 import { type ProcessStatus, readStatus } from '../../src/processes/process-status.ts'
+import { checkHealth } from '../../src/processes/process-supervisor.ts'
 import { Processes } from '../../src/processes/processes.ts'
+import { HOME_VARIABLE, stopLeftovers, stopWithoutAgent } from '../../src/processes/saved-state.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hm-processes-'))
 const self = nodeId('a')

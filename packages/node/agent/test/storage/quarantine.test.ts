@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { archiveState, clearQuarantine, readQuarantine, writeQuarantine } from '../../src/storage/rejoin.ts'
 import { DataDirectory } from '../../src/storage/data-directory.ts'
+import { archiveState, clearQuarantine, readQuarantine, writeQuarantine } from '../../src/storage/rejoin.ts'
 
 const REASON = { code: 'HIVE_LOG_DIVERGED', message: 'the logs differ' } as const
 const ERROR = { ...REASON, hint: '', exit: 79, status: 409, changed: 'no', retry: 'no' } as const

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
 import t, { type Test } from 'tap'
-import { archiveState, finishArchiving, readRejoin } from '../../src/storage/rejoin.ts'
 import { DataDirectory } from '../../src/storage/data-directory.ts'
+import { archiveState, finishArchiving, readRejoin } from '../../src/storage/rejoin.ts'
 
 const PEERS = ['10.0.0.1:7400', '10.0.0.2:7400']
 const NOW = new Date('2026-11-21T10:11:12.345Z')

@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatSize, HivemindError } from '@hivemind/base'
-import { check, type Check, type CheckRow } from '@hivemind/command/health'
+import { type Check, type CheckRow, check } from '@hivemind/command/health'
 import { lastError, readSettings, runningPid } from '@hivemind/command/local-agent'
 
 const FREE_DISK_MIN = 512 * 1024 * 1024

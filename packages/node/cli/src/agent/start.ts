@@ -180,7 +180,11 @@ async function hasService (dataDir: string): Promise<boolean> {
  */
 async function startService (dataDir: string): Promise<number | null> {
   await run('systemctl', ['start', '--no-block', UNIT])
-  for (const endMs = performance.now() + SERVICE_START_MS; performance.now() < endMs; await setTimeout(SERVICE_POLL_MS)) {
+  for (
+    const endMs = performance.now() + SERVICE_START_MS;
+    performance.now() < endMs;
+    await setTimeout(SERVICE_POLL_MS)
+  ) {
     const hasFailed = lastError(dataDir) !== null // First, because an agent that runs may report an obstacle there.
     const pid = runningPid(dataDir)
     if (pid !== null || hasFailed) return pid

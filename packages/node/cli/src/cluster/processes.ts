@@ -4,7 +4,7 @@ import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, pause } from '@hivemind/command'
 import { parsePairs, splitWords } from '@hivemind/command/input'
 import {
-  ageText, dryRunOption, emptyText, type Envelope, fields, formatDuration, logPositionText, type Paint, paint,
+  ageText, dryRunOption, type Envelope, emptyText, fields, formatDuration, logPositionText, type Paint, paint,
   printable, reasonOf, reasonOption, renderTable, resultOf, type Style
 } from '@hivemind/command/output'
 import { SEVERAL_SETTINGS } from '../compat.ts'

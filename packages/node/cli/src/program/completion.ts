@@ -1,7 +1,7 @@
 /** `hivemind completion`: scripts for bash, zsh and fish, made from the definitions of the commands. */
 import { didYouMean, EXIT } from '@hivemind/base'
-import {
-  alternatives, type AnyCommand, defineCommand, globalOptions, type OptionTable, usageError
+import {type AnyCommand,
+  alternatives, defineCommand, globalOptions, type OptionTable, usageError
 } from '@hivemind/command'
 import { allTeamCommands } from '../role-commands/team-commands.ts'
 import { loadAll } from './catalogue.ts'

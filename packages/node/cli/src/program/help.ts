@@ -7,7 +7,7 @@ import {
 import { allTeamCommands, type Location } from '../role-commands/team-commands.ts'
 import { columns, optionRows, WIDTH, wrap } from '../terminal/help-layout.ts'
 import { aboutWord, commandsUnder, firstWordOf, isListed, loadAll, successorOf } from './catalogue.ts'
-import { findCommand, type Found } from './lookup.ts'
+import { type Found, findCommand } from './lookup.ts'
 import { SECTIONS, SUPERSEDED } from './menu.ts'
 
 export const help = defineCommand({

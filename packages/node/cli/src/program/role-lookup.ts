@@ -12,7 +12,7 @@ import {
   type AnyCommand, type CommandIo, type Context, type Environment, errorOf, readContexts, usageError
 } from '@hivemind/command'
 import {
-  allTeamCommands, type Enabled, listTeamCommands, type Location, NO_COMMANDS, type TeamCommands, withEnabledRoles
+  allTeamCommands, type Enabled, type Location, listTeamCommands, NO_COMMANDS, type TeamCommands, withEnabledRoles
 } from '../role-commands/team-commands.ts'
 import { commandsUnder, firstCommandOf, firstWords } from './catalogue.ts'
 import { commandWords, type Found, VERBS } from './lookup.ts'
@@ -42,7 +42,8 @@ export async function findRoleCommand (
   const own = matchIn(ofTeam, word, second?.word)
   const doubt = hasPrefix || own !== undefined ? undefined : doubtAbout(word, second?.word, shipped, known)
   if (doubt !== undefined && shipped === undefined) throw doubt
-  const command = own ?? (shipped && withRoleChecks(shipped, known instanceof HivemindError ? null : known.enabled, doubt))
+  const command =
+    own ?? (shipped && withRoleChecks(shipped, known instanceof HivemindError ? null : known.enabled, doubt))
   const rest = argv.filter((_, at) => at !== first.at && (at !== second?.at || command?.name === word))
   if (command !== undefined) return { type: 'command', command, rest }
   const isTaken = ({ name }: AnyCommand): boolean => ofTeam.some(one => one.name === name)

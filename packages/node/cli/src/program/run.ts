@@ -1,7 +1,7 @@
 /** Runs one command line of `hivemind`, prints its error and returns its exit code. */
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type AnyCommand, type CommandIo, contextOf, errorOf, globalOptions, type GlobalValues, type Program, readOptions,
+  type AnyCommand, type CommandIo, contextOf, errorOf, type GlobalValues, globalOptions, type Program, readOptions,
   rejectSingleDash, usageError, usageOf
 } from '@hivemind/command'
 import { errorJson, errorText, styleOf, terminalText } from '@hivemind/command/output'

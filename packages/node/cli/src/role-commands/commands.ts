@@ -1,5 +1,5 @@
 /** Makes a command of `hivemind` from one of a role, with the options that commands of its kind have in the core. */
-import { ROLE_CLIENTS } from '../generated/role-clients.ts'
+
 import type { RoleCommands, RoleReply } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
@@ -11,6 +11,7 @@ import {
   answerResult, answerTextOf, fromLogNote, onOption, refusedIn, runPipe, runTerminal, type SendOptions, sendCommand,
   showAnswer
 } from '@hivemind/command/roles'
+import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import { withExplanation } from './explanation.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 

@@ -1,6 +1,6 @@
 /** Log entries as lines of text. */
 import type { LogRow } from '@hivemind/api'
-import { paint, printable, sign, type Style } from '@hivemind/command/output'
+import { paint, printable, type Style, sign } from '@hivemind/command/output'
 
 const TYPE_WIDTH = 20
 

@@ -6,10 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ApplyRequest, type AppStatus, DEPLOYER, type Plan, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import t, { type Test } from 'tap'
 import { type Answers, type Asked, problem, role, TIME } from '../answering.ts'
 import { withAgent } from '../with-agent.ts'
-
-import t, { type Test } from 'tap'
 
 const PLAN: Plan = {
   app: 'shop', version: 2, release: 2, changed: true, services: [], exposed: [], needsAdmin: [], refusals: [], notes: []

@@ -1,7 +1,7 @@
 import type { JoinTokenText } from '@hivemind/api'
 import type { ErrorDetails } from '@hivemind/base'
 import t from 'tap'
-import { preflightExitCode, type PeerProbe, peerChecks } from '../../src/commands/cluster/join.ts'
+import { type PeerProbe, peerChecks, preflightExitCode } from '../../src/commands/cluster/join.ts'
 import { VERSION } from '../../src/version.ts'
 
 const error = (code: string, exit: ErrorDetails['exit']): ErrorDetails =>

@@ -1,9 +1,9 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { commandNames, firstWords, loadAll } from '../../src/program/catalogue.ts'
 import { commands } from '../../src/program/client-commands.ts'
 import { NOUNS, SECTIONS } from '../../src/program/menu.ts'
-import { commandNames, firstWords, loadAll } from '../../src/program/catalogue.ts'
 import { ran, ranLite } from '../running.ts'
 
 t.test('the help of every command shows usage, options and examples', async t => {

@@ -1,5 +1,5 @@
 /** `hivemind app list`, `show` and `history`: what the log wants, beside what the nodes report. */
-import { applicationName, type AppStatus, exposuresOf } from '@hivemind/contracts'
+import { type AppStatus, applicationName, exposuresOf } from '@hivemind/contracts'
 import { type Ask, type CommandInput, coversApp, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
 import type { App } from '../kinds.ts'

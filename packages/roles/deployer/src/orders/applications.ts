@@ -11,7 +11,7 @@ import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '.
 import { scopedScaleRefusals } from '../releases/scope/admission.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
 import {
-  type Application, findApplication, findService, scaleMaxOf, servicesOf, type ServiceVersion
+  type Application, findApplication, findService, type ServiceVersion, scaleMaxOf, servicesOf
 } from '../state/applications.ts'
 import {
   currentRelease, hasFailed, isUnderway, originalRelease, releaseState, rollbackTarget
@@ -20,7 +20,7 @@ import { inventoryOf } from '../state/inventory.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import { orderRelease, type ReleaseRequest, withReplicas } from './new-release.ts'
-import { commitOrder, changeApp, type OrderContext, planWithoutRelease } from './order.ts'
+import { changeApp, commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
 

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
-import { type App, APP, type Release, RELEASE, releaseName, type Revision, REVISION, revisionName } from '../kinds.ts'
+import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import {
   exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
 } from '../releases/checks.ts'
@@ -16,7 +16,7 @@ import { type Draft, draftOf, type PrivateParts, type WantedService } from '../r
 import { imageVolumeRefusals, lossesOf, withImageVolumes } from '../releases/image-volumes.ts'
 import { imageVolumeNotes, notesOf, shadowNotes } from '../releases/notes.ts'
 import {
-  backupNotes, presentSchedules, scheduleRefusals, type Schedules, spreadStandbys, standbyNotes, withSchedules
+  backupNotes, presentSchedules, type Schedules, scheduleRefusals, spreadStandbys, standbyNotes, withSchedules
 } from '../releases/protection.ts'
 import { scopeRefusals } from '../releases/scope/admission.ts'
 import { limitNotes, withDefaultLimits } from '../releases/scope/quota.ts'
@@ -27,7 +27,7 @@ import { currentRelease, isUnderway, pastAfter, releaseState } from '../state/hi
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { commitOrder, changeApp, type OrderContext, conflictMessage, REFUSALS_MAX, stateRefusals } from './order.ts'
+import { changeApp, commitOrder, conflictMessage, type OrderContext, REFUSALS_MAX, stateRefusals } from './order.ts'
 import { type Preview, previewNotes } from './previews.ts'
 import { readPrivateParts, SecretNames } from './private-parts.ts'
 

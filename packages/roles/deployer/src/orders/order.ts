@@ -4,7 +4,7 @@
  */
 import { exposuresOf, type Plan } from '@hivemind/contracts'
 import type { AskContext, RoleState, WriteOptions } from '@hivemind/role'
-import { type App, APP } from '../kinds.ts'
+import { APP, type App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'

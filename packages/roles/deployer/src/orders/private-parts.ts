@@ -3,7 +3,7 @@
  * cluster. The name of that secret is random, so it tells nothing about the values.
  */
 import { randomBytes } from 'node:crypto'
-import { DEPLOYER, privatePart, type PrivatePart } from '@hivemind/contracts'
+import { DEPLOYER, type PrivatePart, privatePart } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { inBatches } from '../batches.ts'
 import type { PrivateParts } from '../releases/draft.ts'

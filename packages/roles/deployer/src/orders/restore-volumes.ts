@@ -1,7 +1,7 @@
 /** Which volumes a restore of an application replaces, and with what. Pure. */
 import {
-  type Backup, chooseBackup, GUEST_KINDS, isStranded, partIn, replacedIn, type ReplacementDraft, restoredFields,
-  type RestorePlan, type restoreRequest, undoDraft, type UndoTerms, volumeLike
+  type Backup, chooseBackup, GUEST_KINDS, isStranded, partIn, type ReplacementDraft,
+  type RestorePlan, replacedIn, restoredFields,type restoreRequest, type UndoTerms, undoDraft, volumeLike
 } from '@hivemind/contracts'
 import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'

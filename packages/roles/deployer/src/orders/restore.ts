@@ -1,8 +1,8 @@
 /** The order `app restore`: new volumes for an application, or for an isolated copy of it. */
 import { randomBytes } from 'node:crypto'
 import {
-  BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, readRows, replacementRows,
-  type RestorePlan, type ServiceChange, type ServiceSpec
+  BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, type Plan,
+  type RestorePlan, readRows, replacementRows,type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound, requireApp } from '@hivemind/role'
 import { APP, type Release } from '../kinds.ts'

@@ -6,7 +6,7 @@
  */
 import { appOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { KINDS, RELEASE, releaseName, type Revision, REVISION, revisionName } from '../kinds.ts'
+import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName } from '../kinds.ts'
 import { type Application, readRow, servicesOf } from '../state/applications.ts'
 import { HISTORY_BUDGET, type Inventory, Usage } from '../state/inventory.ts'
 

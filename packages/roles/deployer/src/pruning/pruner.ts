@@ -5,7 +5,7 @@
  */
 import type { Context, ResourceRow, RoleState } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
-import { type Revision, REVISION } from '../kinds.ts'
+import { REVISION, type Revision } from '../kinds.ts'
 import { readRow } from '../state/applications.ts'
 import { type Inventory, inventoryOf } from '../state/inventory.ts'
 import { type Garbage, garbageOf } from './garbage.ts'

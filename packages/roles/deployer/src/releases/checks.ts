@@ -2,9 +2,9 @@
  * The checks of a release's images, mounts, size and shadow. Each returns sentences that say why it is refused. Pure.
  */
 import {
-  appOfImage, type Exposure, NOTHING_TO_SHADOW, type ServiceSpec, SHADOW, type ShadowOrder, SHADOWS_MAX, UNKNOWN_IMAGE
+  appOfImage, type Exposure, NOTHING_TO_SHADOW, type ServiceSpec, SHADOW, SHADOWS_MAX, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import { type App, APP, type Release, RELEASE, type Revision, REVISION } from '../kinds.ts'
+import { APP, type App, RELEASE, REVISION, type Release, type Revision } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { routesToShadow } from '../rollout/shadows/comparisons.ts'
 import { type Application, type NamedSpec, ownValue, readRow } from '../state/applications.ts'

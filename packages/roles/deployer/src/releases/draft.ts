@@ -8,7 +8,7 @@ import { comparableRuntimes, isLegacySpec } from '../compat.ts'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import {
-  type Application, needsConversion, ownValue, scaleMaxOf, servicesOf, type ServiceVersion
+  type Application, needsConversion, ownValue, type ServiceVersion, scaleMaxOf, servicesOf
 } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
 import { type Schedules, schedulesOf } from './protection.ts'

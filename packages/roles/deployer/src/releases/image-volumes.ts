@@ -4,7 +4,7 @@
  * names the data that an update deletes. Pure.
  */
 import { posix } from 'node:path'
-import { mountPathsOf, serviceDraft, type ServiceSpec, volumeNameAt } from '@hivemind/contracts'
+import { mountPathsOf, type ServiceSpec, serviceDraft, volumeNameAt } from '@hivemind/contracts'
 import { isLegacySpec } from '../compat.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import type { Inventory } from '../state/inventory.ts'

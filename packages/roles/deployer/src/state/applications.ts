@@ -3,7 +3,7 @@
  */
 import { type DefinitionOf, type Kind, type ServiceSpec, startOrder } from '@hivemind/contracts'
 import { notFound, type ResourceRow } from '@hivemind/role'
-import { type App, APP, type Release, RELEASE, type Revision, REVISION, revisionName } from '../kinds.ts'
+import { APP, type App, RELEASE, REVISION, type Release, type Revision, revisionName } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 
 export interface NamedSpec { readonly name: string, readonly spec: ServiceSpec }

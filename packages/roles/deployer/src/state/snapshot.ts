@@ -3,12 +3,32 @@
  * that the deployer asks. It never changes, so all decisions of one pass see the same state. Pure.
  */
 import {
-  GUEST_KINDS, GUEST_TOPICS, HYPERVISOR_OFFERS, isLeaving, MACHINE, type ObservedReplica, pickFields, POOL, readFacts,
-  readRows, type ReplacementSet, replacementSets, REPLICA_DEFAULTS, type ReplicaFields, replicaStatus, ROUTE,
-  ROUTE_GROUPS, ROUTES, routeStatusOf, type RouteStatus, type ServiceSpec, SHADOW, SHADOW_TALLIES
+  GUEST_KINDS,
+  GUEST_TOPICS,
+  HYPERVISOR_OFFERS,
+  isLeaving,
+  MACHINE,
+  type ObservedReplica,
+  POOL,
+  pickFields,
+  REPLICA_DEFAULTS,
+  type ReplacementSet,
+  type ReplicaFields,
+  ROUTE,
+  ROUTE_GROUPS,
+  ROUTES,
+  type RouteStatus,
+  readFacts,
+  readRows,
+  replacementSets,
+  replicaStatus,
+  routeStatusOf,
+  type ServiceSpec,
+  SHADOW,
+  SHADOW_TALLIES
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
-import { type Run, RUN } from '../kinds.ts'
+import { RUN, type Run } from '../kinds.ts'
 import type { View } from '../view.ts'
 import { type Application, readApplications, readRow } from './applications.ts'
 import { originalOf, TAGS } from './names.ts'

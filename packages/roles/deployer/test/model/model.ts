@@ -4,10 +4,10 @@
  */
 import { type ReplicaFields, ROUTE_GROUPS, RUNTIME_OPTIONS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
-import { listOf } from '../../src/state/snapshot.ts'
 import { Reconciler } from '../../src/rollout/reconciler.ts'
-import { TAGS } from '../../src/state/names.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
+import { TAGS } from '../../src/state/names.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import type { View } from '../../src/view.ts'
 import { ModelBalancer } from './balancer.ts'
 import { ModelClient } from './client.ts'

@@ -1,9 +1,9 @@
 /** A hypervisor of the model. What the program of a container does is in the name of its image. */
 import type { ProgramExit } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
-import { listOf } from '../../src/state/snapshot.ts'
-import { TAGS } from '../../src/state/names.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
+import { TAGS } from '../../src/state/names.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import type { ModelLog } from './log.ts'
 
 export type Behaviour =

@@ -1,6 +1,7 @@
 /** An application with every kind of service: a database, a migration, a web server with a route, and a worker. */
-import { Model } from './model.ts'
+
 import type { Draft, Drafts } from './client.ts'
+import { Model } from './model.ts'
 
 export const ROUTE = { host: 'shop.example.com', port: 8000, test: 'GET /healthz' }
 

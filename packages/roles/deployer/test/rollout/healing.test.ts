@@ -2,8 +2,8 @@
 import t from 'tap'
 import { progressOf } from '../../src/rollout/progress.ts'
 import { TAGS } from '../../src/state/names.ts'
-import type { Model } from '../model/model.ts'
 import type { Draft } from '../model/client.ts'
+import type { Model } from '../model/model.ts'
 import type { Container } from '../model/node.ts'
 import { ROUTE, rollOut, serving, startsOf } from '../model/shop.ts'
 

@@ -1,9 +1,9 @@
 /** How scheduled jobs run, through rollouts and faults. Times are those of the model, whose clock begins in 1970. */
 import t from 'tap'
-import { RUNS_KEPT } from '../../src/rollout/runs/history.ts'
 import { RUN, type Run } from '../../src/kinds.ts'
-import { Model } from '../model/model.ts'
+import { RUNS_KEPT } from '../../src/rollout/runs/history.ts'
 import type { Draft } from '../model/client.ts'
+import { Model } from '../model/model.ts'
 import { rollOut, serving, startsOf, version } from '../model/shop.ts'
 
 const MINUTE = 60_000

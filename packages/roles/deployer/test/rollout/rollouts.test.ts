@@ -2,11 +2,11 @@
 import { serviceSpec, volumeDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { listOf } from '../../src/state/snapshot.ts'
 import { clashesOf } from '../../src/releases/clashes.ts'
 import { progressOf } from '../../src/rollout/progress.ts'
-import { Model } from '../model/model.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import { ModelClient } from '../model/client.ts'
+import { Model } from '../model/model.ts'
 import { FIRST, ROUTE, revisionsOf, rollOut, routeOf, serving, shop, startsOf, version } from '../model/shop.ts'
 
 t.test('a first release starts its services in the order of their dependencies, and spreads the replicas', async t => {

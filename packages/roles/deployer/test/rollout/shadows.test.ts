@@ -1,8 +1,8 @@
 /** Releases that are tried as shadows, in the model. */
 import { SHADOW, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { listOf } from '../../src/state/snapshot.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
+import { listOf } from '../../src/state/snapshot.ts'
 import type { Model } from '../model/model.ts'
 import { FIRST, ROUTE, revisionsOf, serving, shop, version } from '../model/shop.ts'
 

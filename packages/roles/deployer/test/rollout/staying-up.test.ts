@@ -2,8 +2,8 @@
 import t from 'tap'
 import { progressOf } from '../../src/rollout/progress.ts'
 import { TAGS } from '../../src/state/names.ts'
-import { Model } from '../model/model.ts'
 import type { Draft } from '../model/client.ts'
+import { Model } from '../model/model.ts'
 import { FIRST, ROUTE, rollOut, serving, shop, startsOf, version } from '../model/shop.ts'
 
 const DISK = { volumes: [{ name: 'data', path: '/data' }] }

@@ -2,8 +2,8 @@
 import { APPLICATION_TAG, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { Deployer } from '../deployer.ts'
-import type { Model } from '../model/model.ts'
 import type { Draft } from '../model/client.ts'
+import type { Model } from '../model/model.ts'
 import { ROUTE, revisionsOf, rollOut, routeOf, serving, uploads, version } from '../model/shop.ts'
 
 const alone = (number: number): Draft => ({ routes: [ROUTE], ...uploads(false), ...version(number) })

@@ -4,6 +4,7 @@
  * No I/O; the time is a parameter. Malformed input results in an error response or none, never in an exception.
  */
 import { BlockList, isIPv4 } from 'node:net'
+import { ClientFilter } from '../addresses.ts'
 import { type Key, Signer, signatureError, timeError, type Verified, verify } from '../tsig.ts'
 import { OPCODE, RCODE, TCP_BYTES_MAX, TYPE, UDP_BYTES_EDNS, UDP_BYTES_PLAIN } from '../wire/constants.ts'
 import { keyOf, type NameKey } from '../wire/name.ts'
@@ -11,13 +12,12 @@ import { type Query, readQuery } from '../wire/query-reader.ts'
 import { type Answer, writeAnswer, writeError, writeTruncated } from '../wire/response-writer.ts'
 import type { ZoneHistory } from '../zone/history.ts'
 import type { Zone } from '../zone/zone.ts'
-import { transferPackets } from './zone-transfer.ts'
 import { answer, errorAnswer, type StatusLookup } from './answer.ts'
-import { ClientFilter } from '../addresses.ts'
 import { COUNTER, type CounterArray, createCounters, increment, incrementRcode } from './counters.ts'
 import { RecordOrder } from './record-order.ts'
 import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory, ORDERS_MAX, ResponseCache } from './response-cache.ts'
 import { hashOf, networkOf, ResponseRateLimiter } from './response-rate-limit.ts'
+import { transferPackets } from './zone-transfer.ts'
 
 export interface Transfers { readonly allow: readonly string[], readonly key: Key | null }
 

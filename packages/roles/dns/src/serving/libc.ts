@@ -5,8 +5,8 @@
  * call costs 0.3 µs, and a batch needs two. Source: recvmmsg(2), sendmmsg(2), sched_yield(2), ip(7), ipv6(7).
  */
 import { getSystemErrorName } from 'node:util'
-import { addressRdata } from '../wire/rdata.ts'
 import { isAnyAddress } from '../addresses.ts'
+import { addressRdata } from '../wire/rdata.ts'
 
 const NET = { inet: 2, inet6: 10, datagram: 2, nonBlocking: 0x800, closeOnExec: 0x8_0000 } as const
 /** Level and name of socket options. */

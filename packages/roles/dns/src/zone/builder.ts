@@ -4,11 +4,11 @@
  */
 import { TYPE, typeText } from '../wire/constants.ts'
 import { keyOf, type Name, type NameKey, nameText } from '../wire/name.ts'
+import type { Rdata } from '../wire/rdata.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
 import { type Difference, diffSets, type MutableChanges, type SoaFields, ZoneHistory } from './history.ts'
 import type { Records } from './records.ts'
 import { closestZone, type RecordChanges, type Zone } from './zone.ts'
-import type { Rdata } from '../wire/rdata.ts'
 
 export interface ZoneChange { readonly zone: Zone, readonly difference: Difference }
 

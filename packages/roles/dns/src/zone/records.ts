@@ -8,12 +8,12 @@
 import { isIPv4 } from 'node:net'
 import { type PublishedService, rankOf, serviceAddresses } from '@hivemind/role'
 import type { Config } from '../config.ts'
-import type { ServiceAvailability } from './service-availability.ts'
 import type { Host, StaticRecord } from '../view.ts'
 import { parseType, TYPE } from '../wire/constants.ts'
 import { flat, joined, keyOf, label, type Name, nameProblem, parseName } from '../wire/name.ts'
 import { addressRdata, parseRdata, type Rdata, srvRdata, targetOf, txtRdata } from '../wire/rdata.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
+import type { ServiceAvailability } from './service-availability.ts'
 
 /** Record sets, and one sentence for each problem. */
 export interface Records { readonly sets: readonly RecordSet[], readonly problems: readonly string[] }

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { initialConfig, config as schema } from '../../src/config.ts'
 import { ClientFilter, nodesOf, rangesOf } from '../../src/addresses.ts'
+import { initialConfig, config as schema } from '../../src/config.ts'
 import { StatusTable } from '../../src/queries/status-records.ts'
 import { socketAddress } from '../../src/serving/libc.ts'
 import { decode, encodeQuery } from '../dns-messages.ts'

@@ -2,14 +2,15 @@
  * Watches the budgets, and sends each notice once a month, even if the role moves to another node. The notices go to
  * the web hook and the mail server in the fleet's own secrets, independently of the role `notifier`.
  */
-import { changeLedger } from '../machines/machine-records.ts'
-import type { FleetContext } from '../view.ts'
-import {
-  type BudgetNotice, type BudgetUse, type Channel, CHANNELS, dueNotices, withNotified
-} from './budget-notices.ts'
-import { budgetsOf, presentLedger, spendingOf } from '../spending.ts'
+
 import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
 import { MAIL_SECRET, WEBHOOK_SECRET } from '../config.ts'
+import { changeLedger } from '../machines/machine-records.ts'
+import { budgetsOf, presentLedger, spendingOf } from '../spending.ts'
+import type { FleetContext } from '../view.ts'
+import {
+  type BudgetNotice, type BudgetUse, CHANNELS, type Channel, dueNotices, withNotified
+} from './budget-notices.ts'
 
 /** The delay after a notice could not be sent. */
 const RETRY_MS = 60_000

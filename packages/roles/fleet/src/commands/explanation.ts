@@ -1,13 +1,14 @@
 /** `hivemind pool list --explain`: each number behind the decisions of a pool, and where it comes from. Pure. */
-import { amountText } from '../spending.ts'
+
 import { isDoubted } from '../demand/capacity.ts'
 import type { DemandMeter } from '../demand/demand-meter.ts'
-import { GROW_AT, METHOD_TEXTS, SHRINK_AT, SPARE, targetMsOf, type Waits } from '../policy/wait-policy.ts'
 import { isBetter } from '../demand/forecast.ts'
-import { followsConnections, POOLS, type Pool } from '../pool.ts'
 import { CPU_PERCENT } from '../policy/cpu-policy.ts'
 import type { Inputs } from '../policy/decision-log.ts'
+import { GROW_AT, METHOD_TEXTS, SHRINK_AT, SPARE, targetMsOf, type Waits } from '../policy/wait-policy.ts'
+import { followsConnections, POOLS, type Pool } from '../pool.ts'
 import { START_MS } from '../reports/service-load.ts'
+import { amountText } from '../spending.ts'
 
 export interface ExplainedNumber {
   readonly name: string

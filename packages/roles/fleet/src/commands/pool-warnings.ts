@@ -1,6 +1,7 @@
 /** Warnings about settings of a pool that are valid, but probably a mistake. Pure. */
-import { amountText } from '../spending.ts'
+
 import type { Pool } from '../pool.ts'
+import { amountText } from '../spending.ts'
 
 /** Times are measured in steps of 5 %, and vary by more than that on an idle machine. */
 const MULTIPLIER_LOW = 1.3

@@ -4,22 +4,22 @@ import { CLOUD_NAMES, publicUrl } from '@hivemind/clouds'
 import { isLeaving, readDefinition, withoutDefaults } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { amountText } from '../spending.ts'
+import { withNewFields } from '../compat.ts'
 import { hasProvider } from '../config.ts'
 import type { FleetEnvironment } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
-import { withNewFields } from '../compat.ts'
-import {
-  ADMIN_FIELDS, type MachineRow, type Pool, poolProblem, type PoolRow, poolRowProblem, POOLS, unknownProvider
-} from '../pool.ts'
 import { limitOf } from '../policy/load-policy.ts'
+import { isOutdated } from '../policy/refresh.ts'
+import {
+  ADMIN_FIELDS, type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem, unknownProvider
+} from '../pool.ts'
+import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
+import { amountText } from '../spending.ts'
 import { listMachines } from './fleet.ts'
 import { askPrice, checkOrder } from './order-check.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import { statusInput, statusOf } from './scale.ts'
-import { type CommandContext, findPool, type FleetAsks, longestBaselineMs, poolName, unknownPool } from './shared.ts'
-import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
-import { isOutdated } from '../policy/refresh.ts'
+import { type CommandContext, type FleetAsks, findPool, longestBaselineMs, poolName, unknownPool } from './shared.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
 const amount = (mostCents: number, about: string) => z.number().min(0).max(mostCents / 100)

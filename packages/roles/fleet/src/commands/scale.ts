@@ -4,23 +4,23 @@ import { isDeepStrictEqual } from 'node:util'
 import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { usesOf } from '../budgets/budget-watch.ts'
-import { amountText, spendingOf } from '../spending.ts'
+import { DAYS_KEPT, LoadHistory, SLOT_MS } from '../demand/load-history.ts'
+import { storedDays } from '../demand/load-log.ts'
 import type { Fleet } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
-import { type PoolRow, poolProblem } from '../pool.ts'
 import { changeText, type Decision, isChange } from '../policy/change.ts'
 import { decideOn, growthIn, type Inputs } from '../policy/decision-log.ts'
-import { type Replay, type ReplayedStep, replayTrace, simulate, type SimulatedStep } from '../simulation/simulator.ts'
-import { type SimulatedService, TICK_SECONDS } from '../simulation/workloads.ts'
+import { type PoolRow, poolProblem } from '../pool.ts'
 import { START_MS, usualStartMs } from '../reports/service-load.ts'
+import { type Replay, type ReplayedStep, replayTrace, type SimulatedStep, simulate } from '../simulation/simulator.ts'
+import { type SimulatedService, TICK_SECONDS } from '../simulation/workloads.ts'
+import { amountText, spendingOf } from '../spending.ts'
 import { explain, explanationLines } from './explanation.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import {
-  type CommandContext, findPool, type FleetAsks, HISTORY_MAX, type HistoryRow, longestBaselineMs, poolName, readHistory,
+  type CommandContext, type FleetAsks, findPool, HISTORY_MAX, type HistoryRow, longestBaselineMs, poolName, readHistory,
   simulatedPool
 } from './shared.ts'
-import { DAYS_KEPT, LoadHistory, SLOT_MS } from '../demand/load-history.ts'
-import { storedDays } from '../demand/load-log.ts'
 
 /**
  * The limit for computing a replay. A large one would otherwise keep the holder busy long after the caller has left.

@@ -2,10 +2,10 @@
 import { type Ask, type AskContext, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
-import { followsConnections, type Pool, type PoolRow } from '../pool.ts'
 import { DECISION_EVENT, type RecordedDecision, readDecision } from '../policy/decision-log.ts'
-import type { FleetView } from '../view.ts'
+import { followsConnections, type Pool, type PoolRow } from '../pool.ts'
 import { serviceLoad } from '../reports/service-load.ts'
+import type { FleetView } from '../view.ts'
 
 export type CommandContext = AskContext<Config, FleetView>
 export type FleetAsks = Readonly<Record<string, Ask<Config, FleetView>>>

@@ -8,8 +8,8 @@
  * - weeks: the load changes as on this weekday in the last two weeks, whichever change was smaller.
  */
 import * as z from 'zod'
-import { DAY_MS, type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
 import { METHODS } from '../policy/wait-policy.ts'
+import { DAY_MS, type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
 
 export type Method = typeof METHODS[number]
 

@@ -5,8 +5,8 @@
  */
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { type FleetContext, type FleetView, LOAD_KIND } from '../view.ts'
 import type { PoolRow } from '../pool.ts'
+import { type FleetContext, type FleetView, LOAD_KIND } from '../view.ts'
 import { DemandMeter, learned } from './demand-meter.ts'
 import { DAYS_KEPT, dayOf, LoadHistory, loadDay, SLOT_MS } from './load-history.ts'
 

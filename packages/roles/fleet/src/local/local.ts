@@ -7,15 +7,15 @@
  * provider by mistake changes nothing on the node that holds the role.
  */
 import { randomInt } from 'node:crypto'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
+import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { chooseIsolation, type IsolationSetting } from './isolation.ts'
 import { joinIn } from './join-command.ts'
 import { MachineDirectory, type MachineRecord } from './machine-directory.ts'
 import { killProcesses, startMachine } from './machine-processes.ts'
 import { type Bridge, loopbackAddresses, makeBridge, networkOf, planBridge, removeBridge } from './network.ts'
-import { mkdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { readIfAny, replaceFileSync } from '@hivemind/system'
 
 export interface LocalOptions extends Faults {
   /** Where the machines are. All nodes that may hold the role are on this computer, and use the same. */

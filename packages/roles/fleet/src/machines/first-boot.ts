@@ -2,11 +2,11 @@
 import { createHash, randomBytes } from 'node:crypto'
 import type { Instance, Provider } from '@hivemind/clouds'
 import { isUnreached } from '@hivemind/contracts'
-import { bootMsOf, type MachineDefinition, type MachineRow, MACHINES, type Offer } from '../pool.ts'
+import { withNewFields } from '../compat.ts'
+import { bootMsOf, MACHINES, type MachineDefinition, type MachineRow, type Offer } from '../pool.ts'
+import type { FleetContext } from '../view.ts'
 import { PortChecks } from './port-checks.ts'
 import type { ProviderAccess } from './provider-access.ts'
-import type { FleetContext } from '../view.ts'
-import { withNewFields } from '../compat.ts'
 
 /** The prefix of a machine's `reason` that quotes a report of its boot script. */
 const REPORTED = 'first boot: '

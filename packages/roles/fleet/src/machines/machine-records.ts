@@ -1,8 +1,8 @@
 /** What the role writes about its machines: their states, and their costs when they are gone. */
 
 import type { ResourceRow, WriteOptions } from '@hivemind/role'
-import { countMachine, type Ledger, ledger } from '../spending.ts'
 import { MACHINES, type MachineDefinition, type MachineRow } from '../pool.ts'
+import { countMachine, type Ledger, ledger } from '../spending.ts'
 import { type FleetContext, SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &

@@ -9,8 +9,8 @@ import type { Instance } from '@hivemind/clouds'
 import type { NeedsOfRoles } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
 import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
-import { unreadyRoles } from './machine-records.ts'
 import type { FleetContext } from '../view.ts'
+import { unreadyRoles } from './machine-records.ts'
 
 /** The prefix of a machine's `reason` while its ports do not answer. */
 export const UNREACHED = 'not reached: '

@@ -8,11 +8,11 @@
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { isUnreached, type MachineState } from '@hivemind/contracts'
 import {
-  attachmentsOf, bootMsOf, type MachineRow, type Offer, offersIn, offersOf, type PoolRow, POOLS, weightsOf
+  attachmentsOf, bootMsOf, type MachineRow, type Offer, offersIn, offersOf, POOLS, type PoolRow, weightsOf
 } from '../pool.ts'
 import type { ReportLog } from '../reports/connection-reports.ts'
-import type { FleetContext, FleetView, NodeRow } from '../view.ts'
 import { serviceProblem } from '../reports/service-load.ts'
+import type { FleetContext, FleetView, NodeRow } from '../view.ts'
 import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'

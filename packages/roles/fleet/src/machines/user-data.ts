@@ -6,9 +6,9 @@
 import { parseHostPort } from '@hivemind/role'
 import { USER_DATA_SECRET } from '../config.ts'
 import { bootMsOf, type MachineRow, type PoolRow } from '../pool.ts'
+import type { FleetContext } from '../view.ts'
 import { BOOT_SCRIPT } from './boot-script.ts'
 import { portText } from './port-checks.ts'
-import type { FleetContext } from '../view.ts'
 
 /** Where the agent of a new machine listens. */
 const AGENT_PORT = '7400'

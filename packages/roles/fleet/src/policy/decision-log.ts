@@ -6,12 +6,12 @@
 import { MACHINE, MACHINE_STATES, POOL } from '@hivemind/contracts'
 import type { WriteOptions } from '@hivemind/role'
 import * as z from 'zod'
-import { demand, type Growth, type Waits } from './wait-policy.ts'
 import { type PoolRow, weightOf } from '../pool.ts'
 import type { FleetView } from '../view.ts'
 import { changeText, type Decision, isChange } from './change.ts'
 import { isStaying, limitOf, livingIn, type Policy, type ScaledMachine, type Statistic } from './load-policy.ts'
 import { decidePool } from './pool-policy.ts'
+import { demand, type Growth, type Waits } from './wait-policy.ts'
 
 /** The event that contains a decision. */
 export const DECISION_EVENT = 'fleet-scaled'

@@ -7,12 +7,12 @@
  * minimum.
  */
 import type { MachineState } from '@hivemind/contracts'
-import { growBy, growOrKeep, inSizes, type Present, type PricedSize } from './growth.ts'
 import { bootMsOf, type MachineDefinition, type Pool, weightOf } from '../pool.ts'
-import { type Proposal, proposeByWaits, type WaitPolicy, type Waits } from './wait-policy.ts'
 import type { Announced } from './announcements.ts'
-import { proposeByCpu } from './cpu-policy.ts'
 import { type Decision, NO_CHANGE } from './change.ts'
+import { proposeByCpu } from './cpu-policy.ts'
+import { growBy, growOrKeep, inSizes, type Present, type PricedSize } from './growth.ts'
+import { type Proposal, proposeByWaits, type WaitPolicy, type Waits } from './wait-policy.ts'
 
 export type Policy = Pick<
   Pool, 'minimum' | 'maximum' | 'connections' | 'freeLow' | 'freeHigh' | 'idleSeconds' | 'price' | 'budget'

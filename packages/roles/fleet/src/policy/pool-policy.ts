@@ -8,11 +8,11 @@
  * budget, and are the first to be drained when those are lowered.
  */
 import { type Decision, isChange, NO_CHANGE } from './change.ts'
+import { growBy } from './growth.ts'
 import {
   decide, isArriving, isStaying, limitOf, livingIn, type Policy, type PoolState, presentIn, type ScaledMachine
 } from './load-policy.ts'
 import { refreshStep, replacementIn } from './refresh.ts'
-import { growBy } from './growth.ts'
 
 export function decidePool (pool: PoolState): Decision {
   // During a refresh, the successor of a machine adds no capacity, and may exceed the maximum. So it is not counted.

@@ -2,9 +2,10 @@
  * Tracks the connections that nodes report, and whether each report is current. The clocks of other nodes may be wrong,
  * so the age of a report is counted from its arrival here.
  */
-import type { FleetView, Report } from '../view.ts'
+
 import { freeOf, type Statistic } from '../policy/load-policy.ts'
 import { followsConnections } from '../pool.ts'
+import type { FleetView, Report } from '../view.ts'
 
 /** Connections of a node, and when the report arrived. */
 interface CurrentReport extends Pick<Report, 'active' | 'capacity' | 'accepting' | 'cpuPercent'> {

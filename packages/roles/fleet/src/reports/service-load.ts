@@ -2,10 +2,10 @@
 
 import type { RouteReport } from '@hivemind/contracts'
 import { medianOf } from '../demand/load-history.ts'
+import { targetMsOf, type Waits } from '../policy/wait-policy.ts'
 import { bootMsOf, type MachineRow, type Pool } from '../pool.ts'
 import type { Balancer, FleetView } from '../view.ts'
 import type { Traffic } from './outage-watch.ts'
-import { targetMsOf, type Waits } from '../policy/wait-policy.ts'
 
 export interface ServiceLoad {
   readonly times: Omit<Waits, 'slowSince' | 'growth' | 'demand'>

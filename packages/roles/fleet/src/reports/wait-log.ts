@@ -5,13 +5,13 @@
 
 import { isLeaving } from '@hivemind/contracts'
 import type { LoadLog } from '../demand/load-log.ts'
-import { type MachineRow, type PoolRow, weightOf } from '../pool.ts'
 import { growthIn, type RecordedDecision } from '../policy/decision-log.ts'
-import { ReportLog } from './connection-reports.ts'
+import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
+import { type MachineRow, type PoolRow, weightOf } from '../pool.ts'
 import type { Balancer, FleetView, Report } from '../view.ts'
+import { ReportLog } from './connection-reports.ts'
 import { OutageWatch } from './outage-watch.ts'
 import { type ServiceLoad, START_MS, serviceLoad, trafficOf, usualStartMs } from './service-load.ts'
-import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
 
 export class WaitLog {
   readonly #reports: ReportLog

@@ -5,13 +5,14 @@
  * `simulate` shows the size at which the pool settles for each load, with machines that are ready at once.
  * `replayTrace` follows the loads in time, with machines that take a while to start and cost each started hour.
  */
-import {
-  affordable, type BilledMachine, countMachine, type Ledger, ledger, monthStart, type Spending, spendingOf
-} from '../spending.ts'
+
 import { type Change, isChange } from '../policy/change.ts'
 import { decideOn, growthIn, type Inputs } from '../policy/decision-log.ts'
 import { decide, type Policy, type ScaledMachine } from '../policy/load-policy.ts'
 import type { Growth } from '../policy/wait-policy.ts'
+import {
+  affordable, type BilledMachine, countMachine, type Ledger, ledger, monthStart, type Spending, spendingOf
+} from '../spending.ts'
 import {
   connectionWorkload, type PoolUsage, QueueWorkload, type SimulatedService, TICK_SECONDS, thresholdWorkload,
   type Workload

@@ -5,8 +5,8 @@
 import { DemandMeter } from '../demand/demand-meter.ts'
 import { LoadHistory } from '../demand/load-history.ts'
 import type { Policy } from '../policy/load-policy.ts'
-import { OutageWatch } from '../reports/outage-watch.ts'
 import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
+import { OutageWatch } from '../reports/outage-watch.ts'
 
 export interface SimulatedService {
   readonly route: string

@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
 import { FirstBoot } from '../../src/machines/first-boot.ts'
-import type { FleetContext, FleetView } from '../../src/view.ts'
+import { decide } from '../../src/policy/load-policy.ts'
 import type { MachineDefinition, MachineRow } from '../../src/pool.ts'
 import { uncheckedProblems } from '../../src/problems.ts'
-import { decide } from '../../src/policy/load-policy.ts'
 import { scaledMachine } from '../../src/scaler.ts'
+import type { FleetContext, FleetView } from '../../src/view.ts'
 
 const server = createServer().listen(0, '127.0.0.1')
 await once(server, 'listening')

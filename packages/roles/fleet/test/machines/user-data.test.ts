@@ -5,9 +5,9 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { config } from '../../src/config.ts'
-import type { FleetContext } from '../../src/view.ts'
 import { fillIn, userDataOf } from '../../src/machines/user-data.ts'
 import type { MachineRow } from '../../src/pool.ts'
+import type { FleetContext } from '../../src/view.ts'
 
 const PACKAGE = { url: 'https://example.org/hivemind_0.1.1_amd64.deb', sha256: 'a'.repeat(64) }
 

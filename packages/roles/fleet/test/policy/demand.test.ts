@@ -7,8 +7,8 @@ import t from 'tap'
 import { capacityOf, learnFast, learnSlow, RouteMix, UNLEARNED } from '../../src/demand/capacity.ts'
 import { Forecaster, highestOf } from '../../src/demand/forecast.ts'
 import { DAY_MS, DAYS_KEPT, LoadHistory, MINUTE_MS, SLOT_MS } from '../../src/demand/load-history.ts'
-import { cheapestMix } from '../../src/policy/growth.ts'
 import { decideOn, growthIn } from '../../src/policy/decision-log.ts'
+import { cheapestMix } from '../../src/policy/growth.ts'
 import { type Decider, replayTrace } from '../../src/simulation/simulator.ts'
 
 const ORDER = { provider: 'local', region: 'r', size: 's', image: 'i', service: 'shop', minimum: 1, maximum: 40 }

@@ -4,9 +4,9 @@
  */
 import type { MachineState } from '@hivemind/contracts'
 import t from 'tap'
-import type { Demand, Growth, Waits } from '../../src/policy/wait-policy.ts'
 import type { Change } from '../../src/policy/change.ts'
 import { decide, type Policy, type ScaledMachine, type Statistic } from '../../src/policy/load-policy.ts'
+import type { Demand, Growth, Waits } from '../../src/policy/wait-policy.ts'
 import { simulate } from '../../src/simulation/simulator.ts'
 
 const POLICY: Policy = {

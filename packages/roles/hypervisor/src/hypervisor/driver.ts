@@ -5,9 +5,9 @@
  * out what is done and does the rest. Guests must not depend on this process, and must go on when it ends.
  */
 import type { Duplex, Readable, Writable } from 'node:stream'
+import type { GuestFact } from '../shared/facts.ts'
 import type { ProgramFacts } from '../shared/run-options.ts'
 import type { Vm } from '../shared/vm.ts'
-import { type GuestFact } from '../shared/facts.ts'
 
 /** A network interface of a guest, for which the node is prepared. */
 export interface GuestLink {

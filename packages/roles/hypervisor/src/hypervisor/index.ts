@@ -10,6 +10,7 @@ import {
   RUNTIME_OPTIONS
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
+import { FILE_MOVES } from '../compat.ts'
 import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND } from '../shared/image.ts'
@@ -23,16 +24,15 @@ import { attachAsks, execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands, uploadPartAsk } from './commands/images.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
 import { config } from './config.ts'
+import { ADJUST_MS } from './controllers/shared-memory.ts'
+import { SYSTEM_PACKAGES } from './drivers/drivers.ts'
+import { MEASURE_MS } from './guests/usage-meter.ts'
 import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/sources/client-files.ts'
 import { PRUNE_MS } from './logs/node-logs.ts'
-import { ADJUST_MS } from './controllers/shared-memory.ts'
 import { WIREGUARD_PORT } from './networks/tunnel.ts'
-import { SYSTEM_PACKAGES } from './drivers/drivers.ts'
-import { MEASURE_MS } from './guests/usage-meter.ts'
 import { trackView } from './view.ts'
-import { FILE_MOVES } from '../compat.ts'
 
 const hypervisor = new Hypervisor()
 const uploads = new Uploads()

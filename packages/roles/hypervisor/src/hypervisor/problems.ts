@@ -3,8 +3,8 @@ import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { showCommand, titleOf } from '../shared/advice.ts'
 import { isVolume, type Vm, type Volume } from '../shared/vm.ts'
-import { NEARLY_FULL_PERCENT } from './os/storages.ts'
 import { MIB } from './os/files.ts'
+import { NEARLY_FULL_PERCENT } from './os/storages.ts'
 
 export interface GuestStatus {
   readonly name: string

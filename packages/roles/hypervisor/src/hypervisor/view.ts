@@ -9,15 +9,15 @@ import { BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport } from '@hivemind/
 import {
   addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
 } from '@hivemind/role'
+import { FILE_MOVES } from '../compat.ts'
 import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
-import { type Image, IMAGE_KIND, readImage } from '../shared/image.ts'
-import {
-  type Network, NETWORK_KIND, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
+import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
+import {NETWORK_KIND,
+  type Network, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
-import { readVm, type Vm, VM_KIND } from '../shared/vm.ts'
-import { FILE_MOVES } from '../compat.ts'
+import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 
 /** Another node with the role. */
 export interface OtherNode {

@@ -9,7 +9,7 @@ import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
 import { IMAGE, IMAGE_KIND, imageSchema } from '../shared/image.ts'
 import {
-  NETWORK, NETWORK_KIND, networkSchema, NODE_ADDRESS, NODE_ADDRESS_KIND, nodeAddressSchema
+  NETWORK, NETWORK_KIND, NODE_ADDRESS, NODE_ADDRESS_KIND, networkSchema, nodeAddressSchema
 } from '../shared/network.ts'
 import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
 import { actions } from './actions.ts'

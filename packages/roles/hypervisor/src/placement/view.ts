@@ -5,14 +5,14 @@
  */
 import { isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { AskContext, Context, FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
-import { type GuestFact, guestFact, GUESTS, type HypervisorFact, hypervisorFact, HYPERVISORS } from '../shared/facts.ts'
-import { type Fence, FENCE_KIND, readFence } from '../shared/fence.ts'
-import { type Image, IMAGE_KIND, readImage } from '../shared/image.ts'
-import {
-  type Network, NETWORK_KIND, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
+import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
+import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
+import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
+import {NETWORK_KIND,
+  type Network, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
-import { readVm, type Vm, VM_KIND } from '../shared/vm.ts'
+import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 import type { Config } from './config.ts'
 
 const MACHINE_STATE = pickFields(MACHINE, 'state')

@@ -4,7 +4,7 @@
  * unless somebody has ordered to delete it.
  */
 import { NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
-import { bind, type Binding, bindingName, type Disks, judgeDisks } from '../../src/hypervisor/guests/kept/verdict.ts'
+import { type Binding, bind, bindingName, type Disks, judgeDisks } from '../../src/hypervisor/guests/kept/verdict.ts'
 import { adoptionOrder } from '../../src/placement/kept/adoption.ts'
 import { classify, type Vm } from '../../src/shared/vm.ts'
 import { Model, type Random } from './guest-model.ts'

@@ -8,10 +8,10 @@ import t from 'tap'
 import { Preparation } from '../../src/hypervisor/guests/moves/preparation.ts'
 import { type LocalGuest, nextStep, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import { restoreVm } from '../../src/shared/vm.ts'
+import { replicaOf } from '../placement/replica-order.ts'
 import { Model } from './guest-model.ts'
 import { disturb, turn } from './model-events.ts'
 import { randomFrom } from './random.ts'
-import { replicaOf } from '../placement/replica-order.ts'
 
 const SEEDS = Number(process.env['GUEST_SEEDS'] ?? 300)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 1)

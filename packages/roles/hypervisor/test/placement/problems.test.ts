@@ -1,7 +1,7 @@
 /** The problems of guests, as tables. */
 import t from 'tap'
-import { GuestReport, NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
 import { Restarts } from '../../src/hypervisor/guests/guest-actions.ts'
+import { GuestReport, NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
 import { placementProblems } from '../../src/placement/problems.ts'
 import type { Host, PlacementView } from '../../src/placement/view.ts'
 import { startAdvice, whereAdvice } from '../../src/shared/advice.ts'

@@ -3,14 +3,14 @@
  * that can take requests.
  */
 import { askNginx } from '../control/client.ts'
+import { type Cluster, clustersOf, exchanges } from '../routes/clusters.ts'
+import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { poolOf } from '../routes/target.ts'
 import type { ProxyContext } from '../view.ts'
-import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import { readKeys } from './marks.ts'
 import { type ClusterState, clusterState, PROBES_KEPT, peerOf, usablePeers } from './peers.ts'
 import { type Probe, Prober } from './prober.ts'
-import { type Cluster, clustersOf, exchanges } from '../routes/clusters.ts'
 
 /** Reading a secret needs a voter, so a failed read is repeated after this time. */
 const RETRY_MS = 10_000

@@ -2,9 +2,10 @@
  * A peer is a balancer of another cluster. This file derives from its latest probes whether it can take the requests of
  * a route. Pure.
  */
+
+import type { Cluster } from '../routes/clusters.ts'
 import type { Instance } from '../routes/instance.ts'
 import type { Probe } from './prober.ts'
-import type { Cluster } from '../routes/clusters.ts'
 
 /** The number of recent probes by which a peer is judged. */
 export const PROBES_KEPT = 5

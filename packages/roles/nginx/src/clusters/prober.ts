@@ -2,13 +2,14 @@
  * Probes a balancer of another cluster: asks whether it has instances for a route, and how fast they answer. The nginx
  * there answers the probe itself, so no application sees it.
  */
+
+import type { IncomingMessage } from 'node:http'
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
+import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
+import { type Cluster, isPrivate, MARK } from '../routes/clusters.ts'
 import type { Route } from '../routes/route.ts'
 import { CLUSTERS_SECRET, markOf } from './marks.ts'
-import { type Cluster, isPrivate, MARK } from '../routes/clusters.ts'
-import type { IncomingMessage } from 'node:http'
-import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 
 const TIMEOUT_MS = 2_000
 const ANSWER_MAX = 1_024

@@ -4,22 +4,22 @@
  */
 import { type Calibration, calibrationInput, replayInput, replayPart } from '@hivemind/contracts'
 import { type AskContext, defineAsk, ipFamily } from '@hivemind/role'
+import * as z from 'zod'
+import { formatProblem } from '../compat.ts'
 import { addressOf, type Config, httpsPortOf, portOf } from '../config.ts'
+import type { Destination } from '../http-sender.ts'
 import { isWildcard } from '../listeners/ports.ts'
 import type { WebProxy } from '../proxy.ts'
 import { calibrate, doubtAbout, type Measured, planCalibration } from '../replay/calibration.ts'
+import { LoadGenerator } from '../replay/load-generator.ts'
 import { loadTestProblem, RouteRequests } from '../replay/outgoing.ts'
 import { Replay } from '../replay/replay.ts'
 import type { Reservations } from '../replay/reservation.ts'
-import type { Destination } from '../http-sender.ts'
-import { LoadGenerator } from '../replay/load-generator.ts'
-import { formatProblem } from '../compat.ts'
 import { canBeTapped, type Route } from '../routes/route.ts'
-import type { ProxyContext, View } from '../view.ts'
-import { findRow, type RouteAsks, routeOption } from './lookup.ts'
-import * as z from 'zod'
 import { recordRequests } from '../taps/recording.ts'
 import type { TapQueue } from '../taps/tap-queue.ts'
+import type { ProxyContext, View } from '../view.ts'
+import { findRow, type RouteAsks, routeOption } from './lookup.ts'
 
 type Context = AskContext<Config, View>
 

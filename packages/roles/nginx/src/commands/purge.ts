@@ -1,10 +1,10 @@
 /** `hivemind route purge`: invalidates a path, and everything below it, in the caches of all balancers. */
 
-import { parseMatch, type Purge } from '@hivemind/contracts'
+import { type Purge, parseMatch } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { addPurge, overlap } from '../control/cache-purge.ts'
 import { readInput } from '../commands/lookup.ts'
+import { addPurge, overlap } from '../control/cache-purge.ts'
 import type { WebProxy } from '../proxy.ts'
 import { hostsOverlap } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'

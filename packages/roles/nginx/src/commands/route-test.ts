@@ -1,13 +1,13 @@
 /** `hivemind route test`: explains which route and instance a request or connection would get on this node. */
 
 import { isStream, matchText } from '@hivemind/contracts'
-import { balancedPool, tcpWeights } from '../routes/groups.ts'
 import { askNginx } from '../control/client.ts'
 import { learnsPaths, planOf } from '../nginx/upstreams.ts'
-import type { ProxyContext } from '../view.ts'
+import type { TcpRoutes } from '../proxy.ts'
+import { balancedPool, tcpWeights } from '../routes/groups.ts'
 import { findRoute } from '../routes/match.ts'
 import { isProxied } from '../routes/target.ts'
-import type { TcpRoutes } from '../proxy.ts'
+import type { ProxyContext } from '../view.ts'
 
 const SIDES = { slow: 'the instances for slow paths', others: 'the instances that get no slow paths' }
 

@@ -2,13 +2,13 @@
 import { SHADOW, SHADOWS_MAX, type ShadowSummary, shadowSettings } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
+import { checkServers } from '../instances/server-addresses.ts'
 import { targetPool } from '../routes/groups.ts'
+import { serversOf } from '../routes/target-rule.ts'
 import {
   hasEnded, readShadow, routeProblem, type SelectedShadow, type Shadow, targetsOf
 } from '../selection/shadows.ts'
 import type { Shadows } from '../shadow/shadows.ts'
-import { checkServers } from '../instances/server-addresses.ts'
-import { serversOf } from '../routes/target-rule.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { findRow, type RouteAsks, routeOption } from './lookup.ts'
 

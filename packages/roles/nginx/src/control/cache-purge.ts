@@ -4,13 +4,14 @@
  *
  * To tell the user which balancers have applied a purge, `CachePurge` asks all of them by a broadcast.
  */
-import { PURGES_MAX, type Purge } from '@hivemind/contracts'
-import { prefixPattern } from '../routes/match.ts'
+
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
+import { PURGES_MAX, type Purge } from '@hivemind/contracts'
 import type { Receive } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
+import { prefixPattern } from '../routes/match.ts'
 import type { ProxyContext, View } from '../view.ts'
 
 /** Whether `other` is equal to `path`, or below it. */

@@ -6,15 +6,15 @@ import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessControl } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
+import { FILES } from '../files.ts'
 import { withoutPorts } from '../listeners/listeners.ts'
 import { waitUntilClosed } from '../listeners/ports.ts'
 import type { ListeningSocket } from '../listeners/sockets.ts'
-import { closedInstead, type Route } from '../routes/route.ts'
 import { RefusedRoutes, testConfig } from '../nginx/config-test.ts'
 import { type ConfigText, renderConfig, type Settings } from '../nginx/config-text.ts'
-import { askGeneration, askNginx } from './client.ts'
-import { FILES } from '../files.ts'
 import { endOldWorkers } from '../nginx/workers.ts'
+import { closedInstead, type Route } from '../routes/route.ts'
+import { askGeneration, askNginx } from './client.ts'
 
 /** Each reload closes the idle connections of clients, so reloads are at least this far apart. */
 const RELOAD_MS = 1_000

@@ -5,12 +5,12 @@
 
 import { readFileSync } from 'node:fs'
 import { replaceFileSync } from '@hivemind/system'
-import type { PurgePatterns } from './cache-purge.ts'
-import { heldPools, withGroups } from '../routes/groups.ts'
-import type { Route } from '../routes/route.ts'
-import type { Instance, Pools } from '../routes/instance.ts'
-import { askNginx } from './client.ts'
 import { FILES } from '../files.ts'
+import { heldPools, withGroups } from '../routes/groups.ts'
+import type { Instance, Pools } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
+import type { PurgePatterns } from './cache-purge.ts'
+import { askNginx } from './client.ts'
 
 /**
  * When this process started, in milliseconds since boot. With it, nginx can ignore a late update of an earlier process.

@@ -6,9 +6,9 @@
 import { parseRate } from '@hivemind/contracts'
 import type { Context, Self } from '@hivemind/role'
 import * as z from 'zod'
-import { askNginx } from './client.ts'
 import type { Route } from '../routes/route.ts'
 import type { View } from '../view.ts'
+import { askNginx } from './client.ts'
 
 /** The topic of the reports. */
 export const ADMITTED = 'route-admitted'

@@ -2,10 +2,11 @@
  * Reads what nginx has counted for each route since its start: requests, errors, times, and the slow paths that
  * `lua/slow_paths.lua` has found. It also adds and subtracts such counts, and formats them for `route stats`.
  */
-import { askNginx } from './client.ts'
-import type { Route } from '../routes/route.ts'
+
 import { addTimes, isStream } from '@hivemind/contracts'
 import { learnsPaths, planOf } from '../nginx/upstreams.ts'
+import type { Route } from '../routes/route.ts'
+import { askNginx } from './client.ts'
 
 export interface Counts {
   readonly requests: number

@@ -9,10 +9,10 @@ import { readFileSync } from 'node:fs'
 import { isUdp } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
-import { admitsByName, instancesOf, targetPool } from '../routes/groups.ts'
 import { FILES } from '../files.ts'
-import type { Route } from '../routes/route.ts'
+import { admitsByName, instancesOf, targetPool } from '../routes/groups.ts'
 import type { Instance, Pools } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
 import { isWrongAnswer, measureInstance, medianOf } from './test-request.ts'
 
 /** Instances that are tested at a time. */

@@ -4,10 +4,10 @@
  * and for a limited time.
  */
 import { runProbe } from '@hivemind/system'
-import type { Route } from '../routes/route.ts'
-import type { Agent, ServiceReport, View } from '../view.ts'
 import { instancesOf } from '../routes/groups.ts'
 import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
+import type { Agent, ServiceReport, View } from '../view.ts'
 
 /** How long an instance is kept. An upgrade of an agent fits in, but nobody runs the health check meanwhile. */
 const AWAY_MS = 900_000

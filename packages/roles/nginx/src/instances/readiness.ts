@@ -8,14 +8,14 @@
  * saved instances, while its node has yet to learn the present ones and to join the networks of guests.
  */
 import type { Admission, AdmissionInput } from '@hivemind/role'
+import { runProbe } from '@hivemind/system'
 import { askNginx } from '../control/client.ts'
+import { instancesOf } from '../routes/groups.ts'
+import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { poolOf } from '../routes/target.ts'
 import type { View } from '../view.ts'
-import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import { isWrongAnswer, testInstance } from './test-request.ts'
-import { runProbe } from '@hivemind/system'
-import { instancesOf } from '../routes/groups.ts'
 
 /** The longest pause of an ejected instance in health.lua, and the wait for a probe. Without clients none comes. */
 const EJECTED_MS_MAX = 35_000

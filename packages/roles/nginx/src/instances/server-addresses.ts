@@ -5,10 +5,10 @@
 import { lookup } from 'node:dns/promises'
 import { ipFamily } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
-import { SERVERS_PREFIX } from '../routes/target.ts'
-import type { Server, View } from '../view.ts'
 import { type Instance, instanceAt, type Pools } from '../routes/instance.ts'
+import { SERVERS_PREFIX } from '../routes/target.ts'
 import { closedProblem, type NamedServer, refusalText, type TargetRule } from '../routes/target-rule.ts'
+import type { Server, View } from '../view.ts'
 
 /** At most this many addresses of one name are used. */
 const ADDRESSES_MAX = 16

@@ -11,11 +11,11 @@ import { isStream } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { type Endpoint, replaceFileSync } from '@hivemind/system'
 import { FILES } from '../files.ts'
+import type { Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { SERVERS_PREFIX, serverId } from '../routes/target.ts'
-import type { ProxyContext, View } from '../view.ts'
-import type { Pools } from '../routes/instance.ts'
 import { closedProblem, type NamedServer, permitFor, serversOf, type TargetRule } from '../routes/target-rule.ts'
+import type { ProxyContext, View } from '../view.ts'
 
 const RETRY_MS = 2_000
 

@@ -8,10 +8,10 @@
 import type { IncomingMessage } from 'node:http'
 import { parseTestRequest, type TestRequest } from '@hivemind/contracts'
 import { likelyCause, runProbe } from '@hivemind/system'
-import type { Route } from '../routes/route.ts'
+import { RequestTimeout, sendRequest, type Transport, tlsOptionsOf } from '../http-sender.ts'
 import { encryptionOf, hasCertificate } from '../routes/encryption.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
-import { RequestTimeout, sendRequest, type Transport, tlsOptionsOf } from '../http-sender.ts'
+import type { Route } from '../routes/route.ts'
 import { hostHeader } from '../routes/target.ts'
 
 const REQUESTS = 5

@@ -6,14 +6,14 @@
 import { existsSync } from 'node:fs'
 import { isUdp, type Match, streamPortOf } from '@hivemind/contracts'
 import { type Config, httpsPortOf, portOf } from '../config.ts'
+import { STREAM_MODULE } from '../nginx/stream-lines.ts'
+import { endpointOf, type Instance } from '../routes/instance.ts'
+import { isLocalAddress } from '../routes/permissions.ts'
+import type { Route } from '../routes/route.ts'
+import { canonicalAddress } from '../routes/target.ts'
+import type { View } from '../view.ts'
 import { isWildcard } from './ports.ts'
 import { ownAddresses } from './sockets.ts'
-import { canonicalAddress } from '../routes/target.ts'
-import type { Route } from '../routes/route.ts'
-import type { View } from '../view.ts'
-import { endpointOf, type Instance } from '../routes/instance.ts'
-import { STREAM_MODULE } from '../nginx/stream-lines.ts'
-import { isLocalAddress } from '../routes/permissions.ts'
 
 export interface LocalNode {
   readonly name: string

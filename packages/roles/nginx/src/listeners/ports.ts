@@ -7,9 +7,9 @@ import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Endpoint } from '@hivemind/system'
+import type { Listener } from '../nginx/stream-lines.ts'
 import { canonicalAddress, serverId } from '../routes/target.ts'
 import { type ListeningSocket, listeningSockets, type Protocol } from './sockets.ts'
-import type { Listener } from '../nginx/stream-lines.ts'
 
 /** Why nginx cannot listen somewhere. */
 export interface PortProblem {

@@ -4,11 +4,11 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type GroupsReport, groupsFacts, isStream, isUdp, ROUTE_GROUPS } from '@hivemind/contracts'
-import { countConnections } from '../listeners/sockets.ts'
 import { askNginx } from '../control/client.ts'
+import { countConnections } from '../listeners/sockets.ts'
+import { endpointOf, type Instance } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import type { ProxyContext, View } from '../view.ts'
-import { endpointOf, type Instance } from '../routes/instance.ts'
 import { GroupWindows, type InstanceState } from './group-reports.ts'
 
 /** After a reload, the earlier workers take connections for another 100 ms. */

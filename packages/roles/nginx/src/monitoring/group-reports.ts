@@ -5,10 +5,10 @@
  */
 import type { GroupFigures, InstanceReport } from '@hivemind/contracts'
 import type { InstanceTests } from '../instances/instance-tests.ts'
+import { targetPool } from '../routes/groups.ts'
+import type { Instance, Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import type { View } from '../view.ts'
-import type { Instance, Pools } from '../routes/instance.ts'
-import { targetPool } from '../routes/groups.ts'
 import { quantileOfCounts } from './wait-reports.ts'
 
 export interface InstanceState extends Omit<InstanceReport, 'open'> { readonly instance: Instance }

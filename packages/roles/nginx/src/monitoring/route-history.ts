@@ -6,8 +6,8 @@ import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { HISTORY_SLOT_MS } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
-import { FILES } from '../files.ts'
 import { countsSince, NO_COUNTS, readCounts, type Statistics } from '../control/statistics.ts'
+import { FILES } from '../files.ts'
 import { DAY, HOUR, type Resolution, type RouteSlot, type Slot, Slots, slot } from './history-slots.ts'
 
 /** nginx is read at most this often, however many people watch the charts. */

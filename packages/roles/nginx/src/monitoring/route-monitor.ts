@@ -3,11 +3,11 @@
  * failed, the instances that nginx has ejected, and whether instances accept connections.
  */
 import { ConnectProbes, type Endpoint } from '@hivemind/system'
-import { balancedPool, instancesOf } from '../routes/groups.ts'
 import { askNginx } from '../control/client.ts'
 import { type Errors, outage, type RouteStatus } from '../problems.ts'
-import type { Route } from '../routes/route.ts'
+import { balancedPool, instancesOf } from '../routes/groups.ts'
 import { endpointOf, type Pools } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
 
 /** The ejected instances, by route and by the ID of the instance. */
 type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number, ejections: number }>>>>

@@ -2,15 +2,16 @@
  * Publishes the measurements by which the role `fleet` scales its pools: the response times that nginx has counted, and
  * the CPU load of this machine.
  */
+
+import { cpus } from 'node:os'
 import { publishFacts, WAITS } from '@hivemind/contracts'
-import { instancesOf, targetPool } from '../routes/groups.ts'
 import { askNginx } from '../control/client.ts'
+import type { InstanceTests } from '../instances/instance-tests.ts'
+import { instancesOf, targetPool } from '../routes/groups.ts'
+import type { Pools } from '../routes/instance.ts'
 import { poolOf } from '../routes/target.ts'
 import type { ProxyContext, View } from '../view.ts'
-import type { Pools } from '../routes/instance.ts'
-import type { InstanceTests } from '../instances/instance-tests.ts'
 import { AnswerWindow, type ScaledService, serviceReports } from './wait-reports.ts'
-import { cpus } from 'node:os'
 
 interface WaitCounts {
   readonly counts: Readonly<Record<string, number>>

@@ -3,14 +3,15 @@
  * cluster goes "away" (`lua/clusters.lua`), and a request from another cluster is a "visitor" (`lua/visitors.lua`).
  * Pure.
  */
-import { REQUEST_HEADERS } from './forwarding.ts'
+
+import { type Cluster, clustersOf, exchanges, MARK, shortHash } from '../routes/clusters.ts'
 import { buffersBodies, type Line } from '../routes/directive.ts'
+import { secureConnection } from '../routes/encryption.ts'
 import { errorHeaders, errorLocation, headerLines } from '../routes/headers.ts'
-import { replacesPath } from './prefix-lines.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied } from '../routes/target.ts'
-import { secureConnection } from '../routes/encryption.ts'
-import { type Cluster, clustersOf, exchanges, MARK, shortHash } from '../routes/clusters.ts'
+import { REQUEST_HEADERS } from './forwarding.ts'
+import { replacesPath } from './prefix-lines.ts'
 
 const hereName = ({ name }: Route): string => `@hive_here_${shortHash(name)}`
 const awayName = ({ name }: Route, { id }: Cluster): string => `@hive_away_${shortHash(name)}_${id}`

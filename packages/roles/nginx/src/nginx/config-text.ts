@@ -7,18 +7,18 @@
  */
 import { createHash } from 'node:crypto'
 import { cacheSeconds, isStream } from '@hivemind/contracts'
-import { cacheStorage } from './cache-lines.ts'
-import { visitorLines } from './cluster-lines.ts'
-import { limitLines } from '../routes/rate-limit.ts'
+import { FILES, MODULES } from '../files.ts'
 import { ambiguousPathLines, dotSegmentLines } from '../routes/access.ts'
 import { directiveText } from '../routes/directive.ts'
 import { ANSWER_HEADERS, errorPage, HEADER_VARIABLES } from '../routes/headers.ts'
 import { bySpecificity } from '../routes/match.ts'
+import { limitLines } from '../routes/rate-limit.ts'
 import type { Route } from '../routes/route.ts'
-import { STREAM_MODULE, streamPart, type TcpServer } from './stream-lines.ts'
-import { FILES, MODULES } from '../files.ts'
+import { cacheStorage } from './cache-lines.ts'
+import { visitorLines } from './cluster-lines.ts'
 import { type ForwardingSettings, forwardingPart, REQUEST_HEADERS } from './forwarding.ts'
 import { clusterLocationsOf, errorLocationsOf, locationsOf } from './location.ts'
+import { STREAM_MODULE, streamPart, type TcpServer } from './stream-lines.ts'
 import { UPSTREAM_DEFAULTS, upstreamsPart } from './upstreams.ts'
 
 export interface Settings extends ForwardingSettings {

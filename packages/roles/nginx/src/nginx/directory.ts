@@ -11,9 +11,9 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
 import { type Config, portOf } from '../config.ts'
+import { FILES } from '../files.ts'
 import { hasHttp2Directive, installedVersion } from './config-test.ts'
 import type { Settings } from './config-text.ts'
-import { FILES } from '../files.ts'
 
 const LUA = fileURLToPath(new URL('../../lua/', import.meta.url))
 

@@ -3,8 +3,8 @@
  * the cache and the sockets, and then replaces itself with nginx.
  */
 import { rmSync } from 'node:fs'
-import { emptyCache } from './empty-cache.ts'
 import { FILES, NGINX } from '../files.ts'
+import { emptyCache } from './empty-cache.ts'
 import { quitWorkers } from './workers.ts'
 
 quitWorkers()

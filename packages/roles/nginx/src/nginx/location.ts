@@ -3,23 +3,23 @@
  * into Lua for each phase of a request. A location for gRPC is rendered as for HTTP, and then translated. Pure.
  */
 import { cacheSeconds } from '@hivemind/contracts'
+import { accessLines } from '../routes/access.ts'
+import { buffersBodies, type Directive, directiveText, type Line } from '../routes/directive.ts'
+import { encryptionOf, hasCertificate, secureConnection } from '../routes/encryption.ts'
+import { canHold } from '../routes/groups.ts'
+import { ANSWER_HEADERS, errorHeaders, errorLocation, errorPage, headerLines, hstsLines } from '../routes/headers.ts'
+import { depthOf, pathPattern, prefixPattern } from '../routes/match.ts'
+import { limitCheck } from '../routes/rate-limit.ts'
+import { canBeTapped, type Route } from '../routes/route.ts'
+import { type BucketTarget, hostHeader, isProxied, type ProxiedTarget, type RedirectTarget } from '../routes/target.ts'
+import type { View } from '../view.ts'
 import { cacheCheck, cacheDirectives, cacheFilter } from './cache-lines.ts'
 import {
   clusterChoice, exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck
 } from './cluster-lines.ts'
-import { limitCheck } from '../routes/rate-limit.ts'
-import { accessLines } from '../routes/access.ts'
-import { buffersBodies, type Directive, directiveText, type Line } from '../routes/directive.ts'
-import { ANSWER_HEADERS, errorHeaders, errorLocation, errorPage, headerLines, hstsLines } from '../routes/headers.ts'
-import { depthOf, pathPattern, prefixPattern } from '../routes/match.ts'
-import { prefixFilter, prefixLines, targetVariable } from './prefix-lines.ts'
-import { canBeTapped, type Route } from '../routes/route.ts'
-import { type BucketTarget, hostHeader, isProxied, type ProxiedTarget, type RedirectTarget } from '../routes/target.ts'
-import { encryptionOf, hasCertificate, secureConnection } from '../routes/encryption.ts'
 import { REQUEST_HEADERS } from './forwarding.ts'
+import { prefixFilter, prefixLines, targetVariable } from './prefix-lines.ts'
 import { bufferLines, entryLine, STREAMING_SECONDS, upstreamOf } from './upstreams.ts'
-import { canHold } from '../routes/groups.ts'
-import type { View } from '../view.ts'
 
 /**
  * The locations of a route. A path matches whole segments: `/api` and all below it, but not `/apis`. nginx finds plain

@@ -1,14 +1,14 @@
 /** How nginx connects to instances, and what its balancer (`lua/proxy.lua`) knows about a route. Pure. */
 
 import { createHash } from 'node:crypto'
-import { clustersPlan, clusterUpstreams } from './cluster-lines.ts'
 import { exchanges } from '../routes/clusters.ts'
-import { balancedPool, targetPool } from '../routes/groups.ts'
 import type { Directive } from '../routes/directive.ts'
+import { encryptionOf } from '../routes/encryption.ts'
+import { balancedPool, targetPool } from '../routes/groups.ts'
 import { headerLines } from '../routes/headers.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied } from '../routes/target.ts'
-import { encryptionOf } from '../routes/encryption.ts'
+import { clustersPlan, clusterUpstreams } from './cluster-lines.ts'
 import { headersOfRoute } from './forwarding.ts'
 
 /** Seconds without data after which a websocket ends, or a connection of a streaming route. */

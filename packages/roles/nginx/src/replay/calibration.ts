@@ -6,19 +6,19 @@ import {
   type Calibration, type CalibrationStep, type calibrationInput, isStream, parseTestRequest
 } from '@hivemind/contracts'
 import type * as z from 'zod'
+import { tlsOptionsOf } from '../http-sender.ts'
 import { testHeaders } from '../instances/test-request.ts'
 import { BASELINE_MIN_MS } from '../monitoring/wait-reports.ts'
-import { instancesOf, targetPool } from '../routes/groups.ts'
-import type { Route } from '../routes/route.ts'
 import { encryptionOf } from '../routes/encryption.ts'
-import type { ProxyContext } from '../view.ts'
+import { instancesOf, targetPool } from '../routes/groups.ts'
 import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
+import type { ProxyContext } from '../view.ts'
 import { searchCapacity, verdictOf } from './capacity-search.ts'
+import { LoadGenerator } from './load-generator.ts'
 import { LoadSteps, type StepSettings } from './load-steps.ts'
 import { RouteRequests } from './outgoing.ts'
 import { type Reservations, routesUsing } from './reservation.ts'
-import { LoadGenerator } from './load-generator.ts'
-import { tlsOptionsOf } from '../http-sender.ts'
 
 type Input = z.output<typeof calibrationInput>
 export type Measured = Pick<Calibration, 'baselineMs' | 'carried' | 'limit' | 'steps'>

@@ -3,8 +3,8 @@
  * times.
  */
 import { type RecordedRequest, SAFE_METHODS } from '@hivemind/contracts'
-import { quantileOfCounts } from '../monitoring/wait-reports.ts'
 import { type Destination, LoadTestAgent, RequestTimeout, sendRequest } from '../http-sender.ts'
+import { quantileOfCounts } from '../monitoring/wait-reports.ts'
 
 export type Outgoing = Pick<RecordedRequest, 'method' | 'path' | 'headers' | 'body'>
 

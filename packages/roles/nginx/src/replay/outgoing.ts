@@ -2,9 +2,9 @@
 import { posix } from 'node:path'
 import { isStream, type RecordedRequest, SAFE_METHODS } from '@hivemind/contracts'
 import { testHeaders } from '../instances/test-request.ts'
+import type { Instance } from '../routes/instance.ts'
 import { findRoute, hostsOverlap } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
-import type { Instance } from '../routes/instance.ts'
 import type { Outgoing } from './load-generator.ts'
 
 /** These headers describe the original connection, or were added by a balancer, so they are not replayed. */

@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import type { RecordedRequest, ReplayProgress } from '@hivemind/contracts'
+import { type LoadGenerator, type Outcome, Tally } from './load-generator.ts'
 import type { RouteRequests } from './outgoing.ts'
-import { type Outcome, type LoadGenerator, Tally } from './load-generator.ts'
 
 /** This many parts are buffered, so that the replay does not stall while the client uploads the next one. */
 const PARTS_AHEAD = 4

@@ -11,10 +11,10 @@ import type { Receive } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import { askNginx } from '../control/client.ts'
-import type { Route } from '../routes/route.ts'
-import type { ProxyContext, View } from '../view.ts'
 import { instancesOf } from '../routes/groups.ts'
 import type { Pools } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
+import type { ProxyContext, View } from '../view.ts'
 import { type Reading, UserWatch } from './user-watch.ts'
 
 const [ASKED, ANSWERED] = ['route-reserve', 'route-reserved']

@@ -1,7 +1,7 @@
 /** Tells from the counts of a balancer whether a calibration harms the users of its routes. Pure. */
 import { quantileOfTimes } from '@hivemind/contracts'
-import { BASELINE_MIN_MS } from '../monitoring/wait-reports.ts'
 import { countsSince, type RequestCounts } from '../control/statistics.ts'
+import { BASELINE_MIN_MS } from '../monitoring/wait-reports.ts'
 
 /** The median of this many recent requests is compared with the usual one. */
 const WINDOW = 20

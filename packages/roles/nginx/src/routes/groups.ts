@@ -3,9 +3,9 @@
  * its instances by a tag, or lists them by name. This file finds the group and the weight of each instance. Pure.
  */
 import { OTHERS, type RouteGroup } from '@hivemind/contracts'
+import type { Instance, Pools } from './instance.ts'
 import type { Route } from './route.ts'
 import { isProxied, poolOf } from './target.ts'
-import type { Instance, Pools } from './instance.ts'
 
 type Grouped = Pick<Route, 'groups'>
 

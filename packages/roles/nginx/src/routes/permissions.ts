@@ -2,10 +2,11 @@
  * Which directories, unix sockets, low ports and local addresses of a node a route may use. Operators write routes, but
  * only an admin may expose these things, by listing them in the settings of the role. Pure.
  */
-import type { Config } from '../config.ts'
-import type { Route } from './route.ts'
+
 import { closedRangeOf, isStream, permissionAdvice, streamPortProblem } from '@hivemind/contracts'
 import type { Endpoint } from '@hivemind/system'
+import type { Config } from '../config.ts'
+import type { Route } from './route.ts'
 import { permitFor } from './target-rule.ts'
 
 export type LocalPaths = Pick<Config, 'directories' | 'sockets'>

@@ -5,21 +5,22 @@
  * An invalid route is left out of the configuration. A more general route would then serve its paths without its
  * password or its list of networks, so a protected route is replaced by a closed route, which answers 503.
  */
+
+import { isDeepStrictEqual } from 'node:util'
 import {
-  cacheSeconds, isStream, isUdp, matchProblem, matchText, parseTestRequest, readDefinition, ROUTE, type RouteDefinition,
+  cacheSeconds, isStream, isUdp, matchProblem, matchText, parseTestRequest, ROUTE, type RouteDefinition,readDefinition,
   routeSettings, settingsConflict, withoutDefaults
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { clustersProblem } from './clusters.ts'
-import { groupsProblem } from './groups.ts'
-import { limitCheck } from './rate-limit.ts'
-import { tlsProblem } from './encryption.ts'
 import { accessLines } from './access.ts'
+import { clustersProblem } from './clusters.ts'
 import { type Directive, parseDirective } from './directive.ts'
+import { tlsProblem } from './encryption.ts'
+import { groupsProblem } from './groups.ts'
 import { headerLines, hstsLines } from './headers.ts'
+import { limitCheck } from './rate-limit.ts'
 import { isProxied, parseTargetOf, type Target, targetsProblem } from './target.ts'
-import { isDeepStrictEqual } from 'node:util'
 
 /** The settings of a route besides its host and path. They are the options of the commands. */
 export const settings = z.strictObject(withoutDefaults(routeSettings))

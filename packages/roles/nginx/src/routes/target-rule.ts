@@ -9,8 +9,8 @@ import { type AdminNetwork, closedRangeOf, permissionAdvice } from '@hivemind/co
 import type { ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import { clustersOf } from './clusters.ts'
-import { canonicalAddress, serverId } from './target.ts'
 import type { Route } from './route.ts'
+import { canonicalAddress, serverId } from './target.ts'
 
 /** A capability. The log lists it once the role has a manifest with `adminTargets`. */
 export const TARGET_RULE = 'nginx.target-rule/1'

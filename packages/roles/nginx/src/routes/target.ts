@@ -3,8 +3,8 @@
  * also names the pool of instances behind them. Pure.
  */
 import { createHash } from 'node:crypto'
-import { ipFamily, NAMES } from '@hivemind/role'
 import { SocketAddress } from 'node:net'
+import { ipFamily, NAMES } from '@hivemind/role'
 
 /** What follows the path of the route is appended to `base`; null to send the whole path as it is. */
 interface Proxied { readonly base: string | null }

@@ -3,15 +3,16 @@
  * needs no reload for them. They are also written to a file that only the role's account can read, so that nginx can
  * start with them while no voter can be reached.
  */
-import type { ProxyContext } from '../view.ts'
-import type { TlsSettings } from '../nginx/config-text.ts'
-import { type Config, httpsPortOf } from '../config.ts'
+
+import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { replaceFileSync, runSync } from '@hivemind/system'
-import { FILES } from '../files.ts'
-import { X509Certificate } from 'node:crypto'
+import { type Config, httpsPortOf } from '../config.ts'
 import { askNginx } from '../control/client.ts'
+import { FILES } from '../files.ts'
+import type { TlsSettings } from '../nginx/config-text.ts'
 import { byName, type Certificate, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
+import type { ProxyContext } from '../view.ts'
 
 /** After a failure, HTTPS is tried again after this time. A voter may be reachable by then, or the port free. */
 const RETRY_MS = 10_000

@@ -6,8 +6,8 @@
 import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync } from '@hivemind/system'
-import { letWorkersEnter } from '../nginx/directory.ts'
 import { FILES } from '../files.ts'
+import { letWorkersEnter } from '../nginx/directory.ts'
 import type { ProxyContext } from '../view.ts'
 
 /** Reading a secret needs a voter, so a failed read is repeated after this time. */

@@ -8,12 +8,12 @@
  */
 import { closedRangeOf, publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
 import {
-  addressesOf, availabilityOf, ipFamily, type PublishedService, publishedServices, type RoleState, serviceAddresses,
-  SERVICES
+  addressesOf, availabilityOf, ipFamily, type PublishedService, publishedServices, type RoleState,
+  SERVICES, serviceAddresses
 } from '@hivemind/role'
+import { isOldBalancer } from '../compat.ts'
 import type { Config } from '../config.ts'
 import { closedProblem, type TargetRule } from '../routes/target-rule.ts'
-import { isOldBalancer } from '../compat.ts'
 
 /** The tag by which balancers recognise their own service. */
 export const BALANCER_TAG = 'hivemind-balancer'

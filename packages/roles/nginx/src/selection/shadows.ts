@@ -7,10 +7,10 @@ import {
   shadowReport, shadowTally
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
-import type { Offer } from './offers.ts'
+import type { Instance } from '../routes/instance.ts'
 import { canBeTapped, type Route } from '../routes/route.ts'
 import { parseTargetOf, type Target, targetsProblem } from '../routes/target.ts'
-import type { Instance } from '../routes/instance.ts'
+import type { Offer } from './offers.ts'
 
 type Place = Pick<Offer, 'host' | 'port' | 'node'>
 

@@ -5,9 +5,9 @@
 import { lookup } from 'node:dns/promises'
 import type { Endpoint } from '@hivemind/system'
 import { measureInstance } from '../instances/test-request.ts'
+import { endpointOf, type Instance, instanceAt } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { refusalText } from '../routes/target-rule.ts'
-import { endpointOf, type Instance, instanceAt } from '../routes/instance.ts'
 
 export class Candidates {
   /** By the ID of an offered instance: the instance with its resolved address if it has passed, or else the reason. */

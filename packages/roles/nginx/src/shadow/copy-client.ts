@@ -1,9 +1,10 @@
 /** Delivers the copies of a shadow to instances, and turns the responses into answers that can be compared. */
+
+import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 import type { Encryption } from '../routes/encryption.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import { type Answer, BODY_BYTES_MAX, readAnswer, TOO_LARGE } from './comparison/answers.ts'
 import type { Copy } from './copy.ts'
-import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 
 /** The idle time of connections and the limit for headers are those of nginx. */
 const [IDLE_MS, HEAD_BYTES_MAX] = [1_000, 32 * 1_024]

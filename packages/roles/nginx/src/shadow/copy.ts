@@ -4,12 +4,12 @@
  */
 import { SHADOW_HEADER } from '@hivemind/contracts'
 import { REQUEST_HEADERS } from '../nginx/forwarding.ts'
-import { hostHeader, type Target } from '../routes/target.ts'
+import { hasCertificate } from '../routes/encryption.ts'
 import { headerLines } from '../routes/headers.ts'
 import type { Route } from '../routes/route.ts'
+import { hostHeader, type Target } from '../routes/target.ts'
 import { headersOfClient, isConnectionHeader } from '../taps/credentials.ts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
-import { hasCertificate } from '../routes/encryption.ts'
 import type { OwnIds } from './clone/own-ids.ts'
 import { type Answer, readAnswer } from './comparison/answers.ts'
 

@@ -20,8 +20,8 @@ import { Constants } from './comparison/constants.ts'
 import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } from './comparison/differences.ts'
 import { areCloseTimes } from './comparison/shapes.ts'
 import { answerOf, editsCookies } from './copy.ts'
-import { excusing, type Finding, findingOf, isBeyondRaces, isIgnoredPath } from './finding.ts'
 import type { TimedAnswer } from './copy-client.ts'
+import { excusing, type Finding, findingOf, isBeyondRaces, isIgnoredPath } from './finding.ts'
 import type { Tally } from './tally.ts'
 
 /** Times in two answers count as equal within this tolerance, which covers the clocks of two machines and the delay. */

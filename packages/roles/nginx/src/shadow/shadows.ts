@@ -9,10 +9,10 @@ import { type Endpoint, replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../files.ts'
 import { idleShadowProblem } from '../problems.ts'
-import type { TapQueue } from '../taps/tap-queue.ts'
-import type { ProxyContext, View } from '../view.ts'
 import { instancesOf } from '../routes/groups.ts'
 import type { Pools } from '../routes/instance.ts'
+import type { TapQueue } from '../taps/tap-queue.ts'
+import type { ProxyContext, View } from '../view.ts'
 import { ShadowRun } from './run.ts'
 
 /**

@@ -6,8 +6,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { writeUserFiles } from '../../src/secrets/user-files.ts'
 import type { Route } from '../../src/routes/route.ts'
+import { writeUserFiles } from '../../src/secrets/user-files.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 /** No other test takes ports of this address. */

@@ -1,12 +1,12 @@
 /** Addresses of other clusters, their secret, what probes mean, and the problems that follow, as tables. */
 import t from 'tap'
-import { AnswerWindow, serviceReports } from '../../src/monitoring/wait-reports.ts'
-import { clusterMetrics, clusterProblems } from '../../src/clusters/monitoring.ts'
 import { readKeys } from '../../src/clusters/marks.ts'
+import { clusterMetrics, clusterProblems } from '../../src/clusters/monitoring.ts'
 import { type ClusterState, peerOf } from '../../src/clusters/peers.ts'
 import { type Probe, Prober } from '../../src/clusters/prober.ts'
-import { clustersOf } from '../../src/routes/clusters.ts'
+import { AnswerWindow, serviceReports } from '../../src/monitoring/wait-reports.ts'
 import { routeProblem } from '../../src/problems.ts'
+import { clustersOf } from '../../src/routes/clusters.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { route } from '../nginx.ts'
 

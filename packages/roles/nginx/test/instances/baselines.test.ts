@@ -6,9 +6,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseTestRequest, WAITS } from '@hivemind/contracts'
 import t from 'tap'
+import { FILES } from '../../src/files.ts'
 import { InstanceTests } from '../../src/instances/instance-tests.ts'
 import { AnswerWindow, serviceReports } from '../../src/monitoring/wait-reports.ts'
-import { FILES } from '../../src/files.ts'
 import { instanceAt, type Pools } from '../../src/routes/instance.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 

@@ -3,9 +3,9 @@ import { ROUTES, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import t from 'tap'
 import { KeptInstances, preferListed } from '../../src/instances/kept-instances.ts'
+import type { Pools } from '../../src/routes/instance.ts'
 import { BALANCER_TAG } from '../../src/selection/offers.ts'
 import { selectView, type View } from '../../src/view.ts'
-import type { Pools } from '../../src/routes/instance.ts'
 import { route } from '../nginx.ts'
 
 /** What is known about a node. `service` is null without one, and `boot` without any facts. */

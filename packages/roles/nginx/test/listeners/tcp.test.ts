@@ -6,11 +6,11 @@ import { text } from 'node:stream/consumers'
 import { matchText, parseMatch } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
-import { config } from '../../src/config.ts'
 import { formatProblem } from '../../src/compat.ts'
-import { readRoute } from '../../src/routes/route.ts'
+import { config } from '../../src/config.ts'
 import { guestAddresses, type LocalNode, localProblem } from '../../src/listeners/port-conflicts.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
+import { readRoute } from '../../src/routes/route.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 t.test('options and targets for HTTP are refused on a TCP route, with the reason', async t => {

@@ -5,8 +5,8 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { FILES } from '../../src/files.ts'
-import { createDefaultCertificate } from '../../src/secrets/https.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
+import { createDefaultCertificate } from '../../src/secrets/https.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 t.test('an instance may require TLS 1.3', { skip }, async t => {

@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HISTORY_SLOT_MS, mergeRouteHistories } from '@hivemind/contracts'
 import t from 'tap'
-import { RouteHistory } from '../../src/monitoring/route-history.ts'
-import { HOUR, ROUTES_KEPT, type RouteSlot, Slots } from '../../src/monitoring/history-slots.ts'
 import { FILES } from '../../src/files.ts'
+import { HOUR, ROUTES_KEPT, type RouteSlot, Slots } from '../../src/monitoring/history-slots.ts'
+import { RouteHistory } from '../../src/monitoring/route-history.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 const START = Date.parse('2027-01-05T08:00:00Z')

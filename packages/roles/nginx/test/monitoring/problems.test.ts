@@ -1,10 +1,10 @@
 /** The problems and metrics of routes, as tables. */
 import { writeFileSync } from 'node:fs'
 import t from 'tap'
+import { FILES } from '../../src/files.ts'
 import { FloatingAddress } from '../../src/listeners/listeners.ts'
 import { proxyMetrics } from '../../src/metrics.ts'
 import { ErrorWindow } from '../../src/monitoring/route-monitor.ts'
-import { FILES } from '../../src/files.ts'
 import { proxyProblems, type RouteStatus, routeProblem } from '../../src/problems.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { route } from '../nginx.ts'

@@ -1,8 +1,8 @@
 /** Requests to buckets, as nginx signs and sends them. */
 import t from 'tap'
-import { parseBucketKeys } from '../../src/secrets/bucket-keys.ts'
 import { FILES } from '../../src/files.ts'
 import { isProxied, poolOf } from '../../src/routes/target.ts'
+import { parseBucketKeys } from '../../src/secrets/bucket-keys.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 t.test('an invalid secret is named without its keys', async t => {

@@ -2,13 +2,13 @@
 import { ROUTES } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import t from 'tap'
-import { findRefused, RefusedRoutes } from '../../src/nginx/config-test.ts'
 import { keepUnknown, UnusedPools } from '../../src/control/instance-sender.ts'
 import { ServerAddresses } from '../../src/instances/server-addresses.ts'
-import { closedInstead, readRoute, type Route } from '../../src/routes/route.ts'
+import { findRefused, RefusedRoutes } from '../../src/nginx/config-test.ts'
+import { instanceAt } from '../../src/routes/instance.ts'
+import { closedInstead, type Route, readRoute } from '../../src/routes/route.ts'
 import { TARGET_RULE } from '../../src/routes/target-rule.ts'
 import { selectView } from '../../src/view.ts'
-import { instanceAt } from '../../src/routes/instance.ts'
 
 const route = (name: string, definition: object, keys: readonly string[] = []): ResourceRow =>
   ({ id: `R${name}`, kind: 'route', name, definition: { ...definition }, tags: {}, parent: '', keys, version: 1 })

@@ -8,7 +8,7 @@ import type { UserDefinition } from '@hivemind/contracts'
 import { formatDecimalSize } from '@hivemind/system'
 import { isAdmitted } from '../shared/admission.ts'
 import { expiryTime } from '../shared/expiry.ts'
-import { type DailyBytes, parseQuota, type Period } from '../shared/quota.ts'
+import { type DailyBytes, type Period, parseQuota } from '../shared/quota.ts'
 import type { User } from '../shared/user.ts'
 import type { Reporter } from './view.ts'
 

@@ -1,7 +1,7 @@
 /** What the role `accounts` tracks of the cluster: the users, and their traffic on all nodes. Pure. */
 import { USER } from '@hivemind/contracts'
 import {
-  type Context, type FeedRow, type MemberRow, missing, type MissingFacts, type ResourceRow, type RoleFact,
+  type Context, type FeedRow, type MemberRow, type MissingFacts, missing, type ResourceRow, type RoleFact,
   type StateChanges, type StateTracker
 } from '@hivemind/role'
 import * as z from 'zod'
@@ -11,13 +11,13 @@ import { periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
 import { ownPeriodsOf } from '../shared/admission.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../shared/quota.ts'
-import { type User, userOf, USERS } from '../shared/user.ts'
+import { USERS, type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import type { ReportHealth } from './problems.ts'
 import { MEGABITS_MAX, ReportLimit } from './report-limit.ts'
 import {
-  addUp, type Compaction, expiredResets, type NodeUsage, planCompaction, planReset, planSave, readReset, readUsage,
-  type Reset, type SavedUsage, USAGE_KIND, usageByNode, usageSince, type UserBytes
+  addUp, type Compaction, expiredResets, type NodeUsage, planCompaction, planReset, planSave,
+  type Reset, readReset, readUsage,type SavedUsage, USAGE_KIND, type UserBytes, usageByNode, usageSince
 } from './usage-log.ts'
 
 export interface AccountsView {

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isAdmitted } from './admission.ts'
 import { expiryTime } from './expiry.ts'
-import { parsePublicKeys, type PublicKey } from './public-key.ts'
+import { type PublicKey, parsePublicKeys } from './public-key.ts'
 import type { User } from './user.ts'
 
 /** What the proxies allow a user. */

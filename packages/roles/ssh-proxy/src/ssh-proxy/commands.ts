@@ -5,7 +5,7 @@ import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/
 import * as z from 'zod'
 import { type Access, decideAccess, describeUser } from '../shared/access.ts'
 import { plainAddress } from '../shared/address-ranges.ts'
-import { unknownUser, USER_COLUMNS, userName } from '../shared/user.ts'
+import { USER_COLUMNS, unknownUser, userName } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import { isLoggedIn } from './limits.ts'
 import { digestOfAccess } from './proxy.ts'

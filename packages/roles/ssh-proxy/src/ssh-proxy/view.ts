@@ -1,14 +1,14 @@
 /** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type AdminNetwork, adminNetworksIn, type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, pickFields, POOL,
+  type AdminNetwork, adminNetworksIn, type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, POOL,pickFields,
   readRows, USER
 } from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
   type StateTracker
 } from '@hivemind/role'
-import { type User, userOf, USERS } from '../shared/user.ts'
+import { USERS, type User, userOf } from '../shared/user.ts'
 import { type Candidate, candidatesOf, type Load, SESSIONS } from './candidates.ts'
 
 const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state', 'reached', 'spare')

@@ -5,8 +5,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { role } from '../../src/accounts/index.ts'
 import { planCompaction, planSave, readUsage } from '../../src/accounts/usage-log.ts'
-import { dayOf, sumsByPeriod } from '../../src/shared/accounting.ts'
 import { OWN_PERIODS } from '../../src/compat.ts'
+import { dayOf, sumsByPeriod } from '../../src/shared/accounting.ts'
 import { bytesIn, parseQuota, periodAt, quotaText } from '../../src/shared/quota.ts'
 
 const DAY_MS = 86_400_000

@@ -13,8 +13,8 @@ import { digestOf, FILES } from '../../src/ssh-proxy/sessions.ts'
 import { removePamService, writePamService } from '../../src/ssh-proxy/system-accounts/pam.ts'
 import { syncAccounts } from '../../src/ssh-proxy/system-accounts/passwd-sync.ts'
 import type { View } from '../../src/ssh-proxy/view.ts'
-import { makeGate, visit } from './gate.ts'
 import { ADA, BOB } from '../keys.ts'
+import { makeGate, visit } from './gate.ts'
 
 const PAM_FILE = '/etc/pam.d/hm-sshd'
 const OWN_ETC = 'mkdir "$0/etc" && cd /etc && cp -a passwd group shadow nsswitch.conf pam.d "$0/etc" && ' +

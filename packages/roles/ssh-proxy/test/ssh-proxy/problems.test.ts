@@ -1,6 +1,6 @@
 /** The problems of a proxy, as a table. */
 import t from 'tap'
-import { proxyProblems, type ProxyHealth } from '../../src/ssh-proxy/problems.ts'
+import { type ProxyHealth, proxyProblems } from '../../src/ssh-proxy/problems.ts'
 
 const CASES: ReadonlyArray<readonly [string, Partial<ProxyHealth>, RegExp]> = [
   ['a proxy that serves', {}, /^$/],

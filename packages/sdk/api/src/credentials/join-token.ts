@@ -5,8 +5,8 @@
  * cluster stores a hash of its secret.
  */
 import { HivemindError, type Tags, tagProblem } from '@hivemind/base'
-import { sha256 } from './crypto.ts'
 import { errorOf } from '../errors.ts'
+import { sha256 } from './crypto.ts'
 
 export interface JoinTokenText {
   readonly cluster: string

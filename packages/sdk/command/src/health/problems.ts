@@ -2,7 +2,7 @@
 import type { ClusterProblem, EndedProblem } from '@hivemind/api'
 import { type Reason, underCauses } from '@hivemind/api/health'
 import { ageText } from '../output/reply.ts'
-import { type Paint, paint, printable, sign, type Style } from '../terminal/style.ts'
+import { type Paint, paint, printable, type Style, sign } from '../terminal/style.ts'
 
 const PAINTS: Readonly<Record<ClusterProblem['severity'], Paint>> = { critical: 'red', warning: 'yellow', info: 'dim' }
 const NAMES_SHOWN = 3

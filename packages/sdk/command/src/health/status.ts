@@ -7,7 +7,7 @@ import { groupsOf, INCOMPLETE, type Verdict, verdictOf } from '@hivemind/api/hea
 import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
 import type { Context } from '../context.ts'
 import type { Result } from '../terminal/output.ts'
-import { type Paint, paint, printable, sign, type Style } from '../terminal/style.ts'
+import { type Paint, paint, printable, type Style, sign } from '../terminal/style.ts'
 import { formatCount, formatDuration } from '../terminal/units.ts'
 import { problemLine, severityText } from './problems.ts'
 

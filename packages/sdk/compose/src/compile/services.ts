@@ -3,9 +3,10 @@
  * have and which are jobs, and collects the other parts of each spec from the files beside it.
  */
 import {
-  APPLICATION_LIMITS, applicationProblems, jobSchedule, jobTimeoutSeconds, mountPathsOf, privatePart, serviceDraft,
-  type ServiceDraft, type ServiceProblem
+  APPLICATION_LIMITS, applicationProblems, jobSchedule, jobTimeoutSeconds, mountPathsOf, privatePart,
+  type ServiceDraft, type ServiceProblem, serviceDraft
 } from '@hivemind/contracts'
+import * as z from 'zod'
 import type { Build, ProjectService } from '../project.ts'
 import { refuse } from '../remarks.ts'
 import { compileContainer, compileRights } from './container.ts'
@@ -18,7 +19,6 @@ import { compileEnvironment, compileSecrets } from './private-part.ts'
 import { Relations } from './relations.ts'
 import { compileRuntime } from './runtime.ts'
 import { firstGiven, present, type Value } from './value.ts'
-import * as z from 'zod'
 
 /** A draft leaves room for the names of its images, which are added later. */
 const DRAFT_BYTES_MAX = APPLICATION_LIMITS.specBytesMax - 768

@@ -5,12 +5,12 @@
 
 import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
-import { backupSchedule } from '../storage/backup.ts'
-import { jobSchedule, jobTimeoutSeconds } from './job.ts'
 import { isStream, matchProblem } from '../routes/match.ts'
 import { checkedSettings, parseTestRequest, settingsConflict } from '../routes/settings.ts'
-import { adminOptionsOf, runtimeOptions, sharedNetworkName } from './runtime-options.ts'
+import { backupSchedule } from '../storage/backup.ts'
 import { standbySeconds } from '../storage/standby.ts'
+import { jobSchedule, jobTimeoutSeconds } from './job.ts'
+import { adminOptionsOf, runtimeOptions, sharedNetworkName } from './runtime-options.ts'
 
 export const APPLICATION_LIMITS = {
   servicesMax: 256,

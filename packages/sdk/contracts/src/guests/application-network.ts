@@ -1,6 +1,7 @@
 /** Chooses the subnet and the VXLAN of a network of an application. Pure. */
-import { HYPERVISOR_OFFERS } from './replica-status.ts'
+
 import { readFacts } from '../topic.ts'
+import { HYPERVISOR_OFFERS } from './replica-status.ts'
 
 type Definition = Readonly<Record<string, unknown>>
 

@@ -3,8 +3,8 @@
  * The deployer orders restores for applications, and `placement` for other volumes and for machines. Pure.
  */
 import * as z from 'zod'
-import { BACKUP_RECORD, type BackupPart, type BackupRecord, PROTECTED_VOLUMES } from '../storage/backup.ts'
 import { readRows } from '../kind.ts'
+import { BACKUP_RECORD, type BackupPart, type BackupRecord, PROTECTED_VOLUMES } from '../storage/backup.ts'
 import { type GuestRow, type ReplacementDraft, replacedIn } from './replacement.ts'
 import { volumeDefinition } from './replica.ts'
 

@@ -3,8 +3,9 @@
  * to these addresses unless an admin permits it, because what listens there trusts everybody who reaches it. The code
  * that connects checks the address to which a name has resolved. Pure.
  */
-import { type AddressRange, containsRange, parseRange, throughNat64 } from './address-range.ts'
+
 import { APPLICATION_TAG, GUEST_KINDS } from '../guests/replica.ts'
+import { type AddressRange, containsRange, parseRange, throughNat64 } from './address-range.ts'
 
 /** Marks the networks of an application that only an admin may change, and those of its clones. */
 export const ADMIN_ONLY_TAG = 'hivemind-admin-only'

@@ -1,8 +1,9 @@
 /** The rules for a role that writes routes on behalf of operators, such as which ports those may have. Pure. */
-import { ROUTES } from './route.ts'
+
+import { publishersOf, readFacts } from '../topic.ts'
 import { type BalancerState, ROUTE_GROUPS } from './groups.ts'
 import { isUdp, type Match, matchProblem, streamPortOf } from './match.ts'
-import { publishersOf, readFacts } from '../topic.ts'
+import { ROUTES } from './route.ts'
 
 /** For `allow`: RFC 1918, unique local addresses (RFC 4193), and loopback. */
 export const PRIVATE_NETWORKS: readonly string[] =

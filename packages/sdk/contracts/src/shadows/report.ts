@@ -8,12 +8,12 @@
  * ever reaches 10 for only one of 50,000 fields (gambler's ruin), however often the report is read.
  */
 import type { BalancerState } from '../routes/groups.ts'
+import { publishersOf } from '../topic.ts'
 import {
   type FieldTally, NO_ANSWER_FIELD, OTHER_PATHS, type PathTally, SHADOW_COUNTS, SHADOW_TALLIES, type ShadowCounts,
-  type ShadowDefinition, type ShadowDifference, shadowFactName, type ShadowReport, type ShadowTally, shadowTally,
-  type ShadowTimes, type ShadowVerdict, timeOfClass, UNPAIRED_ID
+  type ShadowDefinition, type ShadowDifference, type ShadowReport, type ShadowTally,
+  type ShadowTimes, type ShadowVerdict, shadowFactName, shadowTally,timeOfClass, UNPAIRED_ID
 } from './shadow.ts'
-import { publishersOf } from '../topic.ts'
 
 export interface ReportedShadow {
   readonly id: string

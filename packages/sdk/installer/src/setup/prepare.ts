@@ -10,7 +10,7 @@ import {
 import { refusal } from '../errors.ts'
 import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
 import { type Link, probeLinks } from '../machine/reachability.ts'
-import { planSetup, type SetupPlan, type Inventory } from './plan.ts'
+import { type Inventory, planSetup, type SetupPlan } from './plan.ts'
 
 export interface SetupRequest {
   /** Random, and the same for all runs on this computer. The first node keeps it, so a later run knows its cluster. */

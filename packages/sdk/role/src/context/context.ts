@@ -1,12 +1,12 @@
 /** The context that a role's functions get. Everything in it ends with its signal. */
 import type { Cluster, Self } from '../state/state.ts'
-import type { Propose, ProposeAll } from './writes.ts'
-import type { Broadcast, InstanceInput } from './publishing.ts'
-import type { ClusterBackup, ClusterProblems, EventHistory, Refresh, Silence } from './queries.ts'
 import type { Membership } from './membership.ts'
 import type { ProcessControl } from './programs.ts'
+import type { Broadcast, InstanceInput } from './publishing.ts'
+import type { ClusterBackup, ClusterProblems, EventHistory, Refresh, Silence } from './queries.ts'
 import type { Resources } from './resources.ts'
 import type { SecretReader, SecretWriter } from './secrets.ts'
+import type { Propose, ProposeAll } from './writes.ts'
 
 /** What a role works with in `reconcile`. */
 export interface Context<Config, View = unknown> extends SecretReader, SecretWriter {

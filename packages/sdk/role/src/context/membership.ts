@@ -1,10 +1,10 @@
 /** `context.membership`: lets new nodes join the cluster, and removes those that are gone. */
 import { HivemindError, NAMES, type Tags } from '@hivemind/base'
 import * as z from 'zod'
+import { errorFrom } from '../errors.ts'
 import type { Manifest } from '../manifest/manifest.ts'
 import { named } from '../manifest/named.ts'
 import type { NeedsOfRoles } from '../manifest/node-needs.ts'
-import { errorFrom } from '../errors.ts'
 import type { MemberRow } from '../state/state.ts'
 import { causeText, type WriteOptions } from './writes.ts'
 

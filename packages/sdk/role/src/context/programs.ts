@@ -4,8 +4,8 @@
  * The agent is the parent of the programs, so a crash of the role's process does not stop them.
  */
 import { LIMITS } from '@hivemind/base'
-import { processName } from '../manifest/process-template.ts'
 import * as z from 'zod'
+import { processName } from '../manifest/process-template.ts'
 
 /** A program of a role on this node. */
 export interface ProcessControl {

@@ -2,10 +2,11 @@
  * Checks what a role sends to other nodes without the log: broadcasts, service instances, facts and observations. The
  * agent's feed accepts all facts of a publication or none, so their limits are checked before they are sent.
  */
-import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
+
 import { isIP } from 'node:net'
+import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
+import { errorOf } from '../errors.ts'
 import { processName } from '../manifest/process-template.ts'
 import { SERVICE_NAME } from '../state/services.ts'
 

@@ -4,12 +4,12 @@
  */
 import { HivemindError, NAMES } from '@hivemind/base'
 import * as z from 'zod'
-import { named } from '../manifest/named.ts'
-import type { MemberRow } from '../state/state.ts'
-import { addressesOf } from '../state/services.ts'
-import type { Manifest } from '../manifest/manifest.ts'
 import { errorFrom } from '../errors.ts'
+import type { Manifest } from '../manifest/manifest.ts'
+import { named } from '../manifest/named.ts'
 import type { Problem, Severity } from '../monitoring/problems.ts'
+import { addressesOf } from '../state/services.ts'
+import type { MemberRow } from '../state/state.ts'
 
 export const REFRESH_REQUEST = 'refresh'
 export type Refresh = () => Promise<void>

@@ -3,8 +3,8 @@
  * those whose names begin with its own.
  */
 import { HivemindError } from '@hivemind/base'
-import type { Manifest } from '../manifest/manifest.ts'
 import { errorFrom } from '../errors.ts'
+import type { Manifest } from '../manifest/manifest.ts'
 
 export const SECRET_REQUEST = 'secret'
 

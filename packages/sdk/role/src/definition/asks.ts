@@ -3,10 +3,10 @@
  * an ask, which the agent sends when a broadcast arrives.
  */
 import { coversApp, EXIT, HivemindError, NAMES, type TokenScope } from '@hivemind/base'
+import * as z from 'zod'
 import type { Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
 import type { PermissionOptions } from '../manifest/permissions.ts'
-import * as z from 'zod'
 import type { Self } from '../state/state.ts'
 
 export interface Caller {

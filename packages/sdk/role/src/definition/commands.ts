@@ -5,11 +5,11 @@
 import { BUILT_IN_COMMANDS, GLOBAL_OPTIONS, HivemindError, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { errorOf } from '../errors.ts'
-import type { Ask } from './asks.ts'
-import type { Role } from './definition.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { named } from '../manifest/named.ts'
 import { type AskPermission, permissionOf } from '../manifest/permissions.ts'
+import type { Ask } from './asks.ts'
+import type { Role } from './definition.ts'
 
 const line = z.string().min(1).max(256)
 const field = z.string().regex(/^[a-zA-Z][a-zA-Z0-9-]{0,31}$/)

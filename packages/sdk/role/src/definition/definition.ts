@@ -1,27 +1,27 @@
 /** `defineRole`: types and checks a role as its author writes it, and turns it into the form that the runner uses. */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import type { z } from 'zod'
-import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import type { ActionContext, Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
-import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
-import type { ResourceRow, RoleState, Self } from '../state/state.ts'
-import type { StateTracker } from '../state/state-tracker.ts'
 import {
-  type Action, type AnyAction, manifestAction, type Release, releaseOf, type ReleaseReason, type ResourceVerdict,
-  type ResourceWrite, runAction, type Sleep, sleepOf
-} from './hooks.ts'
-import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
-import {
-  describeIssue, type Manifest, manifestError, type ManifestInput, type PublishedTopics, readManifest, topicsOf
+  describeIssue, type Manifest, type ManifestInput, manifestError, type PublishedTopics, readManifest, topicsOf
 } from '../manifest/manifest.ts'
-import type { Metric } from '../monitoring/metrics.ts'
 import type { RolePort, SystemPackages } from '../manifest/node-needs.ts'
-import type { Problem } from '../monitoring/problems.ts'
+import { permissionProblem } from '../manifest/permissions.ts'
 import { limitsOf, type ProcessLimits } from '../manifest/process-limits.ts'
 import type { ProcessInput } from '../manifest/process-template.ts'
+import type { Metric } from '../monitoring/metrics.ts'
+import type { Problem } from '../monitoring/problems.ts'
+import type { ResourceRow, RoleState, Self } from '../state/state.ts'
+import type { StateTracker } from '../state/state-tracker.ts'
+import { type Ask, broadcastsOf, type Receive } from './asks.ts'
+import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
+import {
+  type Action, type AnyAction, manifestAction, type Release, type ReleaseReason, type ResourceVerdict,
+  type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
+} from './hooks.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
-import { permissionProblem } from '../manifest/permissions.ts'
+import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
 
 /** Where settings are checked, and for what. */
 export interface ConfigCheck<Config> {

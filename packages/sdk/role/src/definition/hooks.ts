@@ -3,11 +3,11 @@
  * `release` to clean up, and `sleep`.
  */
 import { HivemindError } from '@hivemind/base'
+import * as z from 'zod'
 import type { ActionContext, Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
 import { checkMs, describeIssue, type Manifest, manifestError } from '../manifest/manifest.ts'
 import type { ResourceRow } from '../state/state.ts'
-import * as z from 'zod'
 
 /** An action that tasks can run: `hivemind task run ROLE ACTION`. */
 export interface Action<Config, Input extends z.ZodType<Readonly<Record<string, unknown>>>, View = unknown> {

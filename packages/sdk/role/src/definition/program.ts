@@ -2,10 +2,10 @@
 import { HivemindError } from '@hivemind/base'
 import * as z from 'zod'
 import type { Context } from '../context/context.ts'
+import { outlives, PROGRAMS_MAX, type ProgramSpec, programSpec, stop } from '../context/programs.ts'
 import { errorOf } from '../errors.ts'
 import { describeIssue, type ManifestInput } from '../manifest/manifest.ts'
 import { type ProcessInput, processName } from '../manifest/process-template.ts'
-import { outlives, PROGRAMS_MAX, programSpec, type ProgramSpec, stop } from '../context/programs.ts'
 
 /** What does not depend on the settings of the role. */
 const lifecycle = z.strictObject({ outlives, stop })

@@ -4,13 +4,13 @@
  */
 import { HivemindError } from '@hivemind/base'
 import { membershipRequest, NEEDS_REQUEST, type NewJoinToken, type RoleOnNode } from '../context/membership.ts'
+import { type ProcessStatus, type ProgramSpec, programRequest } from '../context/programs.ts'
 import { type ServedInstance, serveRequest } from '../context/publishing.ts'
-import type { Role } from '../definition/definition.ts'
-import { type ProcessStatus, programRequest, type ProgramSpec } from '../context/programs.ts'
-import { errorFrom, errorOf } from '../errors.ts'
-import type { SecretWriteInput } from '../context/secrets.ts'
-import type { MemberRow, RoleFact, RoleState } from '../state/state.ts'
 import { eventsRequest, type RoleEvent } from '../context/queries.ts'
+import type { SecretWriteInput } from '../context/secrets.ts'
+import type { Role } from '../definition/definition.ts'
+import { errorFrom, errorOf } from '../errors.ts'
+import type { MemberRow, RoleFact, RoleState } from '../state/state.ts'
 
 /** A program as the role has started it. */
 export interface SimulatedProcess extends ProcessStatus {

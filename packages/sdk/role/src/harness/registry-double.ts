@@ -6,9 +6,9 @@
 import { type ErrorDetails, HivemindError, NAMES, TAG_KEY, TAG_VALUE } from '@hivemind/base'
 import * as z from 'zod'
 import type { ResourceQuery } from '../context/resources.ts'
+import { errorFrom } from '../errors.ts'
 import type { Manifest } from '../manifest/manifest.ts'
 import { named } from '../manifest/named.ts'
-import { errorFrom } from '../errors.ts'
 import type { ResourceRow, RoleFact } from '../state/state.ts'
 
 const identifier = named(NAMES.identifier)

@@ -1,13 +1,14 @@
 /**
  * What a node must have before a role can work there, which is system packages and open ports, and the checks for both.
  */
+
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { delimiter, isAbsolute, join } from 'node:path'
 import type { ErrorDetails } from '@hivemind/base'
 import * as z from 'zod'
 import { describeIssue, manifestError } from './manifest.ts'
-import { existsSync } from 'node:fs'
-import { delimiter, isAbsolute, join } from 'node:path'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 
 const rolePort = z.strictObject({
   /** 0 is any free one, which cannot be opened in advance. */

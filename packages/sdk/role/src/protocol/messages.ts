@@ -7,11 +7,11 @@
 import { readScope, type TokenScope } from '@hivemind/base'
 import * as z from 'zod'
 import { BATCH_MAX } from '../context/writes.ts'
+import { releaseReason } from '../definition/hooks.ts'
 import { manifest } from '../manifest/manifest.ts'
 import { nodeNeeds } from '../manifest/node-needs.ts'
 import { PERMISSIONS } from '../manifest/permissions.ts'
 import { processLimits } from '../manifest/process-limits.ts'
-import { releaseReason } from '../definition/hooks.ts'
 
 /** Versions of this protocol that this release speaks. */
 export const PROTOCOL = { min: 1, max: 1 } as const
@@ -203,8 +203,8 @@ export const fromRole = z.discriminatedUnion('type', [
   /** All observations of resources, by id. */
   z.object({ type: z.literal('observe'), seen: z.record(id, z.unknown()) }),
   /**
-   * `streams`: the values follow on request (runner/ask-server.ts); with `isList`, they are one answer that is too long for a
-   * line. `written`: the last write of the ask.
+   * `streams`: the values follow on request (runner/ask-server.ts); with `isList`, they are one answer that is too long
+   * for a line. `written`: the last write of the ask.
    */
   z.object({
     type: z.literal('answered'), id: index, value: z.unknown(),

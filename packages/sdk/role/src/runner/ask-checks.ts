@@ -4,8 +4,8 @@
  */
 import { HivemindError } from '@hivemind/base'
 import { type Ask, type Caller, namedAsks, requireApp } from '../definition/asks.ts'
-import { roleError } from '../errors.ts'
 import type { Role } from '../definition/definition.ts'
+import { roleError } from '../errors.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { type AskRight, missingRight, scopeRefusal } from '../manifest/permissions.ts'
 import type { AskTerms } from '../protocol/messages.ts'

@@ -10,9 +10,9 @@ import {
   CHECK_RESOURCE, checkedResource, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
   LIST_PROBLEMS, NEXT_VALUES, OFFER_SLEEP, ROLE_LINE_MAX
 } from '../protocol/messages.ts'
+import type { LogPosition } from '../state/state.ts'
 import { afterChanges, askError, isInterruption } from './ask-checks.ts'
 import type { Runner } from './runner.ts'
-import type { LogPosition } from '../state/state.ts'
 
 type AskMessage = FromAgent & { readonly type: 'ask' }
 type Answered = FromRole & { readonly type: 'answered' }

@@ -1,21 +1,22 @@
 /** Builds the `context` for one call of a role's code, from the runner's host and the role's fence. */
-import type { Role } from '../definition/definition.ts'
-import type { RunnerInput, RunnerHost } from './host.ts'
-import type { ResourceRow } from '../state/state.ts'
-import { makePropose, makeProposeAll } from '../context/writes.ts'
+
+import { HivemindError } from '@hivemind/base'
+import type { Context } from '../context/context.ts'
+import { makeMembership } from '../context/membership.ts'
 import { factProblem, makeBroadcast, observationProblem, serveRequest } from '../context/publishing.ts'
 import {
   type ClusterProblems, makeAddresses, makeClusterBackup, makeEventHistory, makeRefresh, makeSilence, PROBLEMS_REQUEST
 } from '../context/queries.ts'
-import { makeMembership } from '../context/membership.ts'
-import { controlProgram } from './program-control.ts'
 import { makeResources } from '../context/resources.ts'
 import { makeSecretReader, makeSecretWriter } from '../context/secrets.ts'
-import type { Context } from '../context/context.ts'
-import { HivemindError } from '@hivemind/base'
-import { describeIssue } from '../manifest/manifest.ts'
+import { makePropose, makeProposeAll } from '../context/writes.ts'
+import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
+import { describeIssue } from '../manifest/manifest.ts'
 import { SERVICES } from '../state/services.ts'
+import type { ResourceRow } from '../state/state.ts'
+import type { RunnerHost, RunnerInput } from './host.ts'
+import { controlProgram } from './program-control.ts'
 
 /** Half a lease. After each renewal, at least this much of the lease is left. */
 const CONFIRM_MS_MAX = 1_500

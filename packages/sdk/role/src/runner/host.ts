@@ -3,19 +3,20 @@
  * is wrapped: writes carry the caller's name and reason, a dry run only checks them, and a standby process refuses
  * them.
  */
+
+import { HivemindError } from '@hivemind/base'
+import {
+  ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST
+} from '../context/queries.ts'
+import type { ResourceQuery } from '../context/resources.ts'
+import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from '../context/secrets.ts'
+import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/writes.ts'
+import type { Ask } from '../definition/asks.ts'
+import { errorFrom, roleError } from '../errors.ts'
 import type { AskTerms, Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
 import type { LastRuns } from './last-runs.ts'
 import type { Lease } from './lease.ts'
-import { HivemindError } from '@hivemind/base'
-import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/writes.ts'
-import {
-  ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST
-} from '../context/queries.ts'
-import { errorFrom, roleError } from '../errors.ts'
-import type { ResourceQuery } from '../context/resources.ts'
-import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from '../context/secrets.ts'
-import type { Ask } from '../definition/asks.ts'
 
 export type RunnerEvent =
   | { readonly type: 'reconciled', readonly index: number, readonly ready: boolean }

@@ -2,9 +2,9 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Context } from '../context/context.ts'
+import { LAST_RUN_KIND } from '../definition/timed-work.ts'
 import type { Manifest } from '../manifest/manifest.ts'
 import type { ResourceRow } from '../state/state.ts'
-import { LAST_RUN_KIND } from '../definition/timed-work.ts'
 
 export interface LastRuns {
   /** The time after which the schedule is due next; now when it is new. */

@@ -2,11 +2,11 @@
 import { createServer } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
-import type { Role } from '../definition/definition.ts'
+import type { Context } from '../context/context.ts'
 import type { ProcessControl, ProcessStatus, ProgramRequest } from '../context/programs.ts'
+import type { Role } from '../definition/definition.ts'
 import type { Program } from '../definition/program.ts'
 import { errorOf } from '../errors.ts'
-import type { Context } from '../context/context.ts'
 
 export interface ProgramHost {
   /** Send a request about a program to the agent. */

@@ -1,11 +1,11 @@
 /** The timers of a role: its intervals (`every`), its `schedules`, and the alarm that `context.again` sets. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Context } from '../context/context.ts'
-import { roleError } from '../errors.ts'
 import { keyOf, type TimedWork } from '../definition/timed-work.ts'
+import { roleError } from '../errors.ts'
 import { sourceLocation } from '../source-location.ts'
-import type { LastRuns } from './last-runs.ts'
 import type { RunnerEvent, RunnerHost } from './host.ts'
+import type { LastRuns } from './last-runs.ts'
 
 /** A timer waits at most that long, so that it follows when the clock is set. */
 const TIMER_MS_MAX = 60_000

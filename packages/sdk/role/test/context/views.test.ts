@@ -1,9 +1,9 @@
 /** What a role knows of its view: the newest one, the one before, and whether it works on an old one. */
 import t from 'tap'
 import * as z from 'zod'
-import { roleError } from '../../src/errors.ts'
 import { makePropose } from '../../src/context/writes.ts'
 import { defineRole } from '../../src/definition/definition.ts'
+import { roleError } from '../../src/errors.ts'
 import { harness } from '../../src/harness.ts'
 import type { Context } from '../../src/index.ts'
 import { site } from '../fixtures/roles.ts'

@@ -1,8 +1,8 @@
 /** What a role reports as problems and metrics is checked, and bounded. */
 import t from 'tap'
+import { counter, gauge, histogram } from '../../src/index.ts'
 import { readMetrics } from '../../src/monitoring/metrics.ts'
 import { readProblems } from '../../src/monitoring/problems.ts'
-import { counter, gauge, histogram } from '../../src/index.ts'
 
 const PROBLEM = { type: 'leak', object: 'pump/a', severity: 'warning', cause: 'it leaks', remedy: 'Close it.' }
 

@@ -21,10 +21,19 @@ export async function startLab (context: Context, dir: string, agents: readonly 
     const made = await runCommand(context, ['join-token', 'create', ...voterOption(part), ...words])
     tokens.set(part, (made as { token: string }).token)
   }
-  await Promise.all(others.map(other => {
-    const token = tokens.get(other.part) ?? ''
-    return runCommand(context, ['join', founder.listen, '--token', token, ...voterOption(other.part), ...agentOptions(other)])
-  }))
+  await Promise.all(
+    others.map(other => {
+      const token = tokens.get(other.part) ?? ''
+      return runCommand(context, [
+        'join',
+        founder.listen,
+        '--token',
+        token,
+        ...voterOption(other.part),
+        ...agentOptions(other)
+      ])
+    })
+  )
   const whole = { ...lab, whole: true }
   writeLab(dir, whole)
   return whole

@@ -3,7 +3,7 @@ import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defaultLabDir, dial, socketAddr } from '@hivemind/command'
 import { readStatus } from '@hivemind/command/health'
 import { runningPid } from '@hivemind/command/local-agent'
-import { renderTable, type Result, type Style } from '@hivemind/command/output'
+import { type Result, renderTable, type Style } from '@hivemind/command/output'
 import type { Lab } from './lab-file.ts'
 
 const DEADLINE_MS = 2_000

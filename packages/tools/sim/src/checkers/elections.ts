@@ -1,7 +1,7 @@
 /** Checkers of how a node becomes the leader: by an election or by a transfer. Pure. */
 import type { NodeId } from '@hivemind/base'
 import type { Checker, Mark, Observation } from '../history.ts'
-import { lastConfiguration, type Logs, same, shown, updateLogs } from './logs.ts'
+import { type Logs, lastConfiguration, same, shown, updateLogs } from './logs.ts'
 
 interface Known {
   readonly written: Logs

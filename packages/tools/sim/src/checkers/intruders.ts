@@ -1,6 +1,7 @@
 /** Checkers that forgers and removed members achieve nothing. Pure. */
-import type { Checker } from '../history.ts'
+
 import type { NodeId } from '@hivemind/base'
+import type { Checker } from '../history.ts'
 
 /** The payload of every such entry. */
 export const FORGED_PAYLOAD = '{"type":"forged"}'

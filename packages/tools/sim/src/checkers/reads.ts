@@ -1,7 +1,8 @@
 /** Checkers of what clients read, and of what subscribers receive. Pure. */
+
+import type { Index } from '@hivemind/base'
 import type { Checker, Mark, Observation } from '../history.ts'
 import { isLinearizable, type Model, type Operation } from '../linearize.ts'
-import type { Index } from '@hivemind/base'
 import { same, shown } from './logs.ts'
 
 /** A list of values as a number: equal numbers are equal lists. */

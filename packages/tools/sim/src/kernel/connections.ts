@@ -10,9 +10,9 @@ import { type Effect, errors, type JoinMessage, type JoinReply, type Peer } from
 import { isCut } from '../network.ts'
 import { between, percent } from '../random.ts'
 import { tally } from '../simulation.ts'
+import { proofHash } from './kernel-tools.ts'
 import { deliver, homeOf, type KernelNode } from './node.ts'
 import { type KernelSimulation, schedule } from './simulation.ts'
-import { proofHash } from './kernel-tools.ts'
 
 /** Share of closes after a crash that prove that the process is gone. */
 const GONE_PERCENT = 50

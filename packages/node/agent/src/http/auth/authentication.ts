@@ -12,8 +12,8 @@ import { parsePeerAddress, type TokenScope } from '@hivemind/base'
 import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import { accountActor } from '../../audit/actors.ts'
-import { isWithin, networksOf } from '../listeners/https-settings.ts'
 import type { LocalNode } from '../../status/local-node.ts'
+import { isWithin, networksOf } from '../listeners/https-settings.ts'
 
 export type Transport = 'unix' | 'tcp' | 'https'
 

@@ -7,9 +7,9 @@ import { HivemindError } from '@hivemind/base'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
-import { type Caller, localTokenHolder } from './authentication.ts'
-import type { Applied, LocalNode } from '../../status/local-node.ts'
 import { MONITOR_ROUTES } from '../../generated/routes.ts'
+import type { Applied, LocalNode } from '../../status/local-node.ts'
+import { type Caller, localTokenHolder } from './authentication.ts'
 
 declare module 'fastify' {
   interface FastifyContextConfig { route?: RouteName }

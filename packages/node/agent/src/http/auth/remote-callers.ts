@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { includesPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
-import type { Caller, Transport } from './authentication.ts'
 import type { HttpsPort } from '../listeners/https-port.ts'
+import type { Caller, Transport } from './authentication.ts'
 
 /** The fixed duration of a 401, which is longer than any check of a token takes. */
 const ERROR_MS = 50

@@ -7,10 +7,10 @@
 import { permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
-import { type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
-import { CUT_OFF, checkAccess } from './authorisation.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
+import { type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
+import { CUT_OFF, checkAccess } from './authorisation.ts'
 
 /** How long a confirmation is valid, and thus how long a revoked token may still write on a node that is cut off. */
 const CONFIRMED_MS = 2_000

@@ -4,8 +4,8 @@ import type { NodeId } from '@hivemind/base'
 import { fenceOf, isUnreachable, type Resource } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
 import { readObservations } from '../../facts/observations.ts'
-import type { LocalNode } from '../../status/local-node.ts'
 import { timeText } from '../../os/time.ts'
+import type { LocalNode } from '../../status/local-node.ts'
 
 /** Nodes that are asked for observations of one resource. */
 const NODES_MAX = 100

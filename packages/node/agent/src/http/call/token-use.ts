@@ -5,8 +5,8 @@
  */
 import { readAccessToken } from '@hivemind/api'
 import { TOKEN_KIND } from '@hivemind/control'
-import type { DelegatedCall } from './delegation.ts'
 import type { LocalNode } from '../../status/local-node.ts'
+import type { DelegatedCall } from './delegation.ts'
 import { resourceNamed } from './lookups.ts'
 import { draft } from './write-commands.ts'
 

@@ -6,13 +6,13 @@ import type { Server } from 'node:http'
 import type { ServerOptions } from 'node:https'
 import type { AddressInfo, BlockList } from 'node:net'
 import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
-import { listenHttps } from './sockets.ts'
 import type { Log } from '../../os/logging.ts'
-import { type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import { AnonymousConnections } from './anonymous-connections.ts'
+import { type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import {
   type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, writeHttpsSettings
 } from './https-settings.ts'
+import { listenHttps } from './sockets.ts'
 
 /** The delay before the port is opened again after a failure. An address, such as that of a VPN, may appear later. */
 const RETRY_MS = 10_000

@@ -23,15 +23,15 @@ import {
 } from '@hivemind/api'
 import { checkParsed, decodeText, HivemindError } from '@hivemind/base'
 import type { AuditLog } from '../../audit/audit-log.ts'
-import { AccessLogSampler, type CallRecord } from './access-log.ts'
+import { problemOf } from '../../status/problem-details.ts'
 import type { Caller } from '../auth/authentication.ts'
 import { checkAccess } from '../auth/authorisation.ts'
-import { admitCall, type Load, type LoadLimits } from './load-limits.ts'
-import { auditError, detailsOf } from './failed-calls.ts'
-import { problemOf } from '../../status/problem-details.ts'
-import { carryOut, parseDeadline } from './router.ts'
 import type { Handlers, ReplyHead, Service } from '../call/call.ts'
 import { Streamed } from '../streams/streamed.ts'
+import { AccessLogSampler, type CallRecord } from './access-log.ts'
+import { auditError, detailsOf } from './failed-calls.ts'
+import { admitCall, type Load, type LoadLimits } from './load-limits.ts'
+import { carryOut, parseDeadline } from './router.ts'
 
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
 const { STATUS_CODES } = process.getBuiltinModule('node:http')

@@ -4,9 +4,9 @@ import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName } from '@
 import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { type Load, type LoadLimits, openStream } from './load-limits.ts'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
 import { Streamed } from '../streams/streamed.ts'
+import { type Load, type LoadLimits, openStream } from './load-limits.ts'
 
 /** The longest deadline that a caller may set. */
 const DEADLINE_MS_MAX = 600_000

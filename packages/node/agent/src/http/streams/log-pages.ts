@@ -4,8 +4,8 @@
  * Applied entries never change, so a cached page stays valid; only the size of the cache is limited.
  */
 import { index } from '@hivemind/base'
-import type { LocalNode } from '../../status/local-node.ts'
 import { rowOf } from '../../history/log-rows.ts'
+import type { LocalNode } from '../../status/local-node.ts'
 import { eventText } from './streamed.ts'
 
 /** Rows as server-sent events, and the index that follows them. Without rows that is the requested index. */

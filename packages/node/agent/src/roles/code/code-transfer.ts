@@ -7,9 +7,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
+import { fetchFromAny } from '@hivemind/system/transfer'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
 import type { ArchiveStore } from './archive-store.ts'
-import { fetchFromAny } from '@hivemind/system/transfer'
 
 /** Transfers that a node sends at once. Others ask the next node. */
 const SENT_MAX = 16

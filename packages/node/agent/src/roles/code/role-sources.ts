@@ -4,11 +4,11 @@
  */
 import { createRequire } from 'node:module'
 import { isAbsolute, join } from 'node:path'
+import { openPlaces } from '@hivemind/api/open-permissions'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import type { RoleSource } from '@hivemind/control'
 import { type Account, accountFor } from '../../processes/account.ts'
 import type { RoleCode } from './role-code.ts'
-import { openPlaces } from '@hivemind/api/open-permissions'
 
 /** The part of a role that says what to start. */
 export interface Sourced {

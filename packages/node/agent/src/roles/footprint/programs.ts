@@ -10,11 +10,11 @@ import {
 } from '@hivemind/role/protocol'
 import type { Logger } from '../../os/logging.ts'
 import { accountFor } from '../../processes/account.ts'
-import { findLeftover, homeOf, leftoverHomes, removeHome } from '../../processes/saved-state.ts'
 import { readOutputLog } from '../../processes/output-log.ts'
 import { ProcessSupervisor } from '../../processes/process-supervisor.ts'
-import { loadProgram, type ProgramState, programId, saveProgram, supervisedProcess } from './program-file.ts'
+import { findLeftover, homeOf, leftoverHomes, removeHome } from '../../processes/saved-state.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
+import { loadProgram, type ProgramState, programId, saveProgram, supervisedProcess } from './program-file.ts'
 
 export interface ProgramsOptions {
   /** Name of this node. */

@@ -5,11 +5,11 @@ import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/co
 import {
   DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, type NodeNeeds, protocolProblem, roleErrorOf
 } from '@hivemind/role/protocol'
+import { supportsInitialConfig } from '../../compat.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
+import type { NodeServices } from '../process/node-services.ts'
 import { detailsOf } from '../process/pending-calls.ts'
 import { RoleProcess, type RoleProcessOptions } from '../process/role-process.ts'
-import { supportsInitialConfig } from '../../compat.ts'
-import type { NodeServices } from '../process/node-services.ts'
 
 interface RoleInspectionOptions extends NodeServices {
   /** The program that role processes run. */

@@ -2,17 +2,18 @@
  * Standby processes run a role's code on a node that does not hold the role. Such a process gets the state, but only
  * answers queries and checks resources before they are written. It ends after a minute without requests.
  */
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import type { Control, Role } from '@hivemind/control'
 import {
   CHECK_RESOURCE, type FromRole, type ResourceRow, type ResourceVerdict, type ResourceWrite, roleErrorOf
 } from '@hivemind/role/protocol'
+import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls } from '../process/pending-calls.ts'
 import type { RoleProcess, RoleProcessOptions } from '../process/role-process.ts'
-import type { RoleRequests } from '../requests/role-requests.ts'
 import { StateUpdates } from '../process/state-updates.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { NodeServices } from '../process/node-services.ts'
+import type { RoleRequests } from '../requests/role-requests.ts'
 
 const IDLE_MS = 60_000
 /** For so long a process that could not load its role is not started again. */

@@ -7,17 +7,17 @@
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
 import type { Duplex, Readable, Writable } from 'node:stream'
+import { StringDecoder } from 'node:string_decoder'
 import { MALLOC_SETTINGS } from '@hivemind/base'
 import {
-  bootMs, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits, readFromRole,
-  type ReleaseReason, ROLE_LINE_MAX
+  bootMs, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
+  type ReleaseReason, ROLE_LINE_MAX, readFromRole
 } from '@hivemind/role/protocol'
 import type { Logger } from '../../os/logging.ts'
+import { RunningTime } from '../../os/time.ts'
 import type { Account } from '../../processes/account.ts'
 import { setChildPriority, spawnChild } from '../../processes/spawn.ts'
-import { RunningTime } from '../../os/time.ts'
 import { HangDetector, threadStateOf } from './hang-detector.ts'
-import { StringDecoder } from 'node:string_decoder'
 
 export interface RoleProcessOptions {
   readonly role: string

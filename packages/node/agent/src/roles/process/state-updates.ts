@@ -5,15 +5,24 @@
  * Records of the applied state are replaced and never changed, so a record that was sent is recognised by identity. The
  * journal of changed resources tells which ones to compare, so a write costs the same with any number of them.
  */
+
+import type { Index } from '@hivemind/base'
 import {
-  type Control, type Failure, fenceOf, hasData, isUnreachable, type JournalPosition, type Member, type Resource,
-  resourcesSince, type Role
+  type Control,
+  type Failure,
+  fenceOf,
+  hasData,
+  isUnreachable,
+  type JournalPosition,
+  type Member,
+  type Resource,
+  type Role,
+  resourcesSince
 } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MAX } from '@hivemind/role/protocol'
 import { parseFacts } from '../../facts/observations.ts'
 import type { RoleProcess } from './role-process.ts'
-import type { Index } from '@hivemind/base'
 
 export type Rows = FromAgent & { readonly type: 'rows' }
 export type WatchedState = Pick<

@@ -9,15 +9,15 @@ import {
   type Asker, type AskTerms, demandsRoot, END_STREAM, LIST_COMMANDS, type LogPosition, NEXT_VALUES, PERMISSIONS,
   type RoleCommand, roleErrorOf, type StreamPage
 } from '@hivemind/role/protocol'
-import type { CallHandler } from '../../calls/peer-calls.ts'
-import { parseFacts } from '../../facts/observations.ts'
-import { ASK_WITH_SCOPE, ASK_WITH_TERMS, impliedPermission, withoutNewCommands } from '../../compat.ts'
-import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
-import type { LocalRoleStatus } from '../process/local-status.ts'
-import type { ProgramOutput } from '../footprint/programs.ts'
-import type { AuditLog } from '../../audit/audit-log.ts'
 import { authorAt, callerIn } from '../../audit/actors.ts'
+import type { AuditLog } from '../../audit/audit-log.ts'
+import type { CallHandler } from '../../calls/peer-calls.ts'
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS, impliedPermission, withoutNewCommands } from '../../compat.ts'
+import { parseFacts } from '../../facts/observations.ts'
+import type { ProgramOutput } from '../footprint/programs.ts'
+import type { LocalRoleStatus } from '../process/local-status.ts'
 import { StreamedAnswer, WrittenAnswer } from '../process/pending-calls.ts'
+import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
 
 interface AboutRole { readonly role: string, readonly withPrograms?: boolean, readonly topic?: string }
 

@@ -10,8 +10,8 @@ import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
-import { type AnswerPart, type HandlerOptions, roleCallHandlers } from './handlers.ts'
 import { UNSUPPORTED_CALLS } from '../../compat.ts'
+import { type AnswerPart, type HandlerOptions, roleCallHandlers } from './handlers.ts'
 
 interface RoleReachOptions extends HandlerOptions {
   readonly calls: Pick<PeerCalls, 'call'>

@@ -8,15 +8,15 @@ import {
   type Control, type Draft, type EntryBodies, errorFromCode, fenceOf, mayRunOn, type Role
 } from '@hivemind/control'
 import {
-  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NeedsOfRoles, needsRequest, type NewJoinToken,
-  type NodeNeeds, type RoleOnNode
+  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NeedsOfRoles, type NewJoinToken,
+  type NodeNeeds, needsRequest, type RoleOnNode
 } from '@hivemind/role/protocol'
+import { actorFor } from '../../audit/actors.ts'
 import { newJoinToken } from '../../membership/new-join-token.ts'
 import { expectNoData } from '../../membership/node-data.ts'
-import { actorFor } from '../../audit/actors.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
-import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 import type { NodeServices } from '../process/node-services.ts'
+import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 
 interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls'> {
   readonly localStatus: (role: string) => LocalRoleStatus | null

@@ -9,8 +9,8 @@ import { checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/cont
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
 import { actorFor } from '../../audit/actors.ts'
 import { explainError } from '../code/manifest-changes.ts'
-import type { RoleRequestHandler } from './role-requests.ts'
 import type { NodeServices } from '../process/node-services.ts'
+import type { RoleRequestHandler } from './role-requests.ts'
 
 /** Unanswered writes of one role. */
 const PROPOSALS_MAX = 64

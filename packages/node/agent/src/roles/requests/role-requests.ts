@@ -2,17 +2,18 @@
  * Dispatches the requests of role processes by name, and answers those that leave the cluster unchanged. Each handler
  * is the agent's side of a member of `context` in the SDK.
  */
-import { HivemindError, type Index, index as toIndex, nodeId } from '@hivemind/base'
+
+import { writeFile } from 'node:fs/promises'
+import { HivemindError, type Index, nodeId, index as toIndex } from '@hivemind/base'
 import { claimsOf, errorFromCode, eventIn, nameKey, type Role } from '@hivemind/control'
 import {
   ADDRESSES_REQUEST, BACKUP_REQUESTS, EVENTS_REQUEST, eventsRequest, type FromAgent, type FromRole, type Origin,
   PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, type RoleEvent, SILENCE_REQUEST, silenceRequest
 } from '@hivemind/role/protocol'
-import { resourceRow } from '../process/state-updates.ts'
 import { decodeEnvelope } from '@hivemind/wire'
-import { writeFile } from 'node:fs/promises'
 import { errorOf } from '../../errors.ts'
 import type { NodeServices } from '../process/node-services.ts'
+import { resourceRow } from '../process/state-updates.ts'
 
 /** Who sends a request, and for whom. */
 export interface RoleCaller extends Origin { readonly role: Role, readonly fence: number }

@@ -4,8 +4,8 @@
  */
 import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
 import { type Control, errorFromCode, placingFields, readableBy, type SecretAccess } from '@hivemind/control'
-import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 import type { NodeServices } from '../process/node-services.ts'
+import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 
 interface RoleSecretsOptions extends Pick<NodeServices, 'readSecret' | 'writeSecret'> {
   readonly self: { readonly id: string }

@@ -4,16 +4,16 @@
  */
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import type { LaunchPreparationOptions } from '../code/role-sources.ts'
-import type { RoleRequests } from '../requests/role-requests.ts'
-import type { DesiredState } from '../process/state-updates.ts'
 import { BATCH_REQUEST, type FromAgent, type FromRole, REFRESH_REQUEST } from '@hivemind/role/protocol'
 import { callerIn } from '../../audit/actors.ts'
 import { declaredObservations } from '../../facts/observations.ts'
-import { logMessage } from '../process/role-process.ts'
-import type { PendingCalls, RunningActions } from '../process/pending-calls.ts'
-import { Proposals } from '../requests/proposals.ts'
+import type { LaunchPreparationOptions } from '../code/role-sources.ts'
 import type { NodeServices } from '../process/node-services.ts'
+import type { PendingCalls, RunningActions } from '../process/pending-calls.ts'
+import { logMessage } from '../process/role-process.ts'
+import type { DesiredState } from '../process/state-updates.ts'
+import { Proposals } from '../requests/proposals.ts'
+import type { RoleRequests } from '../requests/role-requests.ts'
 
 /** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
 export interface RoleSupervisorOptions

@@ -1,6 +1,7 @@
 /** Restarts of a role's process: how it exited, how often in a row, and when it is started again. */
-import type { LocalRoleStatus } from '../process/local-status.ts'
+
 import { countExits, restartDelayMs } from '../../processes/restart-backoff.ts'
+import type { LocalRoleStatus } from '../process/local-status.ts'
 
 export class RoleRestarts {
   readonly #restart: () => void

@@ -8,17 +8,17 @@ import type { Role, RoleSpec } from '@hivemind/control'
 import {
   type ActionResult, type AskTerms, bootMs, type FromRole, LIST_METRICS, LIST_PROBLEMS, OFFER_SLEEP, type ReleaseReason
 } from '@hivemind/role/protocol'
-import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
-import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
-import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
-import { LastGoodSettings, RememberedLimits } from './saved-settings.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
+import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
 import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
+import { type DesiredState, StateSender } from '../process/state-updates.ts'
+import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
+import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
 import { RoleRestarts } from './role-restarts.ts'
 import { RoleSleep } from './role-sleep.ts'
-import { type DesiredState, StateSender } from '../process/state-updates.ts'
+import { LastGoodSettings, RememberedLimits } from './saved-settings.ts'
 
 const NOT_NEEDED = 'it is no longer needed'
 const OFFER_MS = 5_000

@@ -3,8 +3,8 @@ import { HivemindError } from '@hivemind/base'
 import type { Permission } from '@hivemind/control'
 import t from 'tap'
 import { checkAccess } from '../../../src/http/auth/authorisation.ts'
-import { handlers } from '../../../src/http/handlers/workloads/role-asks.ts'
 import { TokenAuthority } from '../../../src/http/auth/token-authority.ts'
+import { handlers } from '../../../src/http/handlers/workloads/role-asks.ts'
 
 t.test('a refusal names the lost quorum, unless the permission is too low anyway', async t => {
   const authority = new TokenAuthority({ clusterStatus: () => ({ leader: null }) } as never, null as never)

@@ -1,9 +1,9 @@
 /** A shipped role that the log has from an earlier release: its problem, and the error for a field that is new. */
 import { errorFromCode, type Role } from '@hivemind/control'
 import t from 'tap'
-import { upgradeFindings } from '../../../src/roles/role-reports.ts'
-import { explainError } from '../../../src/roles/code/manifest-changes.ts'
 import { forAllMembers } from '../../../src/compat.ts'
+import { explainError } from '../../../src/roles/code/manifest-changes.ts'
+import { upgradeFindings } from '../../../src/roles/role-reports.ts'
 import { VERSION } from '../../../src/version.ts'
 
 const OURS = { type: 'package', at: 'nginx' } as const

@@ -1,8 +1,8 @@
 /** Which roles get the recovery key and a backup of the cluster. */
 import type { NodeId } from '@hivemind/base'
+import type { Control } from '@hivemind/control'
 import t from 'tap'
 import { backupRequests, type RoleCaller } from '../../../src/roles/requests/role-requests.ts'
-import type { Control } from '@hivemind/control'
 
 const request = (name: string, node: string, user?: string): unknown => backupRequests({
   self: { id: node as NodeId, name: node }, control: () => ({ voters: ['voter' as NodeId] }) as unknown as Control,

@@ -1,8 +1,8 @@
 /** A role that declares `sleep` has no process while it has nothing to do, and misses nothing. Real processes. */
 import { LIST_METRICS, LIST_PROBLEMS } from '@hivemind/role/protocol'
 import t from 'tap'
-import { RoleSleep } from '../../../src/roles/supervision/role-sleep.ts'
 import type { Rows } from '../../../src/roles/process/state-updates.ts'
+import { RoleSleep } from '../../../src/roles/supervision/role-sleep.ts'
 import { makeNode, role, SELF, until, writeRole } from '../../fixtures/role-node.ts'
 
 const code = writeRole('sleeper', `

@@ -1,7 +1,7 @@
 /** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
 import { newAccessToken } from '@hivemind/api'
 import { EXIT, type ExitCode, ipFamily, readScope } from '@hivemind/base'
-import { chosen, type Context, defineCommand, usageError } from '@hivemind/command'
+import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
   ageText, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten
 } from '@hivemind/command/output'

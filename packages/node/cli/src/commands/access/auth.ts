@@ -1,10 +1,10 @@
 /** `hivemind auth`: signs in and out, tells what the caller may do, and sets the provider for single sign-on. */
 import {
-  type CallerAccess, type Client, parseLoginLink, PATHS, readAccessToken, readLogin, type RouteName
+  type CallerAccess, type Client, PATHS, parseLoginLink, type RouteName, readAccessToken, readLogin
 } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { permissionText } from '@hivemind/catalogue'
-import { type AnyCommand, chosen, type Context, defineCommand, keepToken, usageError } from '@hivemind/command'
+import { type AnyCommand, type Context, chosen, defineCommand, keepToken, usageError } from '@hivemind/command'
 import { readSecretValue } from '@hivemind/command/input'
 import { ageText, fields, reasonOf, reasonOption, showReply, showWritten } from '@hivemind/command/output'
 import { scopeText } from '../../access/permissions.ts'
@@ -184,14 +184,25 @@ export const authProvider = defineCommand({
     const sentence = `people of ${issuer} can sign in with: hivemind auth login --sso`
     try {
       const before = await client.call('resource-show', { params: { name: `access-token/${PROVIDER_RESOURCE}` } })
-      const changed = { params: { name: `access-token/${PROVIDER_RESOURCE}` }, body: { definition, ...reasonOf(reason) } }
+      const changed = {
+        params: { name: `access-token/${PROVIDER_RESOURCE}` },
+        body: { definition, ...reasonOf(reason) }
+      }
       showWritten(context, await client.call('resource-change', changed), sentence)
       const lost = Object.entries(Object(before.item.definition['groups']) as Record<string, string>)
         .filter(([group]) => !Object.hasOwn(definition.groups, group)).map(pair => pair.join('='))
       if (lost.length > 0) context.progress.print(`warning: these groups cannot sign in any more: ${lost.join()}`)
     } catch (error) {
       if (!(error instanceof HivemindError) || error.code !== 'HIVE_NOT_FOUND') throw error
-      const body = { kind: 'access-token', name: PROVIDER_RESOURCE, definition, tags: {}, parent: '', keys: [], ...reasonOf(reason) }
+      const body = {
+        kind: 'access-token',
+        name: PROVIDER_RESOURCE,
+        definition,
+        tags: {},
+        parent: '',
+        keys: [],
+        ...reasonOf(reason)
+      }
       showWritten(context, await client.call('resource-create', { body }), sentence)
     }
     return EXIT.ok

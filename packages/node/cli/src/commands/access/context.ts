@@ -5,7 +5,6 @@ import {
 } from '@hivemind/command'
 import { renderTable } from '@hivemind/command/output'
 import { contextUseText, saveContext } from '../../access/new-context.ts'
-import { signIn } from '../../access/sign-in.ts'
 
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i
 

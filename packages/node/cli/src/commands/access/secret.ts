@@ -153,8 +153,10 @@ export const secretRotate = defineCommand({
     const client = await context.client()
     const own = await acceptsRecoveryKey(client) ? newRecoveryKey() : null
     showRecoveryKey(context, own, 'new') // First, since the answer may be lost.
-    const body = { ...own !== null && { recoveryKey: own }, ...reasonOf(reason) }
-    const reply = await client.call('secret-rotate', { body }).catch(error => { throw withKeyAdvice(error, own, context) })
+    const body = { ...(own !== null && { recoveryKey: own }), ...reasonOf(reason) }
+    const reply = await client.call('secret-rotate', { body }).catch(error => {
+      throw withKeyAdvice(error, own, context)
+    })
     const { secrets, unreadable, left, recoveryKey } = reply.item
     showReply(context, reply, () => `encrypted ${secrets - unreadable.length - left.length} of ${secrets} secrets with a new key`)
     if (recoveryKey !== own) showRecoveryKey(context, recoveryKey, 'new')

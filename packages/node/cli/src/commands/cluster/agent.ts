@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Https } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { chosen, type Context, defineCommand, errorOf, isLocal, usageError } from '@hivemind/command'
+import { type Context, chosen, defineCommand, errorOf, isLocal, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
-import {
-  addPeers, type AgentSettings, assertNotRemoved, changeAddresses, newArchive, readSettings, rejoinIfStale, runningPid,
+import {type AgentSettings,
+  addPeers, assertNotRemoved, changeAddresses, newArchive, readSettings, rejoinIfStale, runningPid,
   runOffline, stopAgents, waitingPid
 } from '@hivemind/command/local-agent'
-import { fields, showReply, type Style, yesOption } from '@hivemind/command/output'
+import { fields, type Style, showReply, yesOption } from '@hivemind/command/output'
 import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
 import { waitUntilAnswering } from '../../agent/first-start.ts'
 import { runAgent, startAgent } from '../../agent/start.ts'

@@ -4,8 +4,8 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
-  conditionWord, formatCount, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten,
-  type Style, yesOption
+  conditionWord, formatCount, reasonOf, reasonOption, renderTable, resultOf,
+  type Style, showOrWatch, showReply, showWritten,yesOption
 } from '@hivemind/command/output'
 import { membershipText, waitForVoterChange } from '../../cluster/voters.ts'
 

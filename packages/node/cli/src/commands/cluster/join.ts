@@ -6,7 +6,7 @@
 import type { Client, Joining, JoinTokenText, Status } from '@hivemind/api'
 import { areCompatible, type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
-import { capabilities, type Check, check, checksText, missingText, type CheckRow } from '@hivemind/command/health'
+import { type Check, type CheckRow, capabilities, check, checksText, missingText } from '@hivemind/command/health'
 import { readText } from '@hivemind/command/input'
 import { removeSettings, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import { bar, errorFromProblem, formatCount, formatDuration, type Progress } from '@hivemind/command/output'

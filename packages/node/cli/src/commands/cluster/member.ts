@@ -3,7 +3,7 @@ import type { MemberWhy } from '@hivemind/api'
 import { defineCommand } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
 import {
-  ageText, conditionWord, emptyText, formatDuration, paint, printable, renderTable, resultOf, showOrWatch, type Style
+  ageText, conditionWord, emptyText, formatDuration, paint, printable, renderTable, resultOf, type Style, showOrWatch
 } from '@hivemind/command/output'
 
 export const memberList = defineCommand({

@@ -4,7 +4,7 @@
  */
 import { EXIT, parseName } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { chosen, type Context, defineCommand, parsedBy } from '@hivemind/command'
+import { type Context, chosen, defineCommand, parsedBy } from '@hivemind/command'
 import { checkOption, yesOption } from '@hivemind/command/output'
 import { performSetup, prepareSetup, type SetupKeeper, setupPlanText } from '@hivemind/installer'
 import { contextUseText, saveContext } from '../../access/new-context.ts'

@@ -3,7 +3,7 @@ import type { Member, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand, errorOf, usageError } from '@hivemind/command'
 import {
-  checkOption, dryRunOf, fields, reasonOption, renderTable, showOrWatch, type Style, yesOption
+  checkOption, dryRunOf, fields, reasonOption, renderTable, type Style, showOrWatch, yesOption
 } from '@hivemind/command/output'
 import { followUpdate, outdatedRoles } from '@hivemind/command/roles'
 import { groupByVersion, planUpgrade, type UpgradePlan } from '../../cluster/upgrade-plan.ts'

@@ -6,8 +6,8 @@ import { hasNoQuorum, INCOMPLETE, type Reason, underCauses, type Verdict, verdic
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, isLocal } from '@hivemind/command'
-import {
-  causeText, type Check, check, type CheckRow, checksText, isOnlyListed, placeText
+import {type Check, type CheckRow,
+  causeText, check, checksText, isOnlyListed, placeText
 } from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
 import { localChecks } from '../../agent/local-checks.ts'
@@ -160,7 +160,8 @@ function quorumChecks (status: Status, meta: Meta): CheckRow[] {
 /** Voters, nodes, roles and pending joins. */
 function memberChecks (status: Status, meta: Meta): CheckRow[] {
   const { reasons } = verdictOf(status, meta)
-  const byRule = (name: Reason['rule']): Check['verdict'] => reasons.some(({ rule }) => rule === name) ? 'warning' : 'ok'
+  const byRule = (name: Reason['rule']): Check['verdict'] =>
+    reasons.some(({ rule }) => rule === name) ? 'warning' : 'ok'
   const { quorum, members, unmet, joinsWaiting, addressErrors } = status
   const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
   const rows: CheckRow[] = [

@@ -5,7 +5,7 @@ import { didYouMean, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { defineCommand, timeIn, usageError } from '@hivemind/command'
 import { endedText, problemsText, reasonText } from '@hivemind/command/health'
 import {
-  formatDuration, printable, reasonOf, reasonOption, resultOf, showOrWatch, showWritten, type Style
+  formatDuration, printable, reasonOf, reasonOption, resultOf, type Style, showOrWatch, showWritten
 } from '@hivemind/command/output'
 import { explainOldAgent } from '../../compat.ts'
 
@@ -81,7 +81,12 @@ export const problemsMute = defineCommand({
     const { reason = '' } = options
     if (reason.trim() === '') throw usageError('--reason is missing', 'Tell others why the problem can wait.')
     const client = await context.client()
-    const { role, type, object, severity } = selectProblem((await client.call('problem-list')).items, text, options, 'problem')
+    const { role, type, object, severity } = selectProblem(
+      (await client.call('problem-list')).items,
+      text,
+      options,
+      'problem'
+    )
     const forMs = Math.round(options.for)
     const reply = await client.call('problem-mute', { body: { role, type, object, forMs, reason } })
     showWritten(context, reply, `muted ${type} of ${printable(object)}, for at most ${formatDuration(forMs)}`)

@@ -9,7 +9,7 @@ import {
   isWide, pause, readContexts, throwIfInterrupted, usageError
 } from '@hivemind/command'
 import { exitOfStatus, readStatus, STATE_PAINTS } from '@hivemind/command/health'
-import { type Cell, type Paint, renderTable, type Result, showOrWatch, type Style } from '@hivemind/command/output'
+import { type Cell, type Paint, type Result, renderTable, type Style, showOrWatch } from '@hivemind/command/output'
 
 export const status = defineCommand({
   name: 'status',
@@ -115,7 +115,11 @@ async function waitBriefly (asked: ReadonlyArray<Promise<unknown>>): Promise<voi
   await Promise.race([Promise.all(asked), pause(TOGETHER_MS, answered.signal)]).finally(() => answered.abort())
 }
 
-async function showAsTheyCome (asked: ReadonlyArray<Promise<ClusterRow>>, width: number, context: Context): Promise<void> {
+async function showAsTheyCome (
+  asked: ReadonlyArray<Promise<ClusterRow>>,
+  width: number,
+  context: Context
+): Promise<void> {
   await waitBriefly(asked)
   let hasTitles = false
   await Promise.all(

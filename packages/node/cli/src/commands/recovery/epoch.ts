@@ -4,7 +4,7 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
-  ageText, fields, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten, type Style, yesOption
+  ageText, fields, reasonOf, reasonOption, renderTable, resultOf, type Style, showOrWatch, showWritten, yesOption
 } from '@hivemind/command/output'
 
 export const epochShow = defineCommand({

@@ -3,8 +3,8 @@ import type { CronJob } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import {
-  ageText, fields, formatDuration, printable, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten,
-  type Style
+  ageText, fields, formatDuration, printable, reasonOf, reasonOption, renderTable, resultOf,
+  type Style, showOrWatch, showWritten
 } from '@hivemind/command/output'
 import { taskOf, taskOptions, waitForTask } from '../../cluster/tasks.ts'
 

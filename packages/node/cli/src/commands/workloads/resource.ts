@@ -5,8 +5,20 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { confirm, resourceFieldsOf, resourceOptions, selectorOption } from '@hivemind/command/input'
 import {
-  ageText, checkOption, dryRunOf, emptyText, fields, printable, reasonOf, reasonOption, renderTable, resultOf,
-  showOrWatch, showWritten, type Style, yesOption
+  ageText,
+  checkOption,
+  dryRunOf,
+  emptyText,
+  fields,
+  printable,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  type Style,
+  showOrWatch,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 
 export const resourceList = defineCommand({

@@ -18,11 +18,11 @@ import { authorText, bytesText, capitalised, countText, nodeText } from '../../m
 import { canRestart, canRollBack, readyShare, releaseText, revisionsOf, rolloutText } from '../../model/rollout.ts'
 import { toneOf } from '../../model/states.ts'
 import { useParameter } from '../../navigation.ts'
-import { Backups } from './backups.tsx'
-import { Jobs } from './jobs.tsx'
 import { RouteChart } from '../traffic/route.tsx'
 import { Shadows } from '../traffic/shadows.tsx'
 import { useGuestUsage, wholePercentText } from '../usage.tsx'
+import { Backups } from './backups.tsx'
+import { Jobs } from './jobs.tsx'
 import { Volumes } from './volumes.tsx'
 
 interface AppProps { readonly app: AppStatus }

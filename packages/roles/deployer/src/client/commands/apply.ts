@@ -21,7 +21,7 @@ import { BUILDERS, chooseBuilder } from '../images/builder.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
-import { canaryOption, expiresOption, parseLifetime, parseCanary, shadowOf, shadowOptions } from './release-options.ts'
+import { canaryOption, expiresOption, parseCanary, parseLifetime, shadowOf, shadowOptions } from './release-options.ts'
 
 export const applyCommand = (core: CoreServices) => defineCommand({
   name: 'apply',

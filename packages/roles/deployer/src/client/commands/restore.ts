@@ -15,7 +15,7 @@ import {
   APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { askDeployer, lastLinesOf, fetchStatus, throwIfRefused } from '../cluster/requests.ts'
+import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { planText } from '../rollout/result.ts'
 
 const ASK = 'app-restore'

@@ -7,7 +7,7 @@ import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/comm
 import { formatDuration, printable } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import type { AppStatus, Plan, ServiceStatus } from '@hivemind/contracts'
-import { lastLinesOf, fetchStatus } from '../cluster/requests.ts'
+import { fetchStatus, lastLinesOf } from '../cluster/requests.ts'
 import { isSuccess, plainResult, planText, type RolloutResult, resultOf, rolloutText } from './result.ts'
 
 /** An answer costs the cluster time for each replica, so a large application is asked about less often. */

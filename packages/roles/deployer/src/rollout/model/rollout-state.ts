@@ -6,7 +6,7 @@
  */
 import type { ResourceRow } from '@hivemind/role'
 import type { Phase, RolloutRecord } from '../../kinds.ts'
-import { type Application, servicesOf, type ServiceVersion } from '../../state/applications.ts'
+import { type Application, type ServiceVersion, servicesOf } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import type { Clock } from './clock.ts'

@@ -4,7 +4,7 @@
  * one that had data, and deletes the temporary copies that `app restore --as` makes. Pure.
  */
 import {
-  cancelledReplacement, GUEST_KINDS, replacedIn, restoreStatus, type RestoreStatus, type ServiceSpec
+  cancelledReplacement, GUEST_KINDS, type RestoreStatus, replacedIn, restoreStatus, type ServiceSpec
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -14,7 +14,7 @@ import { type Application, servicesOf } from '../../state/applications.ts'
 import { volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
-import { change, type Operation, patch, type Planned, remove } from '../model/operations.ts'
+import { change, type Operation, type Planned, patch, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
 const diskFact = z.object({ state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional() })

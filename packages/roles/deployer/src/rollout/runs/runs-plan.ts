@@ -7,7 +7,7 @@
  */
 import { isOpenRun, type JobSchedule } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { type Run, RUN, runName } from '../../kinds.ts'
+import { RUN, type Run, runName } from '../../kinds.ts'
 import { ownValue } from '../../state/applications.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'

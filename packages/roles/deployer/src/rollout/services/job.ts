@@ -12,7 +12,7 @@ import { LIMITS_MS } from '../model/clock.ts'
 import { type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { describeExit, failureBy, isStuck, preparationGate } from './gates.ts'
-import { nodeLossCause, endStateOf, isDown, isSilent, retire, type Retirement, start } from './lifecycle.ts'
+import { endStateOf, isDown, isSilent, nodeLossCause, type Retirement, retire, start } from './lifecycle.ts'
 import { createReplica, missingPrerequisite } from './new-replica.ts'
 
 export interface JobPlan extends Planned {

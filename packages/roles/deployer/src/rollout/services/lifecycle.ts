@@ -2,7 +2,7 @@
  * The life of a replica after its creation. It is started, and admitted once it has passed its gates. When it is no
  * longer needed it is *retired*: withdrawn, drained of its requests, stopped and removed, one step in each pass. Pure.
  */
-import { MACHINE, readyReplica, type RouteGroup, startedReplica, stoppedReplica } from '@hivemind/contracts'
+import { MACHINE, type RouteGroup, readyReplica, startedReplica, stoppedReplica } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { ingressesOf, TAGS } from '../../state/names.ts'

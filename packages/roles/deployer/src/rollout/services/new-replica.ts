@@ -1,5 +1,5 @@
 /** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
-import { GUEST_KINDS, replicaDefinition, type ReplicaFields, startedReplica } from '@hivemind/contracts'
+import { GUEST_KINDS, type ReplicaFields, replicaDefinition, startedReplica } from '@hivemind/contracts'
 import { isLegacySpec } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'

@@ -8,7 +8,7 @@ import type { Machine, Replica } from '../../state/snapshot.ts'
 import type { Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { candidateNodes, isIncurable } from './healing.ts'
-import { nodeLossCause, isSilent } from './lifecycle.ts'
+import { isSilent, nodeLossCause } from './lifecycle.ts'
 import { createReplica, missingPrerequisite, type NewReplica } from './new-replica.ts'
 
 /** A route lists the replicas of two revisions, and its definition has at most 16 KiB. */

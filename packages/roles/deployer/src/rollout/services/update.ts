@@ -15,7 +15,7 @@ import type { RolloutState } from '../model/rollout-state.ts'
 import { failureBy, type Gate, gateOf } from './gates.ts'
 import { heal, spread } from './healing.ts'
 import {
-  admit, type EndState, endStateOf, isDown, isSilent, needsStart, retire, type Retirement, start
+  admit, type EndState, endStateOf, isDown, isSilent, needsStart, type Retirement, retire, start
 } from './lifecycle.ts'
 import { planReplicaSet, type ReplicaSet } from './replica-set.ts'
 import { isPrepared, planHandover, type Writers } from './volumes.ts'

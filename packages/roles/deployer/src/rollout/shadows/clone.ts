@@ -6,7 +6,7 @@
 import type { ServiceSpec } from '@hivemind/contracts'
 import { type App, revisionName } from '../../kinds.ts'
 import {
-  type Application, inStartOrder, ownValue, servicesOf, type ServiceVersion, withDependencies
+  type Application, inStartOrder, ownValue, type ServiceVersion, servicesOf, withDependencies
 } from '../../state/applications.ts'
 import { cloneName, copyName, volumeResource } from '../../state/names.ts'
 

@@ -3,7 +3,7 @@
  * There is one for each HTTP route that the release has in common with the release that serves. Pure.
  */
 import {
-  matchText, SHADOW, type ShadowDefinition, type ShadowOrder, shadowReport, type ShadowReport
+  matchText, SHADOW, type ShadowDefinition, type ShadowOrder, type ShadowReport, shadowReport
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { readRow } from '../../state/applications.ts'
@@ -11,7 +11,7 @@ import type { ScaledService } from '../../state/history.ts'
 import { type Ingress, ingressesOf, TAGS } from '../../state/names.ts'
 import { Snapshot } from '../../state/snapshot.ts'
 import type { View } from '../../view.ts'
-import { create, type Operation, patch, type Planned, remove } from '../model/operations.ts'
+import { create, type Operation, type Planned, patch, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
 export interface Comparison {

@@ -16,8 +16,8 @@ import { RolloutState } from '../model/rollout-state.ts'
 import { type NetworkDefinition, planNetworks } from '../resources/provisions.ts'
 import { planServices, type ServicePlan } from '../services/service-plan.ts'
 import { type Clone, cloneOf, promotedScale } from './clone.ts'
-import {
-  changeShadow, type Comparison, comparisonsOf, createShadow, endShadows, isJudged, isSlower, shadowedRoutes
+import {type Comparison,
+  changeShadow, comparisonsOf, createShadow, endShadows, isJudged, isSlower, shadowedRoutes
 } from './comparisons.ts'
 import { planCopies } from './copies.ts'
 import { planCloneRemoval, type RemovalPlan } from './removal.ts'

@@ -3,15 +3,16 @@
  *
  * An image is stored as a node has it: its own file and the files of its layers, each named after its SHA-256.
  */
+
+import { rm } from 'node:fs/promises'
+import { dirname, relative } from 'node:path'
 import type { Readable } from 'node:stream'
 import { type BackupJob, type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
 import { restic, resticMessages, resticStream } from '@hivemind/system/restic'
-import * as z from 'zod'
-import { copyToFile } from '../os/files.ts'
 import { type Digest, limitBytes } from '@hivemind/system/transfer'
-import { rm } from 'node:fs/promises'
-import { dirname, relative } from 'node:path'
+import * as z from 'zod'
 import type { ImageStore } from '../images/image-store.ts'
+import { copyToFile } from '../os/files.ts'
 
 const count = z.number().min(0).default(0)
 const status = z.object({ bytes_done: count, files_done: count })

@@ -8,10 +8,10 @@ import { formatSize, syncFile } from '@hivemind/system'
 import * as z from 'zod'
 import { matcherOf } from '../../shared/selection.ts'
 import { isVolume, readVm } from '../../shared/vm.ts'
-import type { Archives } from '../controllers/archives.ts'
 import type { Config } from '../config.ts'
-import { copyToFile } from '../os/files.ts'
+import type { Archives } from '../controllers/archives.ts'
 import { chunksOf, type Uploads } from '../images/sources/client-files.ts'
+import { copyToFile } from '../os/files.ts'
 import type { View } from '../view.ts'
 
 const guestName = z.string().min(1).max(127)

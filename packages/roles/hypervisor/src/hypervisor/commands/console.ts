@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder'
 import { type Ask, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import type { GuestConsole, TerminalSize } from '../driver.ts'
-import { type ConsoleGuest } from '../guests/lookup.ts'
+import type { ConsoleGuest } from '../guests/lookup.ts'
 
 /** The most bytes of output in one value of the answer. */
 const PART_BYTES = 32_768

@@ -5,9 +5,9 @@ import { type Ask, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { withDefinition } from '../../shared/vm.ts'
 import type { GuestPlace, Snapshot, SnapshotGuest } from '../driver.ts'
-import { checkRoomForCopy } from '../os/storages.ts'
-import { MIB } from '../os/files.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
+import { MIB } from '../os/files.ts'
+import { checkRoomForCopy } from '../os/storages.ts'
 
 const snapshot = z.string().min(1).max(63)
 

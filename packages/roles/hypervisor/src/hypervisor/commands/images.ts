@@ -8,12 +8,12 @@ import { type Ask, type AskContext, type CommandInput, defineAsk, isGranted } fr
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import type { ImageStore } from '../images/image-store.ts'
-import { uploadImage } from '../images/sources/upload.ts'
-import { PART_BYTES, type Uploads, withProgress } from '../images/sources/client-files.ts'
 import { pullImage, type RegistryAccess } from '../images/registry/client.ts'
 import { credentialsFor, REGISTRY_SECRET } from '../images/registry/credentials.ts'
 import { defaultName, parseReference, registryName } from '../images/registry/reference.ts'
+import { PART_BYTES, type Uploads, withProgress } from '../images/sources/client-files.ts'
 import { isFile } from '../images/sources/import.ts'
+import { uploadImage } from '../images/sources/upload.ts'
 import type { View } from '../view.ts'
 
 type Store = Pick<ImageStore, 'import' | 'make'>

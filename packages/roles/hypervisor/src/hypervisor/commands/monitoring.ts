@@ -2,16 +2,17 @@
  * The asks that only read about the guests of this node: their output, for `hivemind vm logs` and `app logs`, and their
  * use of CPU, memory and disk, for the web console. Disks are measured only on request.
  */
+
+import { lstat, readdir, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
 import { logRequest, replicaFields } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
 import type { OutputFiles } from '../driver.ts'
-import { readOutput } from '../logs/output-files.ts'
+import type { MeasuredGuest } from '../guests/lookup.ts'
 import type { NodeLogs } from '../logs/node-logs.ts'
+import { readOutput } from '../logs/output-files.ts'
 import type { View } from '../view.ts'
-import { lstat, readdir, statfs } from 'node:fs/promises'
-import { join } from 'node:path'
-import { type MeasuredGuest } from '../guests/lookup.ts'
 
 type Context = AskContext<unknown, View>
 

@@ -7,10 +7,10 @@ import { BACKUP_JOB, type BackupJob, type BackupJobFact, readDefinition } from '
 import type { ResourceRow } from '@hivemind/role'
 import PQueue from 'p-queue'
 import { factName } from '../../shared/facts.ts'
-import { removeTree } from '../os/files.ts'
-import { withFileLock } from '../os/file-lock.ts'
-import { backupsIn, Job, type BackupNode, type Saved } from './backup-job.ts'
 import { Repository } from '../backups/repository.ts'
+import { withFileLock } from '../os/file-lock.ts'
+import { removeTree } from '../os/files.ts'
+import { type BackupNode, backupsIn, Job, type Saved } from './backup-job.ts'
 
 /** More than one job runs at a time, so that a first backup of hours does not hold up all others. */
 const JOBS_MAX = 2

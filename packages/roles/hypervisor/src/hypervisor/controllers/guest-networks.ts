@@ -11,10 +11,7 @@ import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../share
 import { readVm, type Vm } from '../../shared/vm.ts'
 import type { Config } from '../config.ts'
 import type { Guests } from '../guests/guests.ts'
-import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
-import type { View } from '../view.ts'
 import { type NetworkState, NodeNetworks } from '../networks/node-networks.ts'
-import { closedPorts, type Forwards, planForwards } from '../networks/published-ports.ts'
 import { offeredPorts, readNodePorts } from '../networks/node-ports.ts'
 import {
   type KnownGuest,
@@ -24,7 +21,10 @@ import {
   serviceFacts,
   withDyingWriters
 } from '../networks/presence.ts'
+import { closedPorts, type Forwards, planForwards } from '../networks/published-ports.ts'
 import { applicationsHere, chosenServers, nameRecords } from '../networks/resolver/records.ts'
+import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
+import type { View } from '../view.ts'
 
 export interface NetworkSources {
   readonly context: () => Context<Config, View>

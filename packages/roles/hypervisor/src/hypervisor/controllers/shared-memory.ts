@@ -8,12 +8,12 @@ import type { Problem } from '@hivemind/role'
 import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
 import { isReplica, type Vm } from '../../shared/vm.ts'
-import { cgroupUsage, groupsBelow, limitMemory, processesOf, removeGroup } from '../os/cgroups.ts'
+import { cgroupOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { countRecentKills, recordKill } from '../guests/incidents.ts'
-import { memoryKillProblem, sharedMemoryProblem } from '../problems.ts'
-import { cgroupOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
+import { cgroupUsage, groupsBelow, limitMemory, processesOf, removeGroup } from '../os/cgroups.ts'
 import { MIB } from '../os/files.ts'
+import { memoryKillProblem, sharedMemoryProblem } from '../problems.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000

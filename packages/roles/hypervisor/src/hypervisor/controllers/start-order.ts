@@ -2,11 +2,12 @@
  * Decides in which order the guests start after their node has booted. Only a few start at a time, so that they do not
  * starve each other, and a replica starts after the services that it depends on. Pure.
  */
+
+import type { NamedGuest, ReplicaFields } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
-import type { NamedGuest, ReplicaFields } from '@hivemind/contracts'
-import type { NetworkView } from '../view.ts'
 import { namedGuests, type PresentGuest } from '../networks/presence.ts'
+import type { NetworkView } from '../view.ts'
 
 /** How long a guest counts as booting. This is a fixed time, because nothing tells us when it is ready. */
 const BOOT_MS = { machine: 5_000, other: 1_000 } as const

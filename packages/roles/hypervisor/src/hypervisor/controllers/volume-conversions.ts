@@ -13,9 +13,9 @@ import { DisksBusyError, type VolumeFile } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
 import { conversionProblem } from '../problems.ts'
-import { RETRY_MS, unmountLimitMs, uses } from './volume-growth.ts'
 import { isProtected } from '../volumes/btrfs.ts'
 import { convertVolume, dropConversion, prepareConversion } from '../volumes/protected/conversion.ts'
+import { RETRY_MS, unmountLimitMs, uses } from './volume-growth.ts'
 
 const POLL_MS = 100
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)

@@ -14,14 +14,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { factName, type MoveFact } from '../../shared/facts.ts'
 import { readVm, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type GuestPlace, type VolumeFile } from '../driver.ts'
+import type { PauseUsers } from '../guests/local-volumes.ts'
 import { unlessFull } from '../os/files.ts'
 import type { View } from '../view.ts'
+import { isProtected } from '../volumes/btrfs.ts'
 import { FileCopy, SnapshotCopy } from '../volumes/copy.ts'
 import { volumeFile } from '../volumes/driver.ts'
 import { whileFrozen } from '../volumes/freeze.ts'
-import { isProtected } from '../volumes/btrfs.ts'
 import { openSnapshot } from '../volumes/protected/snapshots.ts'
-import type { PauseUsers } from '../guests/local-volumes.ts'
 
 const POLL_MS = 20
 /** How long to wait for an original volume, which a role that has just started has not checked yet. */

@@ -4,12 +4,12 @@
  */
 import { pathToFileURL } from 'node:url'
 import { PROTECTION_FEATURE, VOLUME_DRIVER } from '../../shared/volume.ts'
-import { volume } from '../volumes/driver.ts'
-import { protectionProblem } from '../volumes/btrfs.ts'
-import { container } from './container/driver.ts'
 import type { Driver } from '../driver.ts'
-import { driver as qemu } from './qemu/driver.ts'
+import { protectionProblem } from '../volumes/btrfs.ts'
+import { volume } from '../volumes/driver.ts'
+import { container } from './container/driver.ts'
 import { ARCHITECTURES } from './qemu/command-line.ts'
+import { driver as qemu } from './qemu/driver.ts'
 
 const BUILT_IN: Readonly<Record<string, Driver>> = { container, qemu, [VOLUME_DRIVER]: volume }
 

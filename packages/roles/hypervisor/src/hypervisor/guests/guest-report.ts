@@ -4,9 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import type { NodeServices } from './services.ts'
 import type { KeptFact } from '../../shared/kept.ts'
 import { isMoving, type Vm } from '../../shared/vm.ts'
+import type { NodeServices } from './services.ts'
 
 const PROBLEM_MAX = 500
 /** The largest definition in a fact, which has at most 8 KiB in all. */

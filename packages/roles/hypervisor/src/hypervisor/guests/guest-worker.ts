@@ -8,21 +8,21 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs } from '@hivemind/system'
 import PQueue from 'p-queue'
+import { isOfLineage } from '../../compat.ts'
 import type { GuestFact } from '../../shared/facts.ts'
 import {
   hasNode, isChangedSince, isMoving, isReplica, isServiceReplica, isVolume, restoreVm, type Vm
 } from '../../shared/vm.ts'
 import { DisksBusyError, type Driver, type GuestPlace, type Process, WaitingError } from '../driver.ts'
-import { Keeper } from './kept/keeper.ts'
+import { Waker } from '../os/waker.ts'
 import { GuestActions } from './guest-actions.ts'
 import { GuestReport } from './guest-report.ts'
 import { noticeIncidents } from './incidents.ts'
 import { endedJob } from './jobs.ts'
-import type { NodeServices } from './services.ts'
+import { Keeper } from './kept/keeper.ts'
 import { sharedGuest } from './record.ts'
-import { completedTransfer, lacksDisks, type LocalGuest, moveFactOf, nextStep, type StepContext } from './step.ts'
-import { Waker } from '../os/waker.ts'
-import { isOfLineage } from '../../compat.ts'
+import type { NodeServices } from './services.ts'
+import { completedTransfer, type LocalGuest, lacksDisks, moveFactOf, nextStep, type StepContext } from './step.ts'
 
 /** How often a guest is checked when nothing has changed: it may have shut itself down. */
 const POLL_MS = 1_000

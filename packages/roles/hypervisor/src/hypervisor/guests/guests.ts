@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Usage } from '../driver.ts'
-import { UsageHistory, UsageMeter } from './usage-meter.ts'
 import type { View } from '../view.ts'
 import { GuestWorker } from './guest-worker.ts'
 import type { NodeServices } from './services.ts'
+import { UsageHistory, UsageMeter } from './usage-meter.ts'
 
 const OBSERVED_MAX = 64
 

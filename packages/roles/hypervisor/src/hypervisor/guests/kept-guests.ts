@@ -8,8 +8,8 @@ import type { Context } from '@hivemind/role'
 import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
 import { neverExpires, savedFacts } from '../../shared/kept.ts'
 import { VM_KIND } from '../../shared/vm.ts'
-import type { GuestWorker } from './guest-worker.ts'
 import type { View } from '../view.ts'
+import type { GuestWorker } from './guest-worker.ts'
 import type { LogAccess } from './services.ts'
 
 /**

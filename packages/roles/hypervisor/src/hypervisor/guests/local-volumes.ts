@@ -8,13 +8,13 @@ import {
 } from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { DisksBusyError, type VolumeFile } from '../driver.ts'
+import { filterRunning } from '../drivers/container/driver.ts'
+import { type PausedWork, whilePaused } from '../drivers/container/pause.ts'
+import type { View } from '../view.ts'
+import { volumeFile } from '../volumes/driver.ts'
+import type { GuestWorker } from './guest-worker.ts'
 import type { Guests } from './guests.ts'
 import type { NodeServices } from './services.ts'
-import { volumeFile } from '../volumes/driver.ts'
-import { type PausedWork, whilePaused } from '../drivers/container/pause.ts'
-import { filterRunning } from '../drivers/container/driver.ts'
-import type { GuestWorker } from './guest-worker.ts'
-import type { View } from '../view.ts'
 
 /**
  * @param rows - all guests in the log

@@ -4,17 +4,17 @@ import type { Context } from '@hivemind/role'
 import { whereAdvice } from '../../shared/advice.ts'
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { isMoving, readVm, type Vm, withDefinition } from '../../shared/vm.ts'
+import type { Config } from '../config.ts'
 import type {
   Driver, GuestConsole, GuestPlace, OutputFiles, Program, ProgramRequest, SnapshotGuest
 } from '../driver.ts'
-import type { Config } from '../config.ts'
+import type { Storage } from '../os/storages.ts'
+import type { OfferedDisks } from '../transfer/file-server.ts'
+import type { DiskCopy } from '../transfer/protocol.ts'
+import type { View } from '../view.ts'
 import type { GuestWorker } from './guest-worker.ts'
 import type { Guests } from './guests.ts'
 import type { MovePeer } from './services.ts'
-import type { Storage } from '../os/storages.ts'
-import type { DiskCopy } from '../transfer/protocol.ts'
-import type { OfferedDisks } from '../transfer/file-server.ts'
-import type { View } from '../view.ts'
 import type { UsagePoint } from './usage-meter.ts'
 
 export interface MeasuredGuest {

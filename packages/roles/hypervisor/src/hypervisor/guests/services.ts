@@ -1,11 +1,11 @@
 /** What guests need of their node besides a driver. */
 
+import type { ResourceRow } from '@hivemind/role'
 import type { MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink, GuestPlace, ImageFile, VolumeFile } from '../driver.ts'
-import { type Storage } from '../os/storages.ts'
-import { type DiskTarget } from '../transfer/protocol.ts'
-import type { ResourceRow } from '@hivemind/role'
+import type { Storage } from '../os/storages.ts'
+import type { DiskTarget } from '../transfer/protocol.ts'
 
 /** The log as a node has it now. */
 export interface Log {

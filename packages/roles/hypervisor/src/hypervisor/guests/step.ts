@@ -8,7 +8,7 @@
  */
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import { hasNode, isMoving, isServiceReplica, type Vm } from '../../shared/vm.ts'
-import { type Process } from '../driver.ts'
+import type { Process } from '../driver.ts'
 
 /** The observed state of a guest on this node. */
 export interface LocalGuest extends Omit<Process, 'problem' | 'program'> {

@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, readdirSync, renameSync, statSync, utimesSync } 
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ImageLayer } from '../driver.ts'
-import type { ImageRequest } from '../transfer/peer-transfer.ts'
 import { checkSpace, keepFile, removeTree } from '../os/files.ts'
+import type { ImageRequest } from '../transfer/peer-transfer.ts'
 import { chainOf, type Layer, MANIFEST_HEAD, type Manifest, readManifest } from './formats/manifest.ts'
 import { JSON_BYTES_MAX } from './formats/oci.ts'
 

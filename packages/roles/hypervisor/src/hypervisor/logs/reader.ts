@@ -6,8 +6,8 @@
 import { open } from 'node:fs/promises'
 import type { LogRequest } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
-import { decodeOutput, LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } from './output-files.ts'
 import type { OutputPiece } from '../driver.ts'
+import { decodeOutput, LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } from './output-files.ts'
 import { endOffsetOf, type Segment } from './segments.ts'
 
 /** Several records fit into a chunk, since conmon writes at most 8 KiB of text in one. */

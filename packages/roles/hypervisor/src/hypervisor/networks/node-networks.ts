@@ -8,21 +8,21 @@ import { isVxlan, type Network, ownBridgeProblem, resolverAddress } from '../../
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
-import {
-  announcement, changeFilter, changeLinks, disableIpv6, type Links, listLinks, sendFrames, setFlooding, setIpv4,
-  setPorts
-} from './links.ts'
 import { Batches } from './batches.ts'
-import {
-  type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
-  planRemoval, underlayOf
-} from './plan.ts'
 import {
   aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
 } from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
+import {
+  announcement, changeFilter, changeLinks, disableIpv6, type Links, listLinks, sendFrames, setFlooding, setIpv4,
+  setPorts
+} from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
 import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
+import {
+  type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
+  planRemoval, underlayOf
+} from './plan.ts'
 import type { Forward } from './published-ports.ts'
 import { Resolvers } from './resolver/resolvers.ts'
 import {

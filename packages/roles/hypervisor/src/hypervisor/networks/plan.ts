@@ -4,13 +4,13 @@ import { ipFamily } from '@hivemind/role'
 import { VXLAN_PORT } from '../../shared/exposure.ts'
 import { isVxlan, type Network, resolverAddress } from '../../shared/network.ts'
 import { areNeighbours, contains } from '../../shared/subnet.ts'
+import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
 import type { Links } from './links.ts'
 import {
   type CardDevices, clusterPrefix, isGuestPort, isTunnel, type NetworkDevices, networkDevices, networkPart
 } from './names.ts'
 import type { Tunnel } from './tunnel.ts'
-import type { Driver, GuestLink } from '../driver.ts'
 
 /** Ethernet, IPv4, UDP and VXLAN headers. */
 const VXLAN_HEADER = 50

@@ -4,7 +4,7 @@ import { createReadStream, existsSync, type ReadStream } from 'node:fs'
 import { chmod, open, rename, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { type ProgramError, run, syncFile } from '@hivemind/system'
-import { type Digest } from '@hivemind/system/transfer'
+import type { Digest } from '@hivemind/system/transfer'
 
 export const MIB = 1_048_576
 const ZEROS = Buffer.alloc(MIB)

@@ -4,24 +4,25 @@
  * The kernel is not safe against a file system that an attacker has prepared. So the files in it travel as a tar
  * archive or a stream of btrfs, into a new file system that the target node makes itself.
  */
+
+import { existsSync } from 'node:fs'
 import { mkdir, readdir, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { MoveRefusedError } from '../driver.ts'
-import { type DiskList, diskList, type DiskTarget } from './protocol.ts'
-import { removeTree } from '../os/files.ts'
-import { fetchFile, type FileClient } from './file-client.ts'
-import { packExactly, syncTree, UnpackError, unpackExactly, unpackTree } from '../os/tar.ts'
-import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { syncDirectory, syncFile } from '@hivemind/system'
-import { existsSync } from 'node:fs'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+import { rebuiltName, uncheckedName } from '../../compat.ts'
+import { MoveRefusedError } from '../driver.ts'
+import { withFileLock } from '../os/file-lock.ts'
+import { removeTree } from '../os/files.ts'
+import { packExactly, syncTree, UnpackError, unpackExactly, unpackTree } from '../os/tar.ts'
 import { ownEntries } from '../os/untrusted-paths.ts'
+import { isProtected, type VolumePlace } from '../volumes/btrfs.ts'
 import {
   type Format, makeFileSystem, mountAt, repairFileSystem, unmountAt, withOwnMount
 } from '../volumes/file-system.ts'
-import { withFileLock } from '../os/file-lock.ts'
-import { isProtected, type VolumePlace } from '../volumes/btrfs.ts'
 import { receiveSnapshot, sendSnapshot, VolumeSnapshot } from '../volumes/protected/snapshots.ts'
-import { rebuiltName, uncheckedName } from '../../compat.ts'
+import { type FileClient, fetchFile } from './file-client.ts'
+import { type DiskList, type DiskTarget, diskList } from './protocol.ts'
 
 /**
  * @param source - path of the disks on the other node

@@ -4,18 +4,18 @@
  */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
+import { type FileHandle, open } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { backoffMs } from '@hivemind/system'
-import type * as z from 'zod'
-import { clientOptions, fileMap, HASH_TRAILER, IDLE_MS } from './protocol.ts'
-import { UnpackError } from '../os/tar.ts'
-import { type FileHandle, open } from 'node:fs/promises'
-import type { DataRange } from '../os/data-ranges.ts'
 import { PartialFile } from '@hivemind/system/transfer'
+import type * as z from 'zod'
+import type { DataRange } from '../os/data-ranges.ts'
 import { MIB } from '../os/files.ts'
+import { UnpackError } from '../os/tar.ts'
+import { clientOptions, fileMap, HASH_TRAILER, IDLE_MS } from './protocol.ts'
 
 /**
  * Each file gets the same number of connections, so that files which are fetched at the same time share the network

@@ -3,14 +3,14 @@
 import { once } from 'node:events'
 import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import { fetchFromAny } from '@hivemind/system/transfer'
 import PQueue from 'p-queue'
 import type { Vm } from '../../shared/vm.ts'
-import { deriveKey, diskPath, type DiskTarget, imagePath } from './protocol.ts'
-import { STALL_MS } from './standby-protocol.ts'
 import { fetchDisks } from './disks.ts'
-import { fetchFile, FileClient } from './file-client.ts'
+import { FileClient, fetchFile } from './file-client.ts'
 import { makeFileServer, type ServedFiles } from './file-server.ts'
-import { fetchFromAny } from '@hivemind/system/transfer'
+import { type DiskTarget, deriveKey, diskPath, imagePath } from './protocol.ts'
+import { STALL_MS } from './standby-protocol.ts'
 
 /** A hypervisor that serves files. */
 export interface Source { readonly name: string, readonly host: string, readonly port: number }

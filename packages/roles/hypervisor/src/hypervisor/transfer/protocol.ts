@@ -5,9 +5,10 @@
  * a pre-shared key and a Diffie-Hellman exchange (RFC 8446, psk_dhe_ke), so a key that leaks later decrypts no traffic
  * that was recorded before.
  */
-import * as z from 'zod'
+
 import { hkdfSync } from 'node:crypto'
 import type { TlsOptions } from 'node:tls'
+import * as z from 'zod'
 
 /** Identifies the disks that the target of a move asks for. */
 export interface DiskCopy {

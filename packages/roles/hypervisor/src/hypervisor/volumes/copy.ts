@@ -4,17 +4,18 @@
  * `FileCopy` copies the file of a frozen ext4 as a whole, so that no link in it is followed and no attribute is lost.
  * `SnapshotCopy` copies a protected volume, whose writes wait only for the snapshot and not for the copy.
  */
+
+import { statSync } from 'node:fs'
 import { constants, copyFile, type FileHandle, open, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory, syncFile } from '@hivemind/system'
-import { dataRanges } from '../os/data-ranges.ts'
-import { makeFileSystem, reserveFor, sizeMiBOf } from './file-system.ts'
-import { isProtected } from './btrfs.ts'
-import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
-import { statSync } from 'node:fs'
 import { Readable } from 'node:stream'
+import { syncDirectory, syncFile } from '@hivemind/system'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import type { GuestPlace } from '../driver.ts'
+import { dataRanges } from '../os/data-ranges.ts'
+import { isProtected } from './btrfs.ts'
 import { pointOf, volumeFile } from './driver.ts'
+import { makeFileSystem, reserveFor, sizeMiBOf } from './file-system.ts'
 import { receiveSnapshot, sendSnapshot, type VolumeSnapshot } from './protected/snapshots.ts'
 
 const CHUNK_BYTES = 4 * 1_048_576

@@ -6,17 +6,17 @@ import { join } from 'node:path'
 import { needsProtection, type Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
-import { readStandby } from './standby-record.ts'
-import {
-  deviceOf, fileSystemProblem, type Fill, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
-} from './file-system.ts'
 import { withFileLock } from '../os/file-lock.ts'
+import { isProtected, type VolumePlace } from './btrfs.ts'
+import {
+  deviceOf, type Fill, fileSystemProblem, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
+} from './file-system.ts'
 import { thawLeftOver } from './freeze.ts'
 import { floorProblem } from './growth.ts'
-import { isProtected, type VolumePlace } from './btrfs.ts'
 import { unmountConversion } from './protected/conversion.ts'
 import { unmountAbandoned } from './protected/held-mounts.ts'
 import { giveUpSnapshots, hasSnapshots, sweepSnapshots } from './protected/snapshots.ts'
+import { readStandby } from './standby-record.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 export const FULL_PERCENT = 95

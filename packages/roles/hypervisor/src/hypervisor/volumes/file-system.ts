@@ -14,7 +14,9 @@ import {
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { protectedFileMiB, protectedSizeMiB, SIZE_MIN_MIB } from '../../shared/volume.ts'
+import { MIB } from '../os/files.ts'
 import { exists } from '../os/untrusted-paths.ts'
 import {
   BTRFS_MOUNT,
@@ -25,8 +27,6 @@ import {
   runMounted,
   SUBVOLUME
 } from './btrfs.ts'
-import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
-import { MIB } from '../os/files.ts'
 
 const BLOCK_BYTES = 4_096
 /**

@@ -6,12 +6,12 @@ import { statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { formatSize } from '@hivemind/system'
 import type { VolumeFile } from '../driver.ts'
-import { exists } from '../os/untrusted-paths.ts'
-import {
-  deviceOf, fileMiBFor, fileSystemMiB, type Fill, growsInUse, percentUsed, reserve, sizeMiBFor
-} from './file-system.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
+import { exists } from '../os/untrusted-paths.ts'
+import {
+  deviceOf, type Fill, fileMiBFor, fileSystemMiB, growsInUse, percentUsed, reserve, sizeMiBFor
+} from './file-system.ts'
 
 /**
  * From this usage on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart.

@@ -5,7 +5,7 @@
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
-import { isReplica, isVolume, readVm, type Vm, VM_KIND, type Volume } from '../../shared/vm.ts'
+import { isReplica, isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'vms' | 'rows'>

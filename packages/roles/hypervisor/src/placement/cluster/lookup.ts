@@ -2,7 +2,7 @@
 import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { matcherOf } from '../../shared/selection.ts'
-import { readVm, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 

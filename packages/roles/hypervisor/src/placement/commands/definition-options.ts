@@ -7,7 +7,7 @@
 import { backupSchedule, parseStandby, STANDBY_EXPECTED } from '@hivemind/contracts'
 import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
-import { portText, type PublishedPort } from '../../shared/exposure.ts'
+import { type PublishedPort, portText } from '../../shared/exposure.ts'
 import { BEST, PROCESSOR_NAMES } from '../../shared/processors.ts'
 import { healthCheck, RESTART_POLICIES, type RunFields, runFields } from '../../shared/run-options.ts'
 import { classify, type Disk, newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'

@@ -1,7 +1,7 @@
 /** Commands that define guests, and remove their definitions. */
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { restoreVm, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
 import { applicationProblem } from '../checks/applications.ts'
 import { resourceProblem } from '../checks/resources.ts'
@@ -13,7 +13,7 @@ import { undefine } from '../kept/removal.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
-  appliesAtOnce, backupOption, type DefinitionOptions, definitionOptions, definitionOptionStyles, describeRemoved,
+  appliesAtOnce, backupOption, type DefinitionOptions, definitionOptionStyles, definitionOptions, describeRemoved,
   needsAdmin, readOptions, roundingNotes, runOptions, tagsOf, withBackup, withRunOptions
 } from './definition-options.ts'
 import { createMissingVolumes } from './disks/volumes.ts'

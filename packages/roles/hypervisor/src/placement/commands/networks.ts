@@ -2,7 +2,7 @@
 import { defaultGateway, freeVxlan } from '@hivemind/contracts'
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { type Network, NETWORK_KIND, readNetwork, subnetText } from '../../shared/network.ts'
+import { NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
 import { numberOf } from '../../shared/subnet.ts'
 import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'

@@ -5,7 +5,7 @@ import type { GuestFact } from '../../shared/facts.ts'
 import { accelerationOf } from '../../shared/processors.ts'
 import { runFieldsOf } from '../../shared/run-options.ts'
 import { matcherOf } from '../../shared/selection.ts'
-import { isGuest, isQemuMachine, newVm, readVm, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { isGuest, isQemuMachine, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { formatMount } from '../../shared/volume.ts'
 import { findVm, guestName } from '../cluster/lookup.ts'
 import { currentFact, lastFact, withRealSize } from '../cluster/nodes.ts'
@@ -16,7 +16,7 @@ import { scorers } from '../scheduler/scorers.ts'
 import { sizeText } from '../scheduler/scoring.ts'
 import type { PlacementAskContext } from '../view.ts'
 import type { Asks, Commands } from './asks.ts'
-import { definitionOptions, definitionOptionStyles, readOptions, tagsOf } from './definition-options.ts'
+import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
 
 const addressesOf = ({ networks }: Vm): string =>

@@ -1,6 +1,6 @@
 /** Carries out what `policy.ts` decides: switches lost nodes off, promotes their standbys, and reports what fails. */
 import type { Problem, ResourceRow } from '@hivemind/role'
-import { type Fence, FENCE_KIND } from '../../shared/fence.ts'
+import { FENCE_KIND, type Fence } from '../../shared/fence.ts'
 import { promotionOrder } from '../standbys/promotion.ts'
 import type { Host, PlacementContext, PlacementView } from '../view.ts'
 import {

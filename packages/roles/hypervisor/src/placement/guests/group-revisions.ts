@@ -10,9 +10,9 @@ import { type Group, groupOf, isFollowing, isLost, isPlaced, leaderOf } from '..
 import { keeperOf } from '../cluster/kept-disks.ts'
 import { isOff } from '../cluster/nodes.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
-import { ClusterCapacity } from '../scheduler/rank.ts'
+import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { PlacementView } from '../view.ts'
-import { NOT_MOVED, nextInstallation, reviseVm, type Revision } from './revisions.ts'
+import { NOT_MOVED, nextInstallation, type Revision, reviseVm } from './revisions.ts'
 
 type View = Pick<PlacementView, 'vms' | 'hosts'>
 

@@ -13,9 +13,9 @@ import {
 import { expectNoReplacement } from '../cluster/replacement-sets.ts'
 import { expectNoReplica, isReplaceable } from '../cluster/replicas.ts'
 import { machineRefusals } from '../scheduler/feasibility.ts'
-import { ClusterCapacity } from '../scheduler/rank.ts'
+import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { PlacementView } from '../view.ts'
-import { nextInstallation, NOT_MOVED } from './revisions.ts'
+import { NOT_MOVED, nextInstallation } from './revisions.ts'
 
 /** Returns the fields to change, or throws if the state of the guest does not allow the order. */
 export type Order = (vm: Vm) => Partial<VmFields>

@@ -11,7 +11,7 @@ import { newStamp } from '../../shared/kept.ts'
 import { hasNode, isMoving, type Vm, type VmFields } from '../../shared/vm.ts'
 import { keeperOf } from '../cluster/kept-disks.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
-import { ClusterCapacity } from '../scheduler/rank.ts'
+import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { Host, PlacementView } from '../view.ts'
 
 export interface Revision {

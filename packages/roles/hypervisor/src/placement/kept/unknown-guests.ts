@@ -6,7 +6,7 @@
  * trusted further than an operator would be. A guest that fails these checks waits for an admin's `vm adopt`.
  */
 import type { ResourceRow, RoleFact } from '@hivemind/role'
-import { isGuest, readVm, startDefinition, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { isGuest, readVm, startDefinition, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
 import { applicationProblem } from '../checks/applications.ts'
 import { cardsProblem } from '../checks/networks.ts'

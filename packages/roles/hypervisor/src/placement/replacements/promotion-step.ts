@@ -5,16 +5,16 @@
  * and a last transfer follows. Until that has arrived, the switch is tentative, and any obstacle cancels it, so that
  * the containers start again where they were. A switchover never becomes a failover.
  */
-import { type Replacement, replacementRows, type Replaces } from '@hivemind/contracts'
+import { type Replacement, type Replaces, replacementRows } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { hasNode, isMoving, isStandby, type Standby, type Vm } from '../../shared/vm.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import type { RowSet } from '../cluster/replacement-sets.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
-import { setsOf, type Site, standbyAt, type StandbyGroup, standbyGroupOf, transferFailure } from '../standbys/groups.ts'
+import { type Site, type StandbyGroup, setsOf, standbyAt, standbyGroupOf, transferFailure } from '../standbys/groups.ts'
 import { joinSet } from '../standbys/promotion.ts'
 import type { PlacementView } from '../view.ts'
-import { Writes } from '../writes.ts'
+import type { Writes } from '../writes.ts'
 import { freshContainer } from './drafts.ts'
 
 /** How long the preparation may take, during which the containers run; and how long if a node reports a failure. */

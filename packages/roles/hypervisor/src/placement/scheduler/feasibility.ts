@@ -6,7 +6,7 @@
  */
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
-import { collides, portProblem, portText, type PublishedPort, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
+import { collides, type PublishedPort, portProblem, portText, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
 import { hasFeature, storageProblemKey } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import type { Network } from '../../shared/network.ts'

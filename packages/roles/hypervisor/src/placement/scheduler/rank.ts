@@ -9,7 +9,7 @@ import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
-import { cpusOf, diskMiB, type NodeCapacity, scoreNode, type Scorer } from './scoring.ts'
+import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
 
 /** A reason names only so many nodes, so that it fits into an error message. */
 const NAMES_SHOWN = 4

@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import type { PlacementView } from '../view.ts'
 import { ClusterCapacity } from './rank.ts'
-import { scoreNode, type Scorer } from './scoring.ts'
+import { type Scorer, scoreNode } from './scoring.ts'
 
 class Scorers {
   #path = ''

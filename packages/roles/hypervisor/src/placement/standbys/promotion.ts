@@ -12,7 +12,7 @@ import { groupOf } from '../cluster/groups.ts'
 import type { Revision } from '../guests/revisions.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { changeOf } from '../writes.ts'
-import { setsOf, standbyAt, type StandbyGroup, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
+import { type StandbyGroup, setsOf, standbyAt, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { serviceRefusals } from './nodes.ts'
 
 export interface Promotion {

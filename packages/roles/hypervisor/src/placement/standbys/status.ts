@@ -5,7 +5,7 @@ import { restoreAdvice } from '../../shared/advice.ts'
 import type { Volume } from '../../shared/vm.ts'
 import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
-import { setsOf, type Site, type StandbyGroup, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
+import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
 import { promotionOf } from './promotion.ts'
 

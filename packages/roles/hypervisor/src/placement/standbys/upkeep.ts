@@ -16,7 +16,7 @@ import { isPendingJob } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { type Write, Writes } from '../writes.ts'
 import {
-  canBeCopied, receivedAtOf, setsOf, type Site, standbyAt, type StandbyGroup, standbyGroups, volumeOf
+  canBeCopied, receivedAtOf, type Site, type StandbyGroup, setsOf, standbyAt, standbyGroups, volumeOf
 } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
 import { leavesByStandby, promotionOf, promotionOrder } from './promotion.ts'

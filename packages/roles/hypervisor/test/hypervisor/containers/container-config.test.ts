@@ -1,9 +1,9 @@
 /** What runc is told: names, users and variables that others have chosen stay what they are. */
 import t from 'tap'
-import { NO_CONFIG } from '../../../src/hypervisor/images/formats/image-config.ts'
 import { networkFiles } from '../../../src/hypervisor/drivers/container/network/etc-files.ts'
 import { runtimeConfig } from '../../../src/hypervisor/drivers/container/spec/runtime-config.ts'
 import { findIds } from '../../../src/hypervisor/drivers/container/spec/users.ts'
+import { NO_CONFIG } from '../../../src/hypervisor/images/formats/image-config.ts'
 
 const vm = { name: 'web', cpus: 2, memoryMiB: 64, command: [], environment: {} }
 const input = {

@@ -1,7 +1,7 @@
 /** The options that containers share with `docker run`, their health, and what `placement` shows of them. */
 import t, { type Test } from 'tap'
 import {
-  afterCheck, effectiveCheck, postponeIfEarly, servedPorts, STARTING
+  afterCheck, effectiveCheck, postponeIfEarly, STARTING, servedPorts
 } from '../../../src/hypervisor/drivers/container/health/rules.ts'
 import { UsageHistory, UsageMeter } from '../../../src/hypervisor/guests/usage-meter.ts'
 import { factName } from '../../../src/shared/facts.ts'

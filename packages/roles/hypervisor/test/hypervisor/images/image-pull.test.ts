@@ -8,15 +8,15 @@ import { join } from 'node:path'
 import { imageNameOf } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
 import t, { type Test } from 'tap'
-import { assemble } from '../../../src/hypervisor/images/sources/assemble.ts'
 import { pullImage, type RegistryAccess } from '../../../src/hypervisor/images/registry/client.ts'
 import { parseReference } from '../../../src/hypervisor/images/registry/reference.ts'
+import { assemble } from '../../../src/hypervisor/images/sources/assemble.ts'
 import type { Image } from '../../../src/shared/image.ts'
 import { CountingProxy } from '../../support/counting-proxy.ts'
-import { StoreNode } from './image-node.ts'
 import { BASE_BYTES, digestOf, MB, OciLayout, randomLayer } from '../../support/oci-layout.ts'
 import { HTPASSWD, lacksForRegistry, push, startRegistry } from '../../support/registry.ts'
 import { tarArchive } from '../../support/tar-archive.ts'
+import { StoreNode } from './image-node.ts'
 
 const skip = lacksForRegistry()
 if (skip !== false) {

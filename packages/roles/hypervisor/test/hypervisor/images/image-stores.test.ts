@@ -9,9 +9,9 @@ import { gzipSync, zstdCompressSync } from 'node:zlib'
 import t from 'tap'
 import { type ImageNode, imagesToFetch, unusedImages } from '../../../src/hypervisor/images/retention.ts'
 import type { Image } from '../../../src/shared/image.ts'
+import { randomFrom } from '../../model/random.ts'
 import { lacksForGuests } from '../../support/guest-image.ts'
 import { StoreNode } from './image-node.ts'
-import { randomFrom } from '../../model/random.ts'
 
 const HOST = '127.0.0.1'
 const DAY_MS = 86_400_000

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
 import { uploadImage } from '../../../src/hypervisor/images/sources/upload.ts'
-import { StoreNode } from './image-node.ts'
 import { dockerArchive, tarArchive } from '../../support/tar-archive.ts'
+import { StoreNode } from './image-node.ts'
 
 const { store } = new StoreNode('N', t.testdir({}), [])
 const { signal } = new AbortController()

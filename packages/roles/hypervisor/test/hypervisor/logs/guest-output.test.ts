@@ -4,8 +4,8 @@ import { appendFileSync, renameSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
-import { decodeOutput, LINE_BYTES_MAX, LineJoiner, readOutput } from '../../../src/hypervisor/logs/output-files.ts'
 import { beginConsoleLog, consoleFiles } from '../../../src/hypervisor/drivers/qemu/console.ts'
+import { decodeOutput, LINE_BYTES_MAX, LineJoiner, readOutput } from '../../../src/hypervisor/logs/output-files.ts'
 import { randomFrom } from '../../model/random.ts'
 
 t.test('lines are the same wherever conmon and the reader cut them', async t => {

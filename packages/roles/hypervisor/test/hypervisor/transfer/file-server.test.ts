@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net'
 import { PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { requestPath } from '../../../src/hypervisor/transfer/standby-protocol.ts'
 import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
 import { makeFileServer } from '../../../src/hypervisor/transfer/file-server.ts'
 import { deriveKey } from '../../../src/hypervisor/transfer/protocol.ts'
+import { requestPath } from '../../../src/hypervisor/transfer/standby-protocol.ts'
 
 const [HOST, KEY] = ['127.0.0.1', deriveKey(Buffer.from('secret'), 'files')]
 

@@ -10,10 +10,11 @@ import { run } from '@hivemind/system'
 import t from 'tap'
 import { Survey } from '../../../src/hypervisor/backups/survey.ts'
 import type { Guest, VolumeFile } from '../../../src/hypervisor/driver.ts'
+import { MIB } from '../../../src/hypervisor/os/files.ts'
+import { isProtected, protectionProblem, readBtrfs } from '../../../src/hypervisor/volumes/btrfs.ts'
 import { pointOf, volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
 import { deviceOf, growFileSystem, makeFileSystem, sizeMiBOf } from '../../../src/hypervisor/volumes/file-system.ts'
 import { reserveGrowth } from '../../../src/hypervisor/volumes/growth.ts'
-import { isProtected, protectionProblem, readBtrfs } from '../../../src/hypervisor/volumes/btrfs.ts'
 import {
   convertVolume, dropConversion, prepareConversion
 } from '../../../src/hypervisor/volumes/protected/conversion.ts'
@@ -24,7 +25,6 @@ import { protectedFileMiB, protectedSizeMiB, sizeOf, volumeDefinition } from '..
 import { until } from '../../support/container-node.ts'
 import { inVolume, MovingNode } from '../../support/moving-node.ts'
 import { ATTRIBUTES, addAttributes, describeFiles, FILES, shell } from '../../support/odd-files.ts'
-import { MIB } from '../../../src/hypervisor/os/files.ts'
 
 const skip = await volume.problem() ?? await protectionProblem()
 if (skip !== null) {

@@ -3,8 +3,8 @@ import t from 'tap'
 import { factName } from '../../../src/shared/facts.ts'
 import { savedFacts } from '../../../src/shared/kept.ts'
 import { formatMount, parseMount, volumeDefinition } from '../../../src/shared/volume.ts'
-import { Cluster } from '../placement-cluster.ts'
 import { randomFrom } from '../../model/random.ts'
+import { Cluster } from '../placement-cluster.ts'
 
 const cluster = new Cluster()
 t.teardown(async () => await cluster.role.stop())

@@ -1,14 +1,14 @@
 /** Aliases, services, published ports and encrypted networks: what `placement` accepts, and where such guests go. */
 import t from 'tap'
-import { closedPorts, planForwards } from '../../../src/hypervisor/networks/published-ports.ts'
 import { parseSockets } from '../../../src/hypervisor/networks/node-ports.ts'
-import { clearNetworkProblems } from '../../../src/placement/security-warnings.ts'
+import { closedPorts, planForwards } from '../../../src/hypervisor/networks/published-ports.ts'
 import { parsePort } from '../../../src/placement/commands/definition-options.ts'
+import { clearNetworkProblems } from '../../../src/placement/security-warnings.ts'
 import { portText } from '../../../src/shared/exposure.ts'
 import { type Network, readNetwork } from '../../../src/shared/network.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
-import { Cluster } from '../placement-cluster.ts'
 import { randomFrom } from '../../model/random.ts'
+import { Cluster } from '../placement-cluster.ts'
 
 const PORTS = { taken: [{ port: 5_432, protocol: 'tcp' }], permitted: [80], addresses: [] }
 const NEW = { features: ['guest-networks', 'wireguard'], ports: PORTS }

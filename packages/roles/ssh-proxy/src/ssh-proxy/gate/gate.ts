@@ -14,8 +14,8 @@ import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny } from '@hivemind/system'
 import { isFrom, sourceOf } from '../../shared/address-ranges.ts'
 import { recordUser, sessionFile } from '../accounting/journal.ts'
-import { endpointOf, sessionArguments, SHELL } from '../accounting/socket-counters.ts'
-import { type Client, decideEntry, DEFAULT_LIMITS, isLoggedIn, type Limits, sessionRefusal } from '../limits.ts'
+import { endpointOf, SHELL, sessionArguments } from '../accounting/socket-counters.ts'
+import { type Client, DEFAULT_LIMITS, decideEntry, isLoggedIn, type Limits, sessionRefusal } from '../limits.ts'
 import {
   type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startOf
 } from '../sessions.ts'

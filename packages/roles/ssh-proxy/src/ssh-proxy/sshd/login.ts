@@ -1,10 +1,10 @@
 /** Prepares the accounts and the PAM service for logins: either one shared account, or an account for each user. */
 import { run } from '@hivemind/system'
-import { loginOf, SSHD } from '../config-check.ts'
 import type { Config } from '../config.ts'
+import { loginOf, SSHD } from '../config-check.ts'
 import { FILES } from '../sessions.ts'
 import { explainsRefusals, removePamService, writePamService } from '../system-accounts/pam.ts'
-import { syncAccounts, type SyncedAccounts } from '../system-accounts/passwd-sync.ts'
+import { type SyncedAccounts, syncAccounts } from '../system-accounts/passwd-sync.ts'
 import type { Login } from './files.ts'
 
 

@@ -10,9 +10,9 @@ import { fail, hasFailed, note, tally } from '../../simulation.ts'
 import { runTick } from '../clock.ts'
 import { deliver, type KernelNode, members, newNode } from '../node.ts'
 import { bootNode, resume } from '../node-lifecycle.ts'
-import { copyOf } from './restored-disks.ts'
 import type { KernelSimulation } from '../simulation.ts'
 import { newStorage } from '../storage.ts'
+import { copyOf } from './restored-disks.ts'
 
 interface Chance { prng: Prng }
 

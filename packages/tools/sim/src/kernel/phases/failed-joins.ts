@@ -14,9 +14,9 @@ import { runTick } from '../clock.ts'
 import { deliver, homeOf, type KernelNode, members, newNode } from '../node.ts'
 import { bootNode } from '../node-lifecycle.ts'
 import { stopNode } from '../node-shutdown.ts'
-import { createToken, type OperatorCommand } from '../workload/operator.ts'
 import type { KernelSimulation } from '../simulation.ts'
 import { newStorage } from '../storage.ts'
+import { createToken, type OperatorCommand } from '../workload/operator.ts'
 
 interface Chance { prng: Prng }
 

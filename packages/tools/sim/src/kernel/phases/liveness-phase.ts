@@ -9,14 +9,14 @@ import { view } from '@hivemind/kernel'
 import { NO_FAULTS } from '../../faults.ts'
 import { heal } from '../../network.ts'
 import { fail, guarded, hasFailed, note, observe, tally } from '../../simulation.ts'
-import type { Client } from '../workload/clients.ts'
 import { checkPostponedJobs, runTick } from '../clock.ts'
 import { restart } from '../fault-injection.ts'
-import { needsManualRecovery } from './manual-recovery.ts'
 import type { KernelNode } from '../node.ts'
 import { crash } from '../node-shutdown.ts'
 import type { KernelSimulation } from '../simulation.ts'
+import type { Client } from '../workload/clients.ts'
 import { isIdle, observeTasks } from '../workload/task-execution.ts'
+import { needsManualRecovery } from './manual-recovery.ts'
 
 /** Ten of the longest election timeouts. */
 const COMMIT_TICKS = 400

@@ -10,8 +10,8 @@ import type { Answer, ProposeResult } from '@hivemind/kernel'
 import { between, percent, permille, pick } from '../../random.ts'
 import { observe, tally } from '../../simulation.ts'
 import { deliver, type KernelNode, members } from '../node.ts'
-import { operatorAnswered } from './operator.ts'
 import type { KernelSimulation } from '../simulation.ts'
+import { operatorAnswered } from './operator.ts'
 import { taskAnswered } from './task-execution.ts'
 
 interface Attempt { readonly id: number, readonly node: NodeId, readonly boot: number, readonly until: number }

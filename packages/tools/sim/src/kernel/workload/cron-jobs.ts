@@ -9,8 +9,8 @@ import { type CronJob, nextCronTick } from '@hivemind/control'
 import { percent } from '../../random.ts'
 import { tally } from '../../simulation.ts'
 import type { KernelNode } from '../node.ts'
-import type { OperatorCommand } from './operator.ts'
 import type { KernelSimulation } from '../simulation.ts'
+import type { OperatorCommand } from './operator.ts'
 import { propose, type TaskWorkload } from './task-workload.ts'
 
 /** About four times a second. */

@@ -11,11 +11,11 @@ import {
 import type { Answer } from '@hivemind/kernel'
 import { between, percent, pick } from '../../random.ts'
 import { observe, tally } from '../../simulation.ts'
-import { cronJobCommands, proposeTicks, tickAnswered } from './cron-jobs.ts'
 import { type KernelNode, members } from '../node.ts'
+import type { KernelSimulation } from '../simulation.ts'
+import { cronJobCommands, proposeTicks, tickAnswered } from './cron-jobs.ts'
 import type { OperatorCommand } from './operator.ts'
 import { holderAnswered, writeAsHolder } from './role-holder.ts'
-import type { KernelSimulation } from '../simulation.ts'
 import { errorIn, propose, type TaskWorkload, TIMEOUT_TICKS } from './task-workload.ts'
 
 const TASKS = 40

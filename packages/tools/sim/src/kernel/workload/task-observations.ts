@@ -6,9 +6,9 @@
 import type { Index } from '@hivemind/base'
 import { type Envelope, grantsOf, type KnownEnvelope } from '@hivemind/control'
 import { observe, tally } from '../../simulation.ts'
-import { everyMs } from './cron-jobs.ts'
 import type { KernelNode } from '../node.ts'
 import type { KernelSimulation } from '../simulation.ts'
+import { everyMs } from './cron-jobs.ts'
 
 /** Called for each entry that took effect, on every node. */
 export function observeTaskEntry (sim: KernelSimulation, node: KernelNode, index: Index, envelope: Envelope): void {

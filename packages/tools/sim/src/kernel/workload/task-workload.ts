@@ -5,10 +5,10 @@
  */
 import { type ErrorDetails, type NodeId, prng, type RandomSource } from '@hivemind/base'
 import type { Answer } from '@hivemind/kernel'
-import type { PendingTicks } from './cron-jobs.ts'
 import { deliver, type KernelNode } from '../node.ts'
 import type { KernelSimulation } from '../simulation.ts'
 import type { Storage } from '../storage.ts'
+import type { PendingTicks } from './cron-jobs.ts'
 import type { NodeAttempts, Outcome } from './task-execution.ts'
 
 /** Longer than any answer takes. */

@@ -1,9 +1,9 @@
 /** The handlers for the HTTPS port of an agent. */
 import { errorOf, type Https } from '@hivemind/api'
 import { HivemindError, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
+import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
 import { certifiedHost } from '../../listeners/https-certificate.ts'
 import { networksOf } from '../../listeners/https-settings.ts'
-import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
 
 const DEFAULT_PORT = 7443
 const ANY_ADDRESS: ReadonlySet<string> = new Set(['0.0.0.0', '::'])

@@ -11,8 +11,8 @@ import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
 import { timeText } from '../../../os/time.ts'
 import { type Caller, localTokenHolder } from '../../auth/authentication.ts'
 import { askerOf, CUT_OFF, checkAccess, checkDraft } from '../../auth/authorisation.ts'
-import { resourceNamed } from '../../call/lookups.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
+import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 type AccessCall = Call<'access-show'>

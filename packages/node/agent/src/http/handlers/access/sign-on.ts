@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import {
-  checkVoterOnly, type Permission, PERSON_KIND, permissionOfGroups, type Resource, readProvider, type SignOnProvider,
+  checkVoterOnly, PERSON_KIND, type Permission, permissionOfGroups, type Resource, readProvider, type SignOnProvider,
   TOKEN_KIND
 } from '@hivemind/control'
 import type { Configuration } from 'openid-client'

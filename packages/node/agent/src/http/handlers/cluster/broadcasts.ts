@@ -2,8 +2,8 @@
 import { API_TIMES, type Broadcast as ApiBroadcast } from '@hivemind/api'
 import type { Broadcast } from '../../../calls/broadcasts.ts'
 import { timeText } from '../../../os/time.ts'
-import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 import { type HandlersOf, one, type Service } from '../../call/call.ts'
+import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 
 /** Broadcasts that wait for a slow client. Further ones are lost. */
 const WAITING_MAX = 1_000

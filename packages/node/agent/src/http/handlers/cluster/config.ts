@@ -1,7 +1,7 @@
 /** The handlers for the cluster-wide settings. */
 import type { Setting } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { defaultOf, errorFromCode, type SettingKey, SETTINGS, storedValue } from '@hivemind/control'
+import { defaultOf, errorFromCode, SETTINGS, type SettingKey, storedValue } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'

@@ -1,6 +1,7 @@
 /** The handler for draining a member, which moves its roles to other members. */
-import { memberNamed } from '../../call/lookups.ts'
+
 import { type HandlersOf, one } from '../../call/call.ts'
+import { memberNamed } from '../../call/lookups.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'drain'> = {

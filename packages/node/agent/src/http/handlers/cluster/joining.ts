@@ -1,8 +1,8 @@
 /** The handlers for the progress of this agent while it joins a cluster. */
 import { API_TIMES } from '@hivemind/api'
 import { joinProgress } from '../../../status/status.ts'
-import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 import { type HandlersOf, one, type Service } from '../../call/call.ts'
+import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 
 export const handlers: HandlersOf<'joining'> = {
   'joining-show' (call) {

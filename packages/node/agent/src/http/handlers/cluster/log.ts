@@ -8,10 +8,10 @@ import { rowOf } from '../../../history/log-rows.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { problemOf } from '../../../status/problem-details.ts'
 import { metaOf } from '../../../status/status.ts'
-import { CHUNK_ROWS } from '../../streams/log-pages.ts'
-import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 import { type AnyCall, accepts, type Call, type HandlersOf, list, type Service } from '../../call/call.ts'
 import { catchUp, draft, propose } from '../../call/write-commands.ts'
+import { CHUNK_ROWS } from '../../streams/log-pages.ts'
+import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 
 const PAGE_ROWS = 100
 /** Reads for one page when a filter drops most rows. The page then says where to continue. */

@@ -7,9 +7,9 @@ import { errorOf } from '../../../errors.ts'
 import { readHostFacts } from '../../../facts/host-facts.ts'
 import { dataNames, expectNoData } from '../../../membership/node-data.ts'
 import { timeText } from '../../../os/time.ts'
+import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
 import { observationsBy } from '../../call/observations.ts'
-import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'members'> = {

@@ -4,8 +4,8 @@
  */
 import { API_TIMES, type Changes } from '@hivemind/api'
 import { metaOf } from '../../../status/status.ts'
-import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'
 import type { HandlersOf, Service } from '../../call/call.ts'
+import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'
 
 export const handlers: HandlersOf<'changes'> = {
   'change-follow' (call) {

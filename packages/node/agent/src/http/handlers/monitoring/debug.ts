@@ -2,8 +2,8 @@
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { checkVoterOnly } from '@hivemind/control'
 import { debugStateOf } from '../../../status/status.ts'
-import { findMember, unknownMember } from '../../call/lookups.ts'
 import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
+import { findMember, unknownMember } from '../../call/lookups.ts'
 
 export const handlers: HandlersOf<'debug'> = {
   async 'debug-state' (call) {

@@ -12,8 +12,8 @@ import { SAMPLES_MAX } from '../../../facts/node-usage.ts'
 import { parseFacts } from '../../../facts/observations.ts'
 import { nodeTargets, serviceTargets } from '../../../monitoring/targets.ts'
 import { exposition, olderText } from '../../../status/metrics.ts'
-import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
 import { accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
+import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
 
 /** After its start a voter has the facts of all nodes within two rounds of anti-entropy. */
 const FACTS_KNOWN_MS = 10_000

@@ -1,5 +1,5 @@
 /** The handlers for resource kinds and their schemas. */
-import { errorOf, type Kind as ApiKind } from '@hivemind/api'
+import { type Kind as ApiKind, errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Kind } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'

@@ -1,5 +1,5 @@
 /** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
-import { errorOf, type ResourceOutcome, type Resource as ApiResource } from '@hivemind/api'
+import { type Resource as ApiResource, errorOf, type ResourceOutcome } from '@hivemind/api'
 import {
   canonical, type ErrorDetails, HivemindError, type Index, type NodeId, parseSelector, selects, type Tags
 } from '@hivemind/base'

@@ -1,11 +1,11 @@
 /** The handlers for cron jobs, which add a task on a schedule. */
 import { randomBytes } from 'node:crypto'
-import { errorOf, type CronJob as ApiCronJob } from '@hivemind/api'
+import { type CronJob as ApiCronJob, errorOf } from '@hivemind/api'
 import { canonical, HivemindError, wallMs } from '@hivemind/base'
 import { type CronJob, resolveJobTask } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
-import { memberNamed } from '../../call/lookups.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
 
 /** Next runs of a job that are shown, so that people see how its schedule was understood. */

@@ -1,5 +1,5 @@
 /** The handlers for processes. The log has the desired state of a process, and its node reports the actual state. */
-import { errorOf, type Process as ApiProcess } from '@hivemind/api'
+import { type Process as ApiProcess, errorOf } from '@hivemind/api'
 import {
   type ErrorDetails, HivemindError, type NodeId, parseSelector, selects, index as toIndex, wallMs
 } from '@hivemind/base'
@@ -11,8 +11,8 @@ import type { MemberView } from '@hivemind/kernel'
 import { timeText } from '../../../os/time.ts'
 import { type ProcessStatus, readStatus } from '../../../processes/process-status.ts'
 import { requirePermission } from '../../auth/authorisation.ts'
-import { memberNamed } from '../../call/lookups.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 /** Status by process id; null when its node reported none. */

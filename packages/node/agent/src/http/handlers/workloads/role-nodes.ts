@@ -8,8 +8,8 @@ import { timeText } from '../../../os/time.ts'
 import type { LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import type { NodeFacts } from '../../../roles/reach/handlers.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
-import { memberNamed } from '../../call/lookups.ts'
 import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
+import { memberNamed } from '../../call/lookups.ts'
 import { catchUp } from '../../call/write-commands.ts'
 
 /** A list should not wait for a node that is slow. */

@@ -1,5 +1,5 @@
 /** The handlers for roles: list, enable, update and disable them. */
-import { errorOf, type Role as ApiRole } from '@hivemind/api'
+import { type Role as ApiRole, errorOf } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {

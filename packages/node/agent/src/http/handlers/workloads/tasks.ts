@@ -1,14 +1,14 @@
 /** The handlers for tasks, which run an action of a role on the nodes that hold the role. */
 import { randomBytes } from 'node:crypto'
-import { errorOf, type Task as ApiTask, type TargetState } from '@hivemind/api'
+import { type Task as ApiTask, errorOf, type TargetState } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, type Selector, selects } from '@hivemind/base'
 import {
   ANY_HOLDER, blocksQueue, type EntryBodies, isNext, isUnreachable, openTargets, selectHolders, type Target, type Task
 } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import type { Applied } from '../../../status/local-node.ts'
-import { memberNamed } from '../../call/lookups.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
 import { ledgerRowOf, targetStateOf } from './ledger.ts'
 

@@ -2,7 +2,7 @@
 import type { Args, DebugSettings } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { type Context, defineCommand, usageError, type Values } from '@hivemind/command'
-import { ageText, fields, printable, reasonOf, resultOf, showOrWatch, type Style } from '@hivemind/command/output'
+import { ageText, fields, printable, reasonOf, resultOf, type Style, showOrWatch } from '@hivemind/command/output'
 import { NEVER_INCLUDED, NODES_MAX } from './bundle-fields.ts'
 
 export const debugState = defineCommand({

@@ -6,7 +6,7 @@ import type { Client, Process } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, pause, throwIfInterrupted } from '@hivemind/command'
 import { renderTable } from '@hivemind/command/output'
-import { hasSettled, stateCell, type StateOptions } from '../../../cluster/processes.ts'
+import { hasSettled, type StateOptions, stateCell } from '../../../cluster/processes.ts'
 import { dependenciesOf, stagesOf } from './dependency-order.ts'
 import { listSelected, type Selection } from './selection.ts'
 

@@ -2,7 +2,7 @@
 import type { ClusterProblem, Reply, Role, RoleNode, Status } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
-import { causeText, type Check, check, type CheckRow } from '@hivemind/command/health'
+import { type Check, type CheckRow, causeText, check } from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
 import { readRoleNodes } from '@hivemind/command/roles'
 

@@ -17,7 +17,7 @@ import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredTe
 import { setOption, settingsOf, writeSettings } from './settings.ts'
 import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
 import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
-import { changeNodes, confirmAgain, resumeOrAbort, isInPlace, nextSource, previousOf } from './update.ts'
+import { changeNodes, confirmAgain, isInPlace, nextSource, previousOf, resumeOrAbort } from './update.ts'
 
 export const roleList = defineCommand({
   name: 'role list',

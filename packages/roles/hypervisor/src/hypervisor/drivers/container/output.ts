@@ -5,12 +5,12 @@
  */
 import { appendFileSync, existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { addSegment, logDirectoryOf } from '../../logs/segments.ts'
+import { isReplica } from '../../../shared/vm.ts'
 import type { GuestPlace, OutputFiles } from '../../driver.ts'
+import { decodeOutput } from '../../logs/output-files.ts'
+import { addSegment, logDirectoryOf } from '../../logs/segments.ts'
 import { bundleOf } from './paths.ts'
 import { outputBytesMax, outputOf } from './runtime.ts'
-import { decodeOutput } from '../../logs/output-files.ts'
-import { isReplica } from '../../../shared/vm.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 

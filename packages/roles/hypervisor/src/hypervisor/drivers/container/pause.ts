@@ -1,10 +1,10 @@
 /** Pauses containers, so that their files can be copied as they are at one moment. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { bundleOf, containerIdOf } from './paths.ts'
-import { findContainer, resumeContainer, runcOptions } from './runtime.ts'
 import type { GuestPlace } from '../../driver.ts'
 import { type Holder, startHolder } from '../../os/holder.ts'
+import { bundleOf, containerIdOf } from './paths.ts'
+import { findContainer, resumeContainer, runcOptions } from './runtime.ts'
 
 /** The script exits with 0 only if the container stayed paused until the script's input ended. */
 const PAUSER = `seconds=$1; id=$2; shift 2

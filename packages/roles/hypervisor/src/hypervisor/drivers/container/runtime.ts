@@ -12,11 +12,11 @@ import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
-import { SEGMENT_BYTES } from '../../logs/retention.ts'
+import { isReplica } from '../../../shared/vm.ts'
 import type { GuestPlace } from '../../driver.ts'
+import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import { bundleOf, containerIdOf, journalMarkOf } from './paths.ts'
 import { hasTerminal } from './spec/runtime-config.ts'
-import { isReplica } from '../../../shared/vm.ts'
 
 const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000

@@ -1,6 +1,7 @@
 /** Lists, awaits and cancels the block jobs with which QEMU copies disks, for snapshots and for live migrations. */
-import type { Qmp, QmpEvent } from './qmp.ts'
+
 import * as z from 'zod'
+import type { Qmp, QmpEvent } from './qmp.ts'
 
 const jobs = z.array(z.object({ device: z.string(), offset: z.int(), len: z.int(), ready: z.boolean() }))
 

@@ -4,13 +4,14 @@
  * Inside some virtual machines KVM exists, but is many times slower than emulation. There, both boot a disk that only
  * ends QEMU, and the one that finishes first is used.
  */
-import { ARCHITECTURES, type Architecture, type StartOptions } from './command-line.ts'
+
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
 import { ACCELERATION, PROCESSORS, processorFeature, UEFI_FEATURE } from '../../../shared/processors.ts'
+import { ARCHITECTURES, type Architecture, type StartOptions } from './command-line.ts'
 
 /** Cache the result of a slow check of this node. After a failure, the next call tries again. */
 function memoize<Result> (find: () => Promise<Result>): () => Promise<Result> {

@@ -11,12 +11,12 @@ import {
 import { join } from 'node:path'
 import { replaceFileSync, run, syncDirectory, syncFile } from '@hivemind/system'
 import * as z from 'zod'
-import { changedDisk, exists, ownEntries } from '../../os/untrusted-paths.ts'
 import type { Guest, GuestPlace, ImageFile } from '../../driver.ts'
+import { QCOW2_HEADER_BYTES, referencesOf } from '../../images/formats/recognize.ts'
+import { MIB } from '../../os/files.ts'
+import { changedDisk, exists, ownEntries } from '../../os/untrusted-paths.ts'
 import { architecture } from './capabilities.ts'
 import { diskPath, isDisk, VARIABLES } from './command-line.ts'
-import { MIB } from '../../os/files.ts'
-import { QCOW2_HEADER_BYTES, referencesOf } from '../../images/formats/recognize.ts'
 
 /** Size of a disk for which neither the definition nor the image has one. Only what is written takes space. */
 const DEFAULT_MIB = 1_024

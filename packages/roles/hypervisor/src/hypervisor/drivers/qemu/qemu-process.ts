@@ -6,15 +6,15 @@
  */
 import { spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+import { connect, type Socket } from 'node:net'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, replaceFileSync, sendSignal } from '@hivemind/system'
+import * as z from 'zod'
 import type { GuestPlace } from '../../driver.ts'
 import { FILES } from './command-line.ts'
 import { Qmp } from './qmp.ts'
-import { connect, type Socket } from 'node:net'
-import * as z from 'zod'
 
 type Place = Pick<GuestPlace, 'directory'>
 

@@ -1,8 +1,8 @@
 /** Checks a guest that arrives from another node. That node may be compromised, so all that it sends is untrusted. */
 import { type Vm, withDefinition } from '../../../shared/vm.ts'
 import { type Driver, type GuestPlace, MoveRefusedError } from '../../driver.ts'
-import { ChangedDiskError } from '../../os/untrusted-paths.ts'
 import { UnpackError } from '../../os/tar.ts'
+import { ChangedDiskError } from '../../os/untrusted-paths.ts'
 import type { MovePeer, NodeServices } from '../services.ts'
 
 /** @throws {MoveRefusedError} for disks that could lead to files of this node */

@@ -3,22 +3,22 @@
  * its progress, and is aborted when the order in the log changes. A move that keeps failing is given up.
  */
 import { randomInt } from 'node:crypto'
+import { readdirSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
+import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
 import { isMoving, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
 import {
   DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type ReportProgress
 } from '../../driver.ts'
+import { usedBytes } from '../../os/files.ts'
+import { freeBytesAt } from '../../volumes/file-system.ts'
 import { shortDefinition } from '../guest-report.ts'
-import { fetchChecked, leavesFilesBehind, startedGuest } from './arrival.ts'
-import { checkSpace, Preparation } from './preparation.ts'
 import type { GuestFile } from '../record.ts'
 import type { MovePeer, NodeServices } from '../services.ts'
 import type { Action } from '../step.ts'
-import { setTimeout as delay } from 'node:timers/promises'
-import { formatSize } from '@hivemind/system'
-import { freeBytesAt } from '../../volumes/file-system.ts'
-import { usedBytes } from '../../os/files.ts'
-import { readdirSync } from 'node:fs'
+import { fetchChecked, leavesFilesBehind, startedGuest } from './arrival.ts'
+import { checkSpace, Preparation } from './preparation.ts'
 
 /**
  * Connects what the guest needs on this node.

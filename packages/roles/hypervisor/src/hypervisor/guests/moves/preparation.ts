@@ -4,12 +4,12 @@
  */
 import { statfs } from 'node:fs/promises'
 import { formatSize } from '@hivemind/system'
+import { isStillPreparing } from '../../../compat.ts'
 import type { MoveFact } from '../../../shared/facts.ts'
 import { isMoving, type Vm } from '../../../shared/vm.ts'
 import { type GuestPlace, MoveRefusedError } from '../../driver.ts'
-import { completedTransfer, type LocalGuest, type Step, type StepContext } from '../step.ts'
 import { usedBytes } from '../../os/files.ts'
-import { isStillPreparing } from '../../../compat.ts'
+import { completedTransfer, type LocalGuest, type Step, type StepContext } from '../step.ts'
 
 /**
  * A replica with routes serves on until the balancers have had time to learn that they must hold its requests. Then it

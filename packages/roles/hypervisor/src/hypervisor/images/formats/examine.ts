@@ -1,13 +1,14 @@
 /** Finds out the format of a file on this node, and decompresses it. */
-import { open, stat } from 'node:fs/promises'
-import {
-  type Compression, compressionIn, type DetectedFormat, HEAD_BYTES, MAGIC_BYTES, recognize, TAIL_BYTES
-} from './recognize.ts'
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { open, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream'
 import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { readFrom } from '../../os/files.ts'
+import {
+  type Compression, compressionIn, type DetectedFormat, HEAD_BYTES, MAGIC_BYTES, recognize, TAIL_BYTES
+} from './recognize.ts'
 import { missingProgram } from './tools.ts'
 
 /** @throws when the file is no image, or refers to other files */

@@ -6,16 +6,16 @@
  * https://distribution.github.io/distribution/spec/auth/token/
  */
 import { createHash } from 'node:crypto'
-import * as z from 'zod'
-import type { Imported } from '../sources/import.ts'
-import { assemble, type LayerTools } from '../sources/assemble.ts'
-import { checkPlatform, followIndexes, JSON_BYTES_MAX } from '../formats/oci.ts'
-import { DOCKER_HUB, formatReference, type Reference } from './reference.ts'
 import type { IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import { request } from '../sources/download.ts'
-import { REGISTRY_SECRET } from './credentials.ts'
 import { limitBytes } from '@hivemind/system/transfer'
+import * as z from 'zod'
+import { checkPlatform, followIndexes, JSON_BYTES_MAX } from '../formats/oci.ts'
+import { assemble, type LayerTools } from '../sources/assemble.ts'
+import { request } from '../sources/download.ts'
+import type { Imported } from '../sources/import.ts'
+import { REGISTRY_SECRET } from './credentials.ts'
+import { DOCKER_HUB, formatReference, type Reference } from './reference.ts'
 
 export interface PullRequest {
   readonly reference: Reference

@@ -2,15 +2,15 @@
 import { createHash } from 'node:crypto'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { limitBytes } from '@hivemind/system/transfer'
 import * as z from 'zod'
 import { LAYERS_MAX, layerId, VOLUME } from '../../../shared/image.ts'
-import { readImageConfig } from '../formats/image-config.ts'
 import { copyToFile } from '../../os/files.ts'
 import { compressionOf, decompress } from '../formats/examine.ts'
-import { counter, type Imported, type ImportTools } from './import.ts'
+import { readImageConfig } from '../formats/image-config.ts'
 import { type Layer, writeManifest } from '../formats/manifest.ts'
 import { JSON_BYTES_MAX } from '../formats/oci.ts'
-import { limitBytes } from '@hivemind/system/transfer'
+import { counter, type Imported, type ImportTools } from './import.ts'
 
 export interface LayerTools extends ImportTools {
   /** A layer that this node has, or gets from another one; null if none has it. */

@@ -5,8 +5,8 @@
  * node sets the pace, and can skip the layers that it already has.
  */
 import { randomUUID } from 'node:crypto'
-import { zstdDecompressSync } from 'node:zlib'
 import { setTimeout as delay } from 'node:timers/promises'
+import { zstdDecompressSync } from 'node:zlib'
 
 /** A part of this size still fits into one message to a role when it is encoded as base64. */
 export const PART_BYTES = 512 * 1_024

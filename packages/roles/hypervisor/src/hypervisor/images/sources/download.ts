@@ -5,8 +5,8 @@
 import { once } from 'node:events'
 import { get as getPlain, type IncomingMessage } from 'node:http'
 import { get as getEncrypted, type RequestOptions } from 'node:https'
-import { checkSpace, copyToFile, type Count } from '../../os/files.ts'
-import { type Digest } from '@hivemind/system/transfer'
+import type { Digest } from '@hivemind/system/transfer'
+import { type Count, checkSpace, copyToFile } from '../../os/files.ts'
 
 const REDIRECTS_MAX = 10
 /** A server that sends nothing for so long has stopped. */

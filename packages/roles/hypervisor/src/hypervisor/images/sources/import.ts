@@ -4,17 +4,17 @@
  */
 import { mkdir, open, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { formatSize } from '@hivemind/system'
+import { type Digest, hashStream } from '@hivemind/system/transfer'
 import type { Image } from '../../../shared/image.ts'
-import { checkSpace, copyToFile, type Count, readFrom } from '../../os/files.ts'
+import type { ReportProgress } from '../../driver.ts'
+import { type Count, checkSpace, copyToFile, readFrom } from '../../os/files.ts'
 import { makeDemoGuest } from '../demo-guest.ts'
 import { decompress, examine } from '../formats/examine.ts'
 import { packKernel } from '../formats/kernel-image.ts'
 import type { DetectedFormat } from '../formats/recognize.ts'
 import { runTool } from '../formats/tools.ts'
-import { type Digest, hashStream } from '@hivemind/system/transfer'
-import { formatSize } from '@hivemind/system'
 import { download } from './download.ts'
-import { type ReportProgress } from '../../driver.ts'
 
 export type ImageFacts = Omit<Image, 'id' | 'name'>
 

@@ -1,14 +1,14 @@
 /** Makes an image of what a client has: an archive, an OCI layout, or any other file that can be imported. */
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { limitBytes } from '@hivemind/system/transfer'
 import { copyToFile } from '../../os/files.ts'
 import { examine } from '../formats/examine.ts'
-import { counter, type Imported, importImage, type ImportTools } from './import.ts'
-import { chunksOf, MissingFileError, type ReadPart } from './client-files.ts'
-import { assemble, type LayerTools, tooLarge } from './assemble.ts'
 import { checkPlatform, findImage, JSON_BYTES_MAX } from '../formats/oci.ts'
 import { indexTar, normalName } from '../formats/tar-index.ts'
-import { limitBytes } from '@hivemind/system/transfer'
+import { assemble, type LayerTools, tooLarge } from './assemble.ts'
+import { chunksOf, MissingFileError, type ReadPart } from './client-files.ts'
+import { counter, type Imported, type ImportTools, importImage } from './import.ts'
 
 /** The names under which the client offers its files. Those of an OCI layout are below `file/`. */
 const [FILE, INITRD] = ['file', 'initrd']

@@ -4,7 +4,7 @@
  * Replicas that name their own name servers, or visit the network of another application, have a separate scope. Pure.
  */
 import { contains, isVxlan, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
-import { guestPart, type GuestPort, nodePrefix } from '../names.ts'
+import { type GuestPort, guestPart, nodePrefix } from '../names.ts'
 
 export const ZONE = 'hive.internal'
 export const GUEST_ZONE = `guest.${ZONE}`

@@ -5,14 +5,14 @@
 import { rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { protectedFileMiB } from '../../../shared/volume.ts'
 import type { VolumeFile } from '../../driver.ts'
-import { packExactly, unpackExactly } from '../../os/tar.ts'
-import { deviceOf, makeFileSystem, reserveFor, sizeMiBOf, unmountAt, withOwnMount } from '../file-system.ts'
 import { withFileLock } from '../../os/file-lock.ts'
-import { expectProtection, isProtected, type VolumePlace } from '../btrfs.ts'
-import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { MIB } from '../../os/files.ts'
+import { packExactly, unpackExactly } from '../../os/tar.ts'
+import { expectProtection, isProtected, type VolumePlace } from '../btrfs.ts'
+import { deviceOf, makeFileSystem, reserveFor, sizeMiBOf, unmountAt, withOwnMount } from '../file-system.ts'
 
 /** This point is mounted and unmounted only under the file's lock, so no file can end up in the bare directory. */
 const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')

@@ -6,8 +6,8 @@
  */
 import { readFileSync, statSync } from 'node:fs'
 import { protectedSizeMiB } from '../../../shared/volume.ts'
-import { readBtrfs, SYSFS } from '../btrfs.ts'
 import { MIB } from '../../os/files.ts'
+import { readBtrfs, SYSFS } from '../btrfs.ts'
 
 export const POLL_MS = 50
 export const SPACE_NEEDED = 'the service needs the space; enlarge the volume'

@@ -5,8 +5,8 @@ import { randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { startHolder } from '../../os/holder.ts'
-import { unmountAt } from '../file-system.ts'
 import { BTRFS_MOUNT, type VolumePlace } from '../btrfs.ts'
+import { unmountAt } from '../file-system.ts'
 
 const PREFIX = 'held-'
 const MOUNTER = `mkdir -m 700 "$3" || exit

@@ -2,7 +2,7 @@
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import { defineAsk, didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { isProtected, isStandby, isVolume, type Vm, VM_KIND, type Volume } from '../../../shared/vm.ts'
+import { isProtected, isStandby, isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
 import { applicationProblem } from '../../checks/applications.ts'
 import { resourceProblem } from '../../checks/resources.ts'

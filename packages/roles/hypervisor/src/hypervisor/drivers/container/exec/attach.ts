@@ -6,8 +6,8 @@
  * terminal from its first byte, runs only as fast as the client reads, and leaves no secrets in the node's logs.
  */
 import { sendSignal } from '@hivemind/system'
-import { unlessFull } from '../../../os/files.ts'
 import type { GuestPlace, Program, TerminalSize } from '../../../driver.ts'
+import { unlessFull } from '../../../os/files.ts'
 import { isAlive, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { execute } from './exec.ts'
 

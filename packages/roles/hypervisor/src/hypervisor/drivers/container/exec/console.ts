@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Duplex, type Readable } from 'node:stream'
 import type { GuestConsole, GuestPlace, Program, TerminalSize } from '../../../driver.ts'
-import { bundleOf, existsInside } from '../paths.ts'
-import { execute } from './exec.ts'
 import { decodeOutput } from '../../../logs/output-files.ts'
+import { bundleOf, existsInside } from '../paths.ts'
 import { outputOf } from '../runtime.ts'
+import { execute } from './exec.ts'
 
 const LINES = 100
 

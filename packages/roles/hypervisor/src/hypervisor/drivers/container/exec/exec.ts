@@ -6,16 +6,16 @@
  * printed, and stops reading there. The next write of runc then fails, and runc ends.
  */
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { closeSync, constants, fstatSync, lstatSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { getPriority, constants as osConstants } from 'node:os'
 import { join } from 'node:path'
+import { type Readable, Transform } from 'node:stream'
 import { processIds, run, sendSignal, statOf } from '@hivemind/system'
 import type { GuestPlace, Program, ProgramRequest, TerminalSize } from '../../../driver.ts'
 import { bundleOf, containerIdOf } from '../paths.ts'
 import { runcOptions } from '../runtime.ts'
 import { configText, TERM } from '../spec/runtime-config.ts'
-import { randomUUID } from 'node:crypto'
-import { type Readable, Transform } from 'node:stream'
 
 /** Time between SIGHUP and SIGKILL. */
 const HANG_UP_MS = 2_000

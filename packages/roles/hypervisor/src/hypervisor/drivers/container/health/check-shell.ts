@@ -13,9 +13,9 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, findProgram, run, sendSignal, statOf } from '@hivemind/system'
 import type { GuestPlace } from '../../../driver.ts'
+import { childrenOf, processOf } from '../exec/exec.ts'
 import { bundleOf, containerIdOf } from '../paths.ts'
 import { runcOptions } from '../runtime.ts'
-import { childrenOf, processOf } from '../exec/exec.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
 import { commandLineOf, processIds } from '@hivemind/system'
 import { parseSockets } from '../../../networks/node-ports.ts'
-import type { Stage } from './rules.ts'
 import { childrenOf } from '../exec/exec.ts'
+import type { Stage } from './rules.ts'
 
 const SHELL = /^(a|ba|da)?sh$/
 const INIT = /^(docker-init|dumb-init|tini(-static)?|catatonit)$/

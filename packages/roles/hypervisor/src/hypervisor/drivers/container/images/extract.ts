@@ -9,9 +9,9 @@ import { once } from 'node:events'
 import { chmodSync, mkdirSync, readFileSync, rmSync, statfsSync, statSync } from 'node:fs'
 import { posix } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { NAME_ENCODING } from '../../../os/untrusted-paths.ts'
-import { readFrom } from '../../../os/files.ts'
 import { compressionOf, decompress } from '../../../images/formats/examine.ts'
+import { readFrom } from '../../../os/files.ts'
+import { NAME_ENCODING } from '../../../os/untrusted-paths.ts'
 
 /** Extraction stops below this free space, because an archive can unpack to far more than its own size. */
 const FREE_MIN_BYTES = 512 * 1_048_576

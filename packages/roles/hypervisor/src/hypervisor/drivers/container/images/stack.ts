@@ -6,9 +6,9 @@ import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, ren
 import { join } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
 import { run, runSync } from '@hivemind/system'
-import { NAME_ENCODING, namesIn, type Path, pathIn } from '../../../os/untrusted-paths.ts'
-import { removeTree } from '../../../os/files.ts'
 import type { ImageLayer } from '../../../driver.ts'
+import { removeTree } from '../../../os/files.ts'
+import { NAME_ENCODING, namesIn, type Path, pathIn } from '../../../os/untrusted-paths.ts'
 import { extractLayer, type Listed } from './extract.ts'
 import { copyAttributes, OPAQUE, remove, WHITEOUT } from './layers.ts'
 

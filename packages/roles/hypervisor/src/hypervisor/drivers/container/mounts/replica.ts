@@ -13,15 +13,15 @@
 import { chmodSync, chownSync, mkdirSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { chmod, chown, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { run } from '@hivemind/system'
-import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
-import { type BindMount, findInside, mountsOf, unpackedOf } from '../paths.ts'
-import { mountChanges } from './volumes.ts'
-import type { Guest, ImageFile } from '../../../driver.ts'
-import { type ContainerFiles, lowerOf, mountOverlay, unmount } from './root.ts'
-import { UnpackedImages } from '../images/unpack.ts'
 import { type PrivatePart, privatePart } from '@hivemind/contracts'
+import { run } from '@hivemind/system'
+import type { Guest, ImageFile } from '../../../driver.ts'
+import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
+import { UnpackedImages } from '../images/unpack.ts'
+import { type BindMount, findInside, mountsOf, unpackedOf } from '../paths.ts'
 import { NO_RIGHTS, type Rights } from '../spec/rights.ts'
+import { type ContainerFiles, lowerOf, mountOverlay, unmount } from './root.ts'
+import { mountChanges } from './volumes.ts'
 
 /** Do the slow preparations of a new replica while its predecessor still runs. */
 export async function prepareReplica (guest: Guest): Promise<void> {

@@ -7,15 +7,15 @@ import { rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
+import { isReplica } from '../../../../shared/vm.ts'
 import { sizeOf } from '../../../../shared/volume.ts'
-import { type BindMount, directoryInside, diskOf, mountsOf } from '../paths.ts'
 import { DisksBusyError, type Guest, type GuestPlace, type Process, type VolumeFile } from '../../../driver.ts'
+import { withFileLock } from '../../../os/file-lock.ts'
 import { exists, namesIn, ownDirectory, pathIn } from '../../../os/untrusted-paths.ts'
 import { contentOf } from '../../../volumes/driver.ts'
 import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf, unmountAt } from '../../../volumes/file-system.ts'
-import { withFileLock } from '../../../os/file-lock.ts'
 import { floorProblem, sizeToMount } from '../../../volumes/growth.ts'
-import { isReplica } from '../../../../shared/vm.ts'
+import { type BindMount, directoryInside, diskOf, mountsOf } from '../paths.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 

@@ -4,9 +4,9 @@ import { hostname as nodeName } from 'node:os'
 import { join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
+import type { Guest, GuestLink } from '../../../driver.ts'
 import { dockerHostName } from '../../../networks/resolver/records.ts'
 import { bundleOf, mountsOf } from '../paths.ts'
-import type { Guest, GuestLink } from '../../../driver.ts'
 import { DOCKER_RESOLVER, type Namespace, resolverLink } from './namespace.ts'
 
 type EtcFiles = Readonly<Record<'hostname' | 'hosts' | 'resolv.conf', string>>

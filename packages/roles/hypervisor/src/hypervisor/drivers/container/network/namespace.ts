@@ -8,9 +8,9 @@
 import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
+import { run } from '@hivemind/system'
 import { type GuestLink, type GuestPlace, WaitingError } from '../../../driver.ts'
 import { isAlive, type ProcessId, readRun, type Supervision } from '../run-record.ts'
-import { run } from '@hivemind/system'
 
 export type Namespace =
   | { readonly type: 'own' | 'node' }

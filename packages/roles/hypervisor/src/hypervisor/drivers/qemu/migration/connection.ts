@@ -5,12 +5,12 @@
  * negotiation" in the NBD protocol.
  */
 import { getDiffieHellman } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import type { GuestPlace } from '../../../driver.ts'
 import type { Qmp } from '../qmp.ts'
-import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
 
 type Place = Pick<GuestPlace, 'directory'>
 

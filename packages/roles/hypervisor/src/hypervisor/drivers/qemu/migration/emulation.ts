@@ -4,12 +4,12 @@
  * is a multiple of 64 pages. So emulated guests get two pages more.
  */
 import * as z from 'zod'
+import { needsWholeMiB } from '../../../../compat.ts'
 import { processorOf } from '../../../../shared/processors.ts'
 import type { GuestPlace } from '../../../driver.ts'
 import type { Accelerator } from '../capabilities.ts'
-import type { Qmp } from '../qmp.ts'
 import { readRun } from '../qemu-process.ts'
-import { needsWholeMiB } from '../../../../compat.ts'
+import type { Qmp } from '../qmp.ts'
 
 const PADDING_KIB = 8
 const FIXED_IN = 9

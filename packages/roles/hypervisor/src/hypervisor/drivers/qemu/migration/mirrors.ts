@@ -1,8 +1,8 @@
 /** Copies the disks of a running guest to another QEMU process, and all that it writes from then on. */
 import type { Disk } from '../../../../shared/vm.ts'
-import type { Qmp, QmpEvent } from '../qmp.ts'
-import { checkDiskServer, CREDENTIALS } from './connection.ts'
 import { dropJobs, listJobs } from '../block-jobs.ts'
+import type { Qmp, QmpEvent } from '../qmp.ts'
+import { CREDENTIALS, checkDiskServer } from './connection.ts'
 
 const OPEN_SECONDS = 5
 const PREFIX = 'move-'
