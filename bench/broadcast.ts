@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { loadAverageText } from './measure/comparison.ts'
 import { EventTracker } from './measure/event-tracker.ts'
-import { type HivemindAgents, startHivemindGroup } from './measure/hivemind-group.ts'
+import { type HivemindAgents, startHivemindGroup } from './measure/membership/hivemind-group.ts'
 import { residentBytes } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 

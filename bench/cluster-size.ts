@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util'
 import { LIMITS } from '@hivemind/base'
 import { Fleet, until } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
-import type { Order, Report } from './measure/light-members.ts'
+import type { Order, Report } from './measure/membership/light-members.ts'
 import { cpuMs, residentBytes } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 

@@ -8,7 +8,7 @@
  */
 import { parseArgs } from 'node:util'
 import { loadAverageText } from './measure/comparison.ts'
-import { type DnsScale, measureScale, nodeRows, recordRows } from './measure/dns-scale.ts'
+import { type DnsScale, measureScale, nodeRows, recordRows } from './measure/dns/dns-scale.ts'
 
 const LIMITS = { mb: 500, changeMs: 200, changeCpuMs: 10, growth: 10 } as const
 

@@ -6,7 +6,7 @@
 import { parseArgs } from 'node:util'
 import { type Control, exportState, importState } from '@hivemind/control'
 import { decodeState } from '@hivemind/wire'
-import { apply, asking, founded } from '../packages/core/control/test/entries.ts'
+import { apply, asking, founded } from '../packages/core/control/test/fixtures/entries.ts'
 import { encodeSnapshot } from '../packages/node/agent/src/storage/snapshot-store.ts'
 import { loadAverageText } from './measure/comparison.ts'
 

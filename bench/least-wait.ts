@@ -21,8 +21,8 @@ import { Nginx } from '../packages/roles/nginx/test/nginx.ts'
 import { requireRelease } from './measure/clusters.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { type Quantiles, quantilesOf } from './measure/quantiles.ts'
-import { SlowServer } from './measure/slow-servers.ts'
-import { agent, measure, paced } from './measure/web-load.ts'
+import { SlowServer } from './measure/traffic/slow-servers.ts'
+import { agent, measure, paced } from './measure/traffic/web-load.ts'
 
 const SPEEDS = [1.5, 1, 1, 0.5]
 /** How long requests take on average, and how many of 200 are such. */

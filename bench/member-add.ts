@@ -7,7 +7,7 @@
  */
 import { expectOk, Fleet, until } from '../test/support/fleet.ts'
 import { type AddedMember, startEtcd } from './measure/etcd.ts'
-import { leaveCluster } from './measure/leave.ts'
+import { leaveCluster } from './measure/membership/leave.ts'
 import { writeMany } from './measure/operations.ts'
 import { compareTimes, parseOptions } from './measure/time-comparison.ts'
 

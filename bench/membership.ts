@@ -10,11 +10,11 @@
  * of each agent, and the log output of each serf agent.
  */
 import { parseArgs } from 'node:util'
-import { startHivemindGroup } from './measure/hivemind-group.ts'
-import { type GroupResult, measureGroup, SCENARIOS, type Scenario } from './measure/membership-scenarios.ts'
+import { startHivemindGroup } from './measure/membership/hivemind-group.ts'
+import { type GroupResult, measureGroup, SCENARIOS, type Scenario } from './measure/membership/membership-scenarios.ts'
 import { hasPeer } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
-import { startSerfGroup } from './measure/serf-group.ts'
+import { startSerfGroup } from './measure/membership/serf-group.ts'
 
 const KILLED_P50_MS_MAX = 1_000
 

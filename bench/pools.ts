@@ -17,7 +17,7 @@ import type { SshClients } from '../packages/tools/lab/src/clients/ssh-clients.t
 import { enterNetwork } from '../packages/tools/lab/src/cluster/own-network.ts'
 import { run } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
-import { CAPACITY, PoolCluster, SSH_PORT } from './measure/pool-cluster.ts'
+import { CAPACITY, PoolCluster, SSH_PORT } from './measure/traffic/pool-cluster.ts'
 
 const TAKEOVER_MS_MAX = 10_000
 const LOAD_MAX = CAPACITY * 1.3

@@ -16,8 +16,8 @@ import { POOL } from '@hivemind/contracts'
 import { type Decider, type Replay, replayTrace } from '../packages/roles/fleet/src/simulation/simulator.ts'
 import { oldRelease, RELEASES } from '../test/support/old-release.ts'
 import { loadAverageText } from './measure/comparison.ts'
-import { type Trace, tracesOf } from './measure/load-traces.ts'
-import { type Figures, sendToAgents } from './measure/scaled-service.ts'
+import { type Trace, tracesOf } from './measure/traffic/load-traces.ts'
+import { type Figures, sendToAgents } from './measure/traffic/scaled-service.ts'
 
 const SLOW_MAX = { wave: 0.5, ramp: 0.5, burst: 1, noise: 1 }
 const MONEY_MAX = 1.1

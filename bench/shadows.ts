@@ -20,9 +20,9 @@ import { instanceAt } from '../packages/roles/nginx/src/routes/instance.ts'
 import type { Route } from '../packages/roles/nginx/src/routes/route.ts'
 import { route } from '../packages/roles/nginx/test/nginx.ts'
 import { ShadowRig } from '../packages/roles/nginx/test/shadow-rig.ts'
-import { isWithinLimits, type Judged, judgeApplications, summaryOf } from './measure/shadow-applications.ts'
-import type { ClientRound } from './measure/shadow-clients.ts'
-import { RELEASES, type Release, shop } from './measure/shadow-releases.ts'
+import { isWithinLimits, type Judged, judgeApplications, summaryOf } from './measure/traffic/shadow-applications.ts'
+import type { ClientRound } from './measure/traffic/shadow-clients.ts'
+import { RELEASES, type Release, shop } from './measure/traffic/shadow-releases.ts'
 
 const CHANGE_PERCENT_MAX = 10
 /** Requests between two looks at the report, and after which a release without a verdict counts as wrong. */

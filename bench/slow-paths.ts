@@ -14,8 +14,8 @@ import { instanceAt } from '../packages/roles/nginx/src/routes/instance.ts'
 import { Nginx, route } from '../packages/roles/nginx/test/nginx.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
-import { SlowServer } from './measure/slow-servers.ts'
-import { agent, measure, paced } from './measure/web-load.ts'
+import { SlowServer } from './measure/traffic/slow-servers.ts'
+import { agent, measure, paced } from './measure/traffic/web-load.ts'
 
 const RATIO_MAX = 0.5
 const INSTANCES = 4

@@ -17,7 +17,7 @@ import type { Client } from '@hivemind/api'
 import { run, until } from '../test/support/fleet.ts'
 import { freePort } from '../test/support/ports.ts'
 import { loadAverageText } from './measure/comparison.ts'
-import { startHivemindGroup } from './measure/hivemind-group.ts'
+import { startHivemindGroup } from './measure/membership/hivemind-group.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
 const CHANGE_P99_MS_MAX = 5_000

@@ -5,7 +5,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { routeTables } from './docs/route-tables.ts'
+import { routeTables } from './docs/code/route-tables.ts'
 
 const root = join(import.meta.dirname, '..')
 

@@ -1,5 +1,5 @@
 /** Client process for `comparison.ts`: gets load requests from its parent and replies with the results. */
-import { type LoadResult, runLoad } from './load-generator.ts'
+import { type LoadResult, runLoad } from './traffic/load-generator.ts'
 import { createClient, type MemberAddress, type OperationType } from './operations.ts'
 
 export interface LoadRequest {

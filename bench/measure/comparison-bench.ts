@@ -7,7 +7,7 @@ import { compare, loadAverageText, type Row } from './comparison.ts'
 import { startEtcd } from './etcd.ts'
 import type { OperationType } from './operations.ts'
 import { hasPeer } from './processes.ts'
-import { timeByPackage } from './profile-summary.ts'
+import { timeByPackage } from './profiling/profile-summary.ts'
 
 export interface ComparisonBench {
   readonly types: readonly OperationType[]

@@ -40,7 +40,7 @@ export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
 
 /** The API client is tested against the server in the agent. */
 const SERVER = /^packages\/node\/agent\/test\/http\//
-const SLOW = /\/(crash|bit-flips-|truncated-file|throughput)/
+const SLOW = /\/(crash\.|bit-flips-|truncated-file|throughput)/
 
 /**
  * Test files of one kind for the package of a mutant: first the one named after the mutated file, then those that

@@ -12,7 +12,7 @@ const TESTS = {
   checks: 'scripts/test/repository.test.ts',
   raft: 'packages/core/raft/test/text.test.ts',
   kernel: 'packages/core/kernel/test/text.test.ts',
-  wal: 'packages/core/wal/test/truncated-file.test.ts',
+  wal: 'packages/core/wal/test/damage/truncated-file.test.ts',
   answers: 'packages/roles/dns/test/queries/answers.test.ts',
   dns: 'test/dns/dns.test.ts',
   ssh: 'test/ssh/ssh-proxy.test.ts',

@@ -36,11 +36,11 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
 /** Sweeps, simulations, random inputs and large inputs, which compute for several seconds. */
 const COMPUTING: readonly string[] = [
   ...inPackage('sim', 'simulations determinism swim partial-partitions'),
-  ...inPackage('wal', `bit-flips-active bit-flips-sealed truncated-file crash model.property commit-after-truncation
-    throughput torn-vote`),
+  ...inPackage('wal', `damage/bit-flips-active damage/bit-flips-sealed damage/truncated-file crashes/crash
+    model.property crashes/commit-after-truncation throughput crashes/torn-vote`),
   ...inPackage('agent', 'http/malformed-requests history/search-index'),
   ...inPackage('compose', 'syntax.property'),
-  ...inPackage('control', 'limits tasks.property exactly-once.property malformed-entries.property'),
+  ...inPackage('control', 'limits roles/tasks.property exactly-once.property malformed-entries.property'),
   ...inPackage('feed', 'forged-messages.property convergence.property'),
   ...inPackage('kernel', 'next-deadline.property random-inputs.property log-relay thousand-joins text second-hand-reports'),
   ...inPackage('net', 'fuzz'),
@@ -60,7 +60,8 @@ const WAITING: readonly string[] = [
     `roles/roles roles/footprint/programs roles/role-sdk roles/requests/writes roles/footprint/cleanup roles/account
     roles/supervision/last-good-settings roles/supervision/process-limits roles/supervision/role-sleep
     processes/processes replication/log-client http/exactly-once`),
-  ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),
+  ...inPackage('net', `contract-noise contract-tls connections/admission-gate connections/keepalive
+    connections/redundant-connections connections/bulk-connections`),
   ...inPackage('role', 'scaffold runner/lease'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),

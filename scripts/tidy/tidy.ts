@@ -4,20 +4,20 @@
  * Pure.
  */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { commandImportProblems } from './command-imports.ts'
-import { folderCycles, importCycles } from './import-cycles.ts'
+import { commandImportProblems } from './imports/command-imports.ts'
+import { folderCycles, importCycles } from './imports/import-cycles.ts'
 import { layoutProblems } from './layout.ts'
 import { leakProblems } from './leaks.ts'
 import { oldNameProblems } from './old-names.ts'
-import { importProblems, manifestProblems } from './package-imports.ts'
+import { importProblems, manifestProblems } from './imports/package-imports.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
-import { roleClientProblems } from './role-clients.ts'
+import { roleClientProblems } from './imports/role-clients.ts'
 import { roleLayoutProblems } from './role-layout.ts'
 import { sharedCodeProblems } from './shared-code.ts'
 import { largeFolders, sizeProblems } from './sizes.ts'
 import type { Problem } from './source.ts'
-import { unreachableFiles } from './unreachable-files.ts'
+import { unreachableFiles } from './imports/unreachable-files.ts'
 import { nameProblems } from './vague-names.ts'
 
 /** All problems, sorted by path and line. */

@@ -4,8 +4,8 @@
  * `npm run bench -- membership` does the same with more agents.
  */
 import t from 'tap'
-import { startHivemindGroup } from '../../bench/measure/hivemind-group.ts'
-import { runScenarios, SCENARIOS } from '../../bench/measure/membership-scenarios.ts'
+import { startHivemindGroup } from '../../bench/measure/membership/hivemind-group.ts'
+import { runScenarios, SCENARIOS } from '../../bench/measure/membership/membership-scenarios.ts'
 
 const RUNS = 2
 

@@ -9,10 +9,10 @@ import type { Draft } from '@hivemind/control'
 import { stamp } from '@hivemind/kernel'
 import fc from 'fast-check'
 import t from 'tap'
-import { bodyOf, TYPES } from '../../packages/core/control/test/random-history.ts'
-import { Cluster } from '../../packages/core/kernel/test/cluster.ts'
-import { clusterDisk, copyOf } from '../../packages/core/kernel/test/disk.ts'
-import { decodeEnvelope } from '../../packages/core/kernel/test/json-tools.ts'
+import { bodyOf, TYPES } from '../../packages/core/control/test/fixtures/random-history.ts'
+import { Cluster } from '../../packages/core/kernel/test/fixtures/cluster.ts'
+import { clusterDisk, copyOf } from '../../packages/core/kernel/test/fixtures/disk.ts'
+import { decodeEnvelope } from '../../packages/core/kernel/test/fixtures/json-tools.ts'
 
 const BODIES = 25
 /** What a member writes for itself; the rules for their content are tested in packages/core/control. */

@@ -4,8 +4,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { exportState, importState } from '../src/index.ts'
-import { apply, asking, founded, token } from './entries.ts'
-import { history, writeAll } from './random-history.ts'
+import { apply, asking, founded, token } from './fixtures/entries.ts'
+import { history, writeAll } from './fixtures/random-history.ts'
 
 type Path = readonly (string | number)[]
 

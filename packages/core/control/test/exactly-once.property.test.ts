@@ -7,8 +7,8 @@ import { fingerprintText, LIMITS } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import { type Outcome, start } from '../src/index.ts'
-import { apply, founded, token } from './entries.ts'
-import { history, TYPES, type Written, write } from './random-history.ts'
+import { apply, founded, token } from './fixtures/entries.ts'
+import { history, TYPES, type Written, write } from './fixtures/random-history.ts'
 
 /** Whether an entry is a command of a session with a known type and version. */
 const remembered = ({ kind, envelope }: Written): boolean =>

@@ -4,7 +4,7 @@
 import { LIMITS } from '@hivemind/base'
 import t from 'tap'
 import { validate } from '../src/index.ts'
-import { asking, claimOf, draftOf, token } from './entries.ts'
+import { asking, claimOf, draftOf, token } from './fixtures/entries.ts'
 
 const claiming = (over: object): string =>
   validate(draftOf('join-requested', { ...asking('J1', 'b'), claim: { ...claimOf('b'), ...over } }))?.message ?? 'good'

@@ -5,7 +5,7 @@ import { fingerprintText } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import { recomputeHash, start } from '../src/index.ts'
-import { history, write } from './random-history.ts'
+import { history, write } from './fixtures/random-history.ts'
 
 t.test('the incremental hash is correct after every entry', async () => {
   fc.assert(fc.property(history(), entries => {

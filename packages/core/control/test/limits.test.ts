@@ -5,7 +5,7 @@ import { index, LIMITS, nodeId } from '@hivemind/base'
 import t from 'tap'
 import { type Control, exportState, importState, precheck, previousAnswer, recomputeHash } from '../src/index.ts'
 import { VALUES_PER_ANSWER } from '../src/session-answers.ts'
-import { apply, asking, claimOf, draftOf, founded, token } from './entries.ts'
+import { apply, asking, claimOf, draftOf, founded, token } from './fixtures/entries.ts'
 
 const event = (control: Control, session: string, sequence: number) =>
   apply(control, 'event-appended', { event: 'load', payload: 0 }, { session, sequence })

@@ -7,8 +7,8 @@ import t from 'tap'
 import {
   type Draft, type EntryType, exportState, importState, precheck, recomputeHash, validate
 } from '../src/index.ts'
-import { draftOf } from './entries.ts'
-import { bodyOf, history, TYPES, type Written, write, writeAll, written } from './random-history.ts'
+import { draftOf } from './fixtures/entries.ts'
+import { bodyOf, history, TYPES, type Written, write, writeAll, written } from './fixtures/random-history.ts'
 
 const json = fc.jsonValue({ maxDepth: 4 })
 const ODD: readonly unknown[] = [

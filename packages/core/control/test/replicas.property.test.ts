@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { start } from '../src/index.ts'
-import { history, textOf, write } from './random-history.ts'
+import { history, textOf, write } from './fixtures/random-history.ts'
 
 function frozen<Value> (value: Value): Value {
   if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(frozen)

@@ -7,7 +7,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { exportState, importState } from '../src/index.ts'
-import { history, textOf, write, writeAll } from './random-history.ts'
+import { history, textOf, write, writeAll } from './fixtures/random-history.ts'
 
 t.test('entries have the same results with and without a snapshot', async () => {
   fc.assert(fc.property(history(), fc.nat(), (entries, cut) => {

@@ -6,7 +6,7 @@
 import { LIMITS, nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
 import type { Control, EntryBodies } from '../src/index.ts'
-import { apply, asking, claimOf, enabling, founded, token } from './entries.ts'
+import { apply, asking, claimOf, enabling, founded, token } from './fixtures/entries.ts'
 
 /** Ask for a name, approve, and return the stored reason of the denial. */
 function denial (control: Control, body: EntryBodies['join-requested'], by: 'token' | 'operator' = 'token'): string {

@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { runFile } from './data-driven.ts'
-import { Harness } from './harness.ts'
+import { runFile } from './fixtures/data-driven.ts'
+import { Harness } from './fixtures/harness.ts'
 
 const folder = join(import.meta.dirname, 'text')
 

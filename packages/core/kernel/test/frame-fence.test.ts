@@ -7,8 +7,8 @@
 import { clusterId, draw, epoch, nodeId, prng } from '@hivemind/base'
 import t from 'tap'
 import { type Stamp, step } from '../src/index.ts'
-import { boot, clusterDisk } from './disk.ts'
-import { randomSwimMessage } from './random-inputs.ts'
+import { boot, clusterDisk } from './fixtures/disk.ts'
+import { randomSwimMessage } from './fixtures/random-inputs.ts'
 
 const NOW = 1_000_000
 const FRAMES = 100_000

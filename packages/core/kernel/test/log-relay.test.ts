@@ -8,9 +8,9 @@ import { forgingRelays, nextHop, stamp, unreachedLeader } from '../src/index.ts'
 import { memberAddresses } from '../src/membership/eviction.ts'
 import { fetchSnapshot } from '../src/replication/log-follower.ts'
 import { signersFor } from '../src/upstream/log-relay.ts'
-import { Cluster, errorLike, type Node, type Observer } from './cluster.ts'
-import { clusterDisk, copyOf, recoverDisk } from './disk.ts'
-import { draft, planOf } from './drafts.ts'
+import { Cluster, errorLike, type Node, type Observer } from './fixtures/cluster.ts'
+import { clusterDisk, copyOf, recoverDisk } from './fixtures/disk.ts'
+import { draft, planOf } from './fixtures/drafts.ts'
 
 const VOTERS = ['a', 'b', 'c']
 const MEMBERS = ['m', 'r', 's']

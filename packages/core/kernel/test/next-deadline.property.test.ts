@@ -7,8 +7,8 @@ import { nodeId, ticks, wallMs } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import { type Input, idleTicks, type Kernel, step } from '../src/index.ts'
-import { Cluster, type Node } from './cluster.ts'
-import { clusterDisk, copyOf } from './disk.ts'
+import { Cluster, type Node } from './fixtures/cluster.ts'
+import { clusterDisk, copyOf } from './fixtures/disk.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'].map(nodeId)
 const VOTERS = NAMES.slice(0, 3)

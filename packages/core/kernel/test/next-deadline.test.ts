@@ -2,8 +2,8 @@
 import { nodeId, ticks } from '@hivemind/base'
 import t from 'tap'
 import { idleTicks } from '../src/index.ts'
-import { Cluster } from './cluster.ts'
-import { clusterDisk, copyOf } from './disk.ts'
+import { Cluster } from './fixtures/cluster.ts'
+import { clusterDisk, copyOf } from './fixtures/disk.ts'
 
 const ids = (...names: string[]) => names.map(name => nodeId(name))
 

@@ -5,8 +5,8 @@ import { nodeId, wallMs } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import { type Effect, type Input, type Kernel, step } from '../src/index.ts'
-import { addressOf, boot, clusterDisk, copyOf, type Disk, emptyDisk, foundingDisk, write } from './disk.ts'
-import { randomFrame, randomInput } from './random-inputs.ts'
+import { addressOf, boot, clusterDisk, copyOf, type Disk, emptyDisk, foundingDisk, write } from './fixtures/disk.ts'
+import { randomFrame, randomInput } from './fixtures/random-inputs.ts'
 
 const NOW = 1_000_000
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeId) as [never, never, never, never]

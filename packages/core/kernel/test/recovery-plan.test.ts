@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { index, nodeId, term } from '@hivemind/base'
 import t from 'tap'
 import { planRecovery, type RecoveryPlan, type SurvivorReport } from '../src/index.ts'
-import { type Command, runFile } from './datadriven.ts'
+import { type Command, runFile } from './fixtures/datadriven.ts'
 
 const survivors: SurvivorReport[] = []
 

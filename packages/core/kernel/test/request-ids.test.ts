@@ -4,7 +4,7 @@
  */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { boot, foundingDisk } from './disk.ts'
+import { boot, foundingDisk } from './fixtures/disk.ts'
 
 /** Numbers that each start has for itself. */
 const REQUESTS = 2 ** 20

@@ -9,9 +9,9 @@
 import { clusterId, draw, type NodeId, nodeId, prng, ticks } from '@hivemind/base'
 import t from 'tap'
 import { type Framed, type SwimFrameMessage, stamp, view } from '../src/index.ts'
-import { Cluster, type Node } from './cluster.ts'
-import { clusterDisk, copyOf } from './disk.ts'
-import { addressesSignature } from './json-tools.ts'
+import { Cluster, type Node } from './fixtures/cluster.ts'
+import { clusterDisk, copyOf } from './fixtures/disk.ts'
+import { addressesSignature } from './fixtures/json-tools.ts'
 
 const MESSAGES = 100_000
 /** Messages between two ticks. */

@@ -4,8 +4,8 @@
  */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { Cluster } from './cluster.ts'
-import { clusterDisk, copyOf } from './disk.ts'
+import { Cluster } from './fixtures/cluster.ts'
+import { clusterDisk, copyOf } from './fixtures/disk.ts'
 
 /** The upstream may be silent for two seconds before this node looks for another one. */
 const TICKS_MAX = 105

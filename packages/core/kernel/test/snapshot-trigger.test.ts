@@ -3,8 +3,8 @@ import { index, LIMITS, nodeId, ticks } from '@hivemind/base'
 import t from 'tap'
 import type { Effects } from '../src/effect.ts'
 import { snapshotWhenDue } from '../src/replication/snapshot-trigger.ts'
-import { Cluster } from './cluster.ts'
-import { clusterDisk } from './disk.ts'
+import { Cluster } from './fixtures/cluster.ts'
+import { clusterDisk } from './fixtures/disk.ts'
 
 /** @returns the entries between snapshots, when so many are applied in each tick */
 function distances (perTick: number): number[] {

@@ -2,8 +2,8 @@
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
 import { dissentingMember, returnedNodes } from '../src/index.ts'
-import { Cluster } from './cluster.ts'
-import { clusterDisk, copyOf, recoverDisk } from './disk.ts'
+import { Cluster } from './fixtures/cluster.ts'
+import { clusterDisk, copyOf, recoverDisk } from './fixtures/disk.ts'
 
 const VOTERS = ['a', 'b', 'c'].map(nodeId)
 const MEMBERS = ['d', 'e'].map(nodeId)

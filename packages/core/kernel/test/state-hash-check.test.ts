@@ -6,7 +6,7 @@ import { fingerprintText, type Index, index, nodeId } from '@hivemind/base'
 import t from 'tap'
 import type { Digest, Effect } from '../src/index.ts'
 import { checkAppliedState, checkDigest, needsNewerDigest } from '../src/join/state-hash-check.ts'
-import { addressOf, boot, claimOf, emptyDisk } from './disk.ts'
+import { addressOf, boot, claimOf, emptyDisk } from './fixtures/disk.ts'
 
 const self = nodeId('n')
 const digestAt = (at: Index, hash: string): Digest => ({

@@ -5,8 +5,8 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { runFile } from './datadriven.ts'
-import { Harness } from './harness.ts'
+import { runFile } from './fixtures/datadriven.ts'
+import { Harness } from './fixtures/harness.ts'
 
 const folder = fileURLToPath(new URL('text/', import.meta.url))
 

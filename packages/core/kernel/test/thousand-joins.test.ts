@@ -7,8 +7,8 @@
 import { nodeId, ticks } from '@hivemind/base'
 import { exportState } from '@hivemind/control'
 import t from 'tap'
-import { Cluster } from './cluster.ts'
-import { claimOf, clusterDisk, copyOf } from './disk.ts'
+import { Cluster } from './fixtures/cluster.ts'
+import { claimOf, clusterDisk, copyOf } from './fixtures/disk.ts'
 
 const JOINS = 1_000
 const hash = 'ab'.repeat(32)

@@ -6,8 +6,8 @@
 import { index, LIMITS, nodeId, ticks, wallMs } from '@hivemind/base'
 import type { JoinRequest } from '@hivemind/control'
 import t from 'tap'
-import { Cluster } from './cluster.ts'
-import { claimOf, clusterDisk } from './disk.ts'
+import { Cluster } from './fixtures/cluster.ts'
+import { claimOf, clusterDisk } from './fixtures/disk.ts'
 
 const HASH = 'ab'.repeat(32)
 const DAY_MS = 24 * 3_600_000

@@ -6,7 +6,7 @@
 import { draw, type NodeId, nodeId, prng, ticks } from '@hivemind/base'
 import t from 'tap'
 import type { RaftTimes } from '../src/index.ts'
-import { type Cluster, give, leaderOf, newCluster, tick } from './partitions.ts'
+import { type Cluster, give, leaderOf, newCluster, tick } from './fixtures/partitions.ts'
 
 const TIMES: RaftTimes = {
   heartbeatTicks: ticks(2), electionTicksMin: ticks(11), quorumTimeoutTicks: ticks(22), slackTicksMax: ticks(50)

@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check'
 import t from 'tap'
-import { newCluster, randomEvent } from './cluster.ts'
-import { recover } from './recovery.ts'
+import { newCluster, randomEvent } from './fixtures/cluster.ts'
+import { recover } from './fixtures/recovery.ts'
 
 const RUNS = Number(process.env['RUNS'] ?? 60)
 const STEPS = 4_000

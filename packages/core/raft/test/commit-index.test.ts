@@ -2,7 +2,7 @@
 import { index, term, ticks } from '@hivemind/base'
 import t from 'tap'
 import { type Effect, type Raft, step } from '../src/index.ts'
-import { acknowledge, B, electLeader } from './leader.ts'
+import { acknowledge, B, electLeader } from './fixtures/leader.ts'
 
 function leader (commitTicks?: number): Raft {
   const raft = electLeader({

@@ -6,7 +6,7 @@
 import { index, type NodeId, term, ticks } from '@hivemind/base'
 import t from 'tap'
 import { type Effect, type Message, type Raft, type RaftTimes, status, step } from '../src/index.ts'
-import { A, acknowledge, B, C, electLeader, newNode, receive } from './leader.ts'
+import { A, acknowledge, B, C, electLeader, newNode, receive } from './fixtures/leader.ts'
 
 const TIMES: RaftTimes = {
   heartbeatTicks: ticks(2), electionTicksMin: ticks(11), quorumTimeoutTicks: ticks(22),

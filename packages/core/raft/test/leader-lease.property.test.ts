@@ -8,7 +8,7 @@
 import { draw, type NodeId } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
-import { type Cluster, completeWrite, crash, give, type Node, newCluster, propose, read } from './cluster.ts'
+import { type Cluster, completeWrite, crash, give, type Node, newCluster, propose, read } from './fixtures/cluster.ts'
 
 const RUNS = Number(process.env['RUNS'] ?? 150)
 const ROUNDS = 250

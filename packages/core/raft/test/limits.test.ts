@@ -5,7 +5,7 @@
 import { LIMITS, term } from '@hivemind/base'
 import t from 'tap'
 import { type Effect, type Raft, status, step } from '../src/index.ts'
-import { acknowledge, B, electLeader } from './leader.ts'
+import { acknowledge, B, electLeader } from './fixtures/leader.ts'
 
 function propose (raft: Raft, count: number, bytes: number): Effect[] {
   const proposals = Array.from({ length: count }, () => ({ kind: 'command', payload: new Uint8Array(bytes) } as const))

@@ -10,7 +10,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   type Cluster, give, isQuorumConnected, leaderOf, newCluster, type Outcome, PROGRESS_TICKS, run, tick
-} from './partitions.ts'
+} from './fixtures/partitions.ts'
 
 const RUNS = Number(process.env['RUNS'] ?? 150)
 const CHANGES_MAX = 2

@@ -16,7 +16,7 @@ import {
   status,
   step
 } from '../src/index.ts'
-import { NAMES, randomInput, SELF } from './random-inputs.ts'
+import { NAMES, randomInput, SELF } from './fixtures/random-inputs.ts'
 
 const TIMES = { heartbeatTicks: ticks(2), electionTicksMin: ticks(5), quorumTimeoutTicks: ticks(5) }
 

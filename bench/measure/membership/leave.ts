@@ -1,0 +1,17 @@
+/** Lets an agent of a test fleet leave its cluster. */
+import { HivemindError } from '@hivemind/base'
+import { type Fleet, isAlive, until } from '../../../test/support/fleet.ts'
+
+/** Call `leave` on the agent's own API, and wait for the end of its process. */
+export async function leaveCluster (fleet: Fleet, name: string): Promise<void> {
+  const agent = fleet.agent(name)
+  const { client, pid } = agent
+  await client.call('leave', { body: {} }).catch((error: unknown) => {
+    // The other members may disconnect the agent before it has answered.
+    if (!(error instanceof HivemindError) || error.details.changed !== 'unknown') throw error
+  })
+  agent.pid = 0
+  await until(`the end of ${name}`, async () => !isAlive(pid))
+  fleet.agents.delete(name)
+  client.close()
+}

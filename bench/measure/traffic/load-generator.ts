@@ -1,0 +1,48 @@
+/** Closed-loop load: a fixed number of operations is in flight, and each one that ends starts the next. */
+import type { StartOperation } from '../operations.ts'
+
+export interface LoadResult {
+  readonly count: number
+  readonly failed: number
+  readonly p50Ms: number
+  readonly p99Ms: number
+  /** CPU time of this process. */
+  readonly cpuMs: number
+}
+
+/**
+ * @param warmMs - time before the measurement
+ * @param ms - time of the measurement
+ */
+export async function runLoad (
+  start: StartOperation, inFlight: number, warmMs: number, ms: number
+): Promise<LoadResult> {
+  const latencies: number[] = []
+  let failed = 0
+  let running = 0
+  const measureFrom = performance.now() + warmMs
+  const endAt = measureFrom + ms
+  let cpu = process.cpuUsage()
+  setTimeout(() => { cpu = process.cpuUsage() }, warmMs)
+  await new Promise<void>(resolve => {
+    const next = (): void => {
+      const startedAt = performance.now()
+      running++
+      start(succeeded => {
+        const now = performance.now()
+        running--
+        if (!succeeded) failed++
+        else if (startedAt >= measureFrom && now <= endAt) latencies.push(now - startedAt)
+        if (now < endAt) next()
+        else if (running === 0) resolve()
+      })
+    }
+    for (let count = 0; count < inFlight; count++) next()
+  })
+  const { user, system } = process.cpuUsage(cpu)
+  latencies.sort((a, b) => a - b)
+  const quantile = (share: number): number => latencies[Math.ceil(latencies.length * share) - 1] ?? Number.NaN
+  return {
+    count: latencies.length, failed, p50Ms: quantile(0.5), p99Ms: quantile(0.99), cpuMs: (user + system) / 1_000
+  }
+}

@@ -1,0 +1,31 @@
+/**
+ * A role never has more valid fencing tokens than holders, and an old token never becomes valid again.
+ */
+import fc from 'fast-check'
+import t from 'tap'
+import { type Control, fenceOf, grantsOf, start } from '../../src/index.ts'
+import { history, write } from '../fixtures/random-history.ts'
+
+const MACHINES = ['a', 'b', 'c', 'd', 'e'] as never[]
+
+/** All valid fencing tokens, as `role member fence`. */
+const valid = (control: Control): string[] => [...control.roles.keys()].flatMap(role =>
+  MACHINES.map(member => [role, member, fenceOf(control, role, member)])
+    .filter(([, , fence]) => fence !== null).map(row => row.join(' ')))
+
+t.test('a role has at most `holders` grants, and a fence that lost its validity never regains it', async () => {
+  fc.assert(fc.property(history(80), entries => {
+    const control = start()
+    const over = new Set<string>()
+    let before: string[] = []
+    for (const entry of entries) {
+      write(control, entry)
+      const now = valid(control)
+      for (const row of before) if (!now.includes(row)) over.add(row)
+      if (now.some(row => over.has(row))) return false
+      for (const [name, { holders }] of control.roles) if (grantsOf(control, name).length > holders) return false
+      before = now
+    }
+    return true
+  }), { numRuns: 300 })
+})
