@@ -34,7 +34,7 @@ const OF_ADDRESSES = /\/(advertised-addresses|peers)\.ts$/
 export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
   /^(control|kernel)$/.test(packageOf(mutant)) && OF_TASKS.test(mutant.file)
     ? ['tasks']
-    : mutant.file === 'join/never-ready.ts' ? ['joins']
+    : mutant.file === 'proposals/never-ready.ts' ? ['joins']
     : mutant.rows.includes('M9') ? ['forgeries']
     : OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : SIMULATIONS_OF[packageOf(mutant)] ?? []
 

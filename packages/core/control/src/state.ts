@@ -52,7 +52,7 @@ export interface Failure {
   readonly returned: { readonly index: Index, readonly at: WallMs, readonly incarnation: number } | null
 }
 
-/** A setting that is not at its default; its id is its key (cluster/settings.ts). */
+/** A setting that is not at its default; its id is its key (settings.ts). */
 export interface Setting {
   readonly id: string
   readonly value: string
@@ -64,7 +64,7 @@ export interface Setting {
 export interface NeededRelease {
   /** Its version. */
   readonly id: string
-  /** What was used (entries/additions.ts), and the first entry that did. */
+  /** What was used (compat.ts), and the first entry that did. */
   readonly addition: string
   readonly index: Index
 }
@@ -251,11 +251,11 @@ export interface Control {
   readonly secrets: Map<string, Secret>
   /** Derived: open tasks and those that block their queue, in order, with their open targets. */
   readonly pending: Map<string, Set<Target>>
-  /** Derived: the ids of the resources below each parent (registry/child-index.ts). */
+  /** Derived: the ids of the resources below each parent (indexes/child-index.ts). */
   readonly children: Map<string, Set<string>>
-  /** Derived: which resources changed last (registry/change-journal.ts). */
+  /** Derived: which resources changed last (indexes/change-journal.ts). */
   readonly changedResources: ChangeJournal
-  /** Derived: claimed keys in another than the usual spelling, by the usual one (registry/key-spelling.ts). */
+  /** Derived: claimed keys in another than the usual spelling, by the usual one (indexes/key-spelling.ts). */
   readonly spellings: Map<string, Set<string>>
   /** Derived: the size of all definitions together. */
   definitionBytes: number

@@ -213,7 +213,7 @@ export interface PullMessage {
   readonly wantState: boolean
   /** The stream ends after this entry; 0 for a stream without end. */
   readonly through: Index
-  /** Set if the receiver is only a relay (replication/log-relay.ts). */
+  /** Set if the receiver is only a relay (upstream/log-relay.ts). */
   readonly relayed?: RelayedPull
 }
 

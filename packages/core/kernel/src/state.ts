@@ -170,7 +170,7 @@ export interface Kernel {
   readonly uncommittedAddresses: Map<NodeId, Omit<AdvertisedAddresses, 'cluster'>>
   /** Members whose latest addresses are not in the log yet. */
   readonly movedMembers: Set<NodeId>
-  /** Members whose approval this node applied when it was new; it has known a leader since (join/never-ready.ts). */
+  /** Members whose approval this node applied when it was new; it has known a leader since (proposals/never-ready.ts). */
   readonly watchedJoins: Set<NodeId>
   watchesJoinsFrom: Ticks
   /** During log repair: the peers known before the damage. Only they can return the entries that name the members. */
@@ -201,7 +201,7 @@ export interface Kernel {
   reconcileSoon: boolean
   /** Leader: when to propose a role's assignment again if it is not applied. */
   readonly grantRetryAt: Map<string, Ticks>
-  /** Voters that may return (membership/resigned-voters.ts). */
+  /** Voters that may return (proposals/resigned-voters.ts). */
   readonly resignedVoters: Set<NodeId>
   readonly grantHistory: GrantHistory
   /** Roles that go over to the successor of a replaced node. */
@@ -226,7 +226,7 @@ export interface Kernel {
   nextPullAt: Ticks
   /** Upstream members that failed recently: not used before this tick. */
   readonly backoffUntil: Map<NodeId, Ticks>
-  /** When a relay last sent what no voter signed (replication/log-relay.ts). */
+  /** When a relay last sent what no voter signed (upstream/log-relay.ts). */
   readonly forgedAt: Map<NodeId, Ticks>
   /** Members that refused to send entries because their history differs, since the last one that sent some. */
   readonly rejectedBy: Set<NodeId>

@@ -2,7 +2,7 @@
  * The catalogue: the roles that ship with hivemind, with their commands, settings and kinds. It serves help without an
  * agent, completion, manual pages and the reference pages, and is the core's only list of these roles.
  *
- * `npm run docs -- --fix` writes `generated/` from the code of the roles (scripts/docs/catalogue.ts). Pure.
+ * `npm run docs -- --fix` writes `generated/` from the code of the roles (scripts/docs/code/catalogue.ts). Pure.
  */
 import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'

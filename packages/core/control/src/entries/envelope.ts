@@ -185,7 +185,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'member-renamed': { readonly member: NodeId, readonly name: string }
   /** Set some tags of a member and drop others. */
   'member-tagged': { readonly member: NodeId, readonly put: Tags, readonly drop: readonly string[] }
-  /** A setting of the cluster (cluster/settings.ts); null resets it to its default. */
+  /** A setting of the cluster (settings.ts); null resets it to its default. */
   'setting-changed': { readonly key: string, readonly value: string | null }
   /** `from` keeps a repeated command from bumping the epoch twice. */
   'epoch-bumped': { readonly from: Epoch }

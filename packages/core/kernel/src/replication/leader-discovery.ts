@@ -87,7 +87,7 @@ const rank = (voters: readonly NodeId[], { id }: Peer): number => voters.include
 /**
  * A voter greets the peers that it misses, at its start and now and then: all voters, and some other members. If
  * they were recovered without this node, they ignore all its frames, and only the answer to a greeting tells it that it
- * must stop. That holds with a leader too (membership/split-cluster.ts).
+ * must stop. That holds with a leader too (consensus/split-cluster.ts).
  */
 function helloMissingPeers (kernel: Kernel, effects: Effects): void {
   const { phase, mode, tick, open, control: { voters } } = kernel

@@ -49,7 +49,7 @@ function unavailableError (kernel: Kernel): ErrorDetails | null {
 }
 
 /**
- * The cluster keeps the latest answers of a session only (control/src/sessions/sessions.ts). So our own session may not
+ * The cluster keeps the latest answers of a session only (control/sessions.ts). So our own session may not
  * get too far ahead of its oldest pending command, or that command could not be repeated safely.
  */
 function sessionWindowError (kernel: Kernel, request: Request): ErrorDetails | null {

@@ -1,5 +1,5 @@
 /**
- * The two private details of libp2p that we depend on. `test/libp2p-internals.test.ts` fails when a release of libp2p
+ * The two private details of libp2p that we depend on. `test/transport/libp2p-internals.test.ts` fails when a release of libp2p
  * changes one of them.
  */
 import { Socket } from 'node:net'

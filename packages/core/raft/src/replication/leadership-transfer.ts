@@ -5,7 +5,7 @@
  * campaign at once. TimeoutNow may be lost, so each heartbeat repeats it. After `quorumTimeoutTicks` the leader gives
  * up and accepts proposals again. Its heartbeats then carry the number of the ended transfer, so that followers ignore
  * a late TimeoutNow. One that arrives before such a heartbeat costs an election and nothing else, since a leader that
- * ever started a transfer relies on no lease (reads/leader-lease.ts).
+ * ever started a transfer relies on no lease (replication/leader-lease.ts).
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import { configurationOf, lastIndexOf } from '../log.ts'

@@ -92,7 +92,7 @@ export function committedIsDurable (): Checker {
 export function noTruncationBelowCommit (): Checker {
   const commits = new Map<NodeId, number>()
   const applied = new Map<NodeId, number>()
-  /** The end of the log on each disk. synced-writes-survive.ts checks that disks lose nothing. */
+  /** The end of the log on each disk. durability.ts checks that disks lose nothing. */
   const stored = new Map<NodeId, number>()
   const kept = (node: NodeId): number => Math.min(applied.get(node) ?? 0, stored.get(node) ?? 0)
   return {
@@ -117,7 +117,7 @@ export function noTruncationBelowCommit (): Checker {
         const left = Math.min(stored.get(seen.node) ?? 0, (seen.truncateFrom ?? Infinity) - 1)
         stored.set(seen.node, Math.max(left, last))
       }
-      // A single write that truncates and appends is atomic; log-matching.ts compares the entries.
+      // A single write that truncates and appends is atomic; raft-safety.ts compares the entries.
       if (seen.truncateFrom === null || seen.truncateFrom > commit || last >= commit) return null
       return `committed entries are never truncated; ${seen.node} knows commit index ${commit} and truncates from ${seen.truncateFrom}`
     }

@@ -29,7 +29,7 @@ function see (known: Known, seen: Observation): string | null {
   switch (seen.type) {
     case 'started': return checkHardState(known, seen.node, seen.hard)
     case 'synced': return seen.hard === null ? null : checkHardState(known, seen.node, seen.hard)
-    case 'wiped': known.hards.delete(seen.node); return null // liveness-checks.ts decides whether it may vote again.
+    case 'wiped': known.hards.delete(seen.node); return null // node-checks.ts decides whether it may vote again.
     case 'counted': return checkPersisted(known, seen)
     case 'sent': return checkMessage(known, seen)
     default: return null

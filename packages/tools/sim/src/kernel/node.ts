@@ -56,7 +56,7 @@ export interface KernelNode {
   wrongUntil: number
   /** What it makes of that clock since it started; null until then. */
   clock: SteadyClock | null
-  /** Ticks that passed without being given to the kernel (idle-ticks.ts). */
+  /** Ticks that passed without being given to the kernel (node-checks.ts). */
   skippedTicks: number
   /** The power goes after this many more effects; 0 for never. */
   effectsLeft: number

@@ -42,7 +42,7 @@ export interface KernelSimulation extends Simulation {
   readonly workload: Workload
   /** The release that all nodes run. */
   readonly release: string
-  /** Random numbers of wrong-clocks.ts. */
+  /** Random numbers of clock.ts. */
   readonly wrongClocks: RandomSource
   /** The changed program of a member that does not vote; null in a simulation without one. */
   readonly forger: Forger | null

@@ -186,7 +186,7 @@ function perform (sim: RaftSimulation, node: RaftNode, effect: Effect): void {
   }
 }
 
-/** As kernel/replication/consensus.ts, but sometimes the proposal is lost and Raft has to ask again. */
+/** As kernel/consensus/consensus.ts, but sometimes the proposal is lost and Raft has to ask again. */
 function leaveJoint (sim: RaftSimulation, node: RaftNode, configuration: Configuration): void {
   if (percent(sim, 40)) return
   tally(sim, 'joint configurations left')
