@@ -5,14 +5,14 @@
 import { uptime } from 'node:os'
 import { ANYBODY } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
-import type { Address, AddressDefinition } from './address.ts'
+import { type Address, type AddressDefinition, mayBeElsewhere } from './address.ts'
 import { Assignments } from './assignments.ts'
 import type { Config } from './config.ts'
 import {
   COMMAND_MS, type Decision, decide, explainChange, type FormerLease, formerAfterTake, freeAt, RENEW_MS, renewableUntil
 } from './decisions.ts'
 import { HolderWatch } from './holder-watch.ts'
-import { announce, type Binding, bindingOf, isPresent, removeAddress, renewAddress } from './interfaces.ts'
+import { announce, type Binding, bindingOf, isOnInterface, removeAddress, renewAddress } from './interfaces.ts'
 import type { ReadinessReports } from './readiness-reports.ts'
 import type { AddressView, View } from './view.ts'
 
@@ -21,6 +21,7 @@ type KeeperContext = Context<Config, View>
 
 /** Neighbours may miss the first announcement, so it is repeated at these times after the address was added. */
 const ANNOUNCE_MS = [100, 1_000, 3_000]
+/** How long to leave an address alone that is on an interface, but that this role did not add. */
 const FOREIGN_MS = 10_000
 /** Shorter than `RENEW_MS`, so that a new holder need not wait for a read. */
 const CONFIRM_MS = 300
@@ -75,7 +76,7 @@ export class AddressKeeper {
 
   constructor (readiness: ReadinessReports) {
     this.#readiness = readiness
-    this.#assignments = new Assignments(readiness.refusals)
+    this.#assignments = new Assignments(readiness.providerErrors)
   }
 
   /** Act on the present view. A call during a run leads to one more run. @throws when an interface cannot be changed */
@@ -93,7 +94,7 @@ export class AddressKeeper {
       const next = this.#readyFor(entry, context).find(id => id !== context.self.id) ?? ''
       await removeAddress(entry.address.ip)
       // This node has removed the address, so the next holder waits only if an earlier holder may still have it.
-      const former = entry.address.former === '' ? '' : ANYBODY
+      const former = mayBeElsewhere(entry.address) ? ANYBODY : ''
       await this.#write(entry, { holder: next, former, moveTo: '', reason, since: Date.now() }, context)
     }))
   }
@@ -102,16 +103,16 @@ export class AddressKeeper {
     for (let context = this.#context; context !== null; context = this.#context) {
       this.#context = null
       if (context.signal.aborted) continue
-      this.#confirm(context)
-      await this.#keepAll(context)
+      this.#confirmLeases(context)
+      await this.#reconcileAll(context)
     }
   }
 
-  async #keepAll (context: KeeperContext): Promise<void> {
+  async #reconcileAll (context: KeeperContext): Promise<void> {
     const { addresses } = context.view
     const gone = [...this.#states.keys()].filter(ip => !addresses.some(({ address }) => address.ip === ip))
     const results = await Promise.allSettled([
-      ...addresses.map(async entry => await this.#keep(entry, context)),
+      ...addresses.map(async entry => await this.#reconcile(entry, context)),
       ...gone.map(async ip => {
         await removeAddress(ip)
         this.#states.delete(ip)
@@ -125,7 +126,7 @@ export class AddressKeeper {
    * Read from a quorum whether this node still is the holder, when that is due. Nothing waits for it: after a change of
    * the leader the answer may take seconds.
    */
-  #confirm (context: KeeperContext): void {
+  #confirmLeases (context: KeeperContext): void {
     const held = (): readonly LocalState[] => context.view.addresses
       .filter(({ address }) => address.holder === context.self.id).map(entry => this.#stateOf(entry))
     const readMs = bootMs()
@@ -152,12 +153,12 @@ export class AddressKeeper {
       ready && (id !== self.id || this.#readiness.of(address.ip)?.ready !== false)).map(({ id }) => id)
   }
 
-  async #keep (entry: AddressView, context: KeeperContext): Promise<void> {
+  async #reconcile (entry: AddressView, context: KeeperContext): Promise<void> {
     const decision = this.#decide(entry, context)
     if (decision.type === 'hold') await this.#hold(entry, context)
     else if (decision.type === 'hand-over') await this.#handOver(entry, decision.to, decision.reason, context)
     else if (decision.type === 'take') await this.#take(entry, decision.reason, context)
-    else await this.#leave(entry, context)
+    else await this.#ensureRemoved(entry, context)
   }
 
   #decide (entry: AddressView, context: KeeperContext): Decision {
@@ -178,13 +179,13 @@ export class AddressKeeper {
   }
 
   async #hold (entry: AddressView, context: KeeperContext): Promise<void> {
-    const { address: { ip, former } } = entry
+    const { ip } = entry.address
     const state = this.#stateOf(entry)
-    if (this.#readiness.isRejected(ip)) return
-    // `former` is the node that may still have the address. Adding it here before that lease ends would duplicate it.
-    const isFree = former === '' || this.#hasFormerLeaseEnded(entry, state, context)
+    if (this.#readiness.hasAddFailed(ip)) return
+    // Adding the address before the lease of the former holder has ended would put it on two nodes.
+    const isFree = !mayBeElsewhere(entry.address) || this.#hasFormerLeaseEnded(entry, state, context)
     const isHere = await (isFree ? this.#renew(entry, state) : this.#prepare(entry, state)).catch((error: Error) => {
-      this.#readiness.reject(ip, error.message)
+      this.#readiness.noteAddFailure(ip, error.message)
       context.log('error', `cannot add ${ip}: ${error.message}`)
       return false
     })
@@ -194,7 +195,7 @@ export class AddressKeeper {
     })
     await Promise.all([
       this.#announceIfDue(entry, state, state.binding),
-      former === '' ? null : this.#write(entry, { former: '' }, context)
+      mayBeElsewhere(entry.address) ? this.#write(entry, { former: '' }, context) : null
     ])
   }
 
@@ -207,7 +208,7 @@ export class AddressKeeper {
   /** @returns whether this node has the address now */
   async #renew ({ address }: AddressView, state: LocalState): Promise<boolean> {
     if (bootMs() - state.renewedMs < RENEW_MS) return true
-    const isNew = !isPresent(address.ip)
+    const isNew = !isOnInterface(address.ip)
     const binding = await this.#bindingOf(address, state)
     const [nowMs, untilMs] = [bootMs(), renewableUntil(state.readMs)]
     if (nowMs + COMMAND_MS > untilMs) return false
@@ -258,10 +259,10 @@ export class AddressKeeper {
     this.#assignments.forget(entry.address.ip)
   }
 
-  /** The next holder prepares itself, while this node removes the address in `#leave`. */
+  /** The next holder prepares itself, while this node removes the address in `#ensureRemoved`. */
   async #handOver (entry: AddressView, to: string | null, reason: string, context: KeeperContext): Promise<void> {
     // `former` can name only one node. If an earlier holder may still have the address too, it must cover both.
-    const former = entry.address.former === '' ? context.self.id : ANYBODY
+    const former = mayBeElsewhere(entry.address) ? ANYBODY : context.self.id
     await this.#write(entry, { holder: to ?? '', former, moveTo: '', reason, since: Date.now() }, context)
   }
 
@@ -271,14 +272,16 @@ export class AddressKeeper {
     await this.#write(entry, next, context)
   }
 
-  async #leave (entry: AddressView, context: KeeperContext): Promise<void> {
+  async #ensureRemoved (entry: AddressView, context: KeeperContext): Promise<void> {
     const { address: { ip, former } } = entry
     const state = this.#stateOf(entry)
     this.#forgetBinding(entry)
     if (bootMs() >= state.foreignUntilMs) {
       await removeAddress(ip)
-      if (isPresent(ip)) state.foreignUntilMs = bootMs() + FOREIGN_MS
+      if (isOnInterface(ip)) state.foreignUntilMs = bootMs() + FOREIGN_MS
     }
+    // Clearing `former` lets the holder add the address at once. A command of this role's previous process may still be
+    // about to renew it here, so wait until the kernel has ended any such command.
     if (former === context.self.id && bootMs() - this.#startedMs > COMMAND_MS)
       await this.#write(entry, { former: '' }, context)
   }

@@ -21,6 +21,9 @@ export interface Address extends Readonly<AddressDefinition> {
   readonly version: number
 }
 
+/** Whether a node other than the holder may still have the address. `former` names that node, or is `ANYBODY`. */
+export const mayBeElsewhere = ({ former }: Pick<Address, 'former'>): boolean => former !== ''
+
 /** @returns the address, or why it cannot be used */
 export function readAddress (
   { id, name, version, definition: raw }: Pick<ResourceRow, 'id' | 'name' | 'version' | 'definition'>

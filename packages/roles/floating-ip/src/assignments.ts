@@ -19,19 +19,19 @@ interface Schedule {
 export class Assignments {
   /** By IP address. */
   readonly #schedules = new Map<string, Schedule>()
-  readonly #refusals: Map<string, string>
+  readonly #providerErrors: Map<string, string>
   readonly #now: () => number
 
-  /** @param refusals - gets why the last request has failed, by IP address */
-  constructor (refusals: Map<string, string>, now = () => performance.now()) {
-    this.#refusals = refusals
+  /** @param providerErrors - gets why the last request has failed, by IP address */
+  constructor (providerErrors: Map<string, string>, now = () => performance.now()) {
+    this.#providerErrors = providerErrors
     this.#now = now
   }
 
   /** Stop assigning an address that this node no longer has. */
   forget (ip: string): void {
     this.#schedules.delete(ip)
-    this.#refusals.delete(ip)
+    this.#providerErrors.delete(ip)
   }
 
   /**
@@ -48,13 +48,13 @@ export class Assignments {
     try {
       await assignAddress(provider, context, ip, context.self.name, confirm)
       Object.assign(schedule, { dueMs: this.#now() + CHECK_MS, failures: 0 })
-      this.#refusals.delete(ip)
+      this.#providerErrors.delete(ip)
       context.report('')
     } catch (error) {
       const { message } = error as Error
       const askedMs = error instanceof ProviderError ? error.retryMs ?? 0 : 0
       schedule.dueMs = this.#now() + Math.max(askedMs, backoffMs(++schedule.failures, RETRY_MS, CHECK_MS))
-      if (this.#schedules.get(ip) === schedule) this.#refusals.set(ip, message.slice(0, 200))
+      if (this.#schedules.get(ip) === schedule) this.#providerErrors.set(ip, message.slice(0, 200))
       const text = `cannot assign ${ip}: ${message}`
       context.report(text)
       context.log('error', text)

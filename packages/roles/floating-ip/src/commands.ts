@@ -2,7 +2,7 @@
 import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type Ask, type AskContext, type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { ADDRESSES, parseAddress } from './address.ts'
+import { ADDRESSES, mayBeElsewhere, parseAddress } from './address.ts'
 import { storedCheck } from './compat.ts'
 import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
@@ -31,10 +31,10 @@ async function expiryMs ({ address: { holder } }: AddressView, { silentMs }: Vie
   return silent === null ? null : Math.max(0, LEASE_MS - silent)
 }
 
-function stateOf ({ address: { holder, former }, isHolderPresent }: AddressView): string {
-  if (holder === '') return 'free'
+function stateOf ({ address, isHolderPresent }: AddressView): string {
+  if (address.holder === '') return 'free'
   if (!isHolderPresent) return 'lost'
-  return former === '' ? 'held' : 'waiting'
+  return mayBeElsewhere(address) ? 'waiting' : 'held'
 }
 
 async function describeAddress (one: AddressView, context: ViewContext) {

@@ -29,7 +29,10 @@ const SILENCE_MS = 2_500
 /** Each candidate waits this much longer than the one before it, so that they do not all compete for the address. */
 const TURN_MS = 500
 
-/** Until when the kernel may be told to keep the address, after a read that began at that time. */
+/**
+ * The last time at which the address may be renewed, after a read that began at `readMs`. A later renewal could keep it
+ * on the interface beyond the lease. `runUntil` in `interfaces.ts` enforces this even on a node that was frozen.
+ */
 export const renewableUntil = (readMs: number): number => readMs + LEASE_MS - LIFETIME_S * 1_000 - EXPIRY_DELAY_MS
 
 /** What a new holder knows about the lease of the former one. */

@@ -9,7 +9,7 @@ import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
 import { addressAsks, commands } from './commands.ts'
 import { config } from './config.ts'
-import { isPresent } from './interfaces.ts'
+import { isOnInterface } from './interfaces.ts'
 import { addressMetrics } from './metrics.ts'
 import { addressProblems } from './problems.ts'
 import { ReadinessReports } from './readiness-reports.ts'
@@ -48,8 +48,8 @@ export const role = defineRole({
     if (reason !== 'updating') await keeper.release(context, `${context.self.name} stopped`)
   },
   problems: ({ view, self }) =>
-    addressProblems(view, ({ address }) => address.holder === self.id && !isPresent(address.ip)),
-  metrics: ({ view }) => addressMetrics(view, isPresent),
+    addressProblems(view, ({ address }) => address.holder === self.id && !isOnInterface(address.ip)),
+  metrics: ({ view }) => addressMetrics(view, isOnInterface),
   asks: addressAsks,
   commands
 })

@@ -57,7 +57,7 @@ export interface Binding {
 type Wanted = Pick<Address, 'ip' | 'prefix' | 'interface'>
 
 /** Whether an address is on any interface that is up. */
-export const isPresent = (ip: string): boolean =>
+export const isOnInterface = (ip: string): boolean =>
   Object.values(networkInterfaces()).some(addresses => addresses?.some(({ address }) => address === ip))
 
 /** Why this node has no interface for an address; empty if it has one. */
@@ -135,11 +135,11 @@ export async function announce (ip: string, { index, mac }: Binding, untilMs: nu
 
 /** Remove an address that this role has put on an interface. It may be gone already. */
 export async function removeAddress (ip: string): Promise<void> {
-  if (!isPresent(ip)) return
+  if (!isOnInterface(ip)) return
   for (const { ifname, addr_info: rows } of await listInterfaces()) {
     for (const row of rows.filter(row => row.local === ip && isOurs(row))) {
       await run('ip', ['address', 'delete', `${ip}/${row.prefixlen}`, 'dev', ifname]).catch((error: unknown) => {
-        if (isPresent(ip)) throw error
+        if (isOnInterface(ip)) throw error
       })
     }
   }

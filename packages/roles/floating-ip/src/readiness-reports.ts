@@ -10,7 +10,7 @@ const FAILURES = 2
 /** Nodes that do not have the address run its check less often. */
 const STANDBY_ROUNDS = 5
 /** A node that could not add an address is not ready for it for so long. */
-const REJECTED_MS = 5_000
+const ADD_BACKOFF_MS = 5_000
 
 /** A status such as 404 passes, because it shows that the web server works. */
 const PROBE = { timeoutMs: 500, accepts: (status: number): boolean => status < 500 }
@@ -21,9 +21,9 @@ export class ReadinessReports {
   /** Failures in a row, by check. */
   readonly #failures = new Map<string, number>()
   /** Until when, and why this node cannot have an address. */
-  readonly #rejected = new Map<string, { readonly untilMs: number, readonly problem: string }>()
+  readonly #addFailures = new Map<string, { readonly untilMs: number, readonly problem: string }>()
   /** Why the provider does not assign an address to this node, by IP address. */
-  readonly refusals = new Map<string, string>()
+  readonly providerErrors = new Map<string, string>()
   #round = 0
   #published = ''
 
@@ -31,13 +31,13 @@ export class ReadinessReports {
   of (ip: string): Readiness | null { return this.#reports.get(ip) ?? null }
 
   /** This node could not add an address, so another one should have it. */
-  reject (ip: string, problem: string): void {
-    this.#rejected.set(ip, { untilMs: performance.now() + REJECTED_MS, problem: problem.slice(0, 200) })
+  noteAddFailure (ip: string, problem: string): void {
+    this.#addFailures.set(ip, { untilMs: performance.now() + ADD_BACKOFF_MS, problem: problem.slice(0, 200) })
   }
 
-  isRejected (ip: string): boolean {
-    if (performance.now() >= (this.#rejected.get(ip)?.untilMs ?? Infinity)) this.#rejected.delete(ip)
-    return this.#rejected.has(ip)
+  hasAddFailed (ip: string): boolean {
+    if (performance.now() >= (this.#addFailures.get(ip)?.untilMs ?? Infinity)) this.#addFailures.delete(ip)
+    return this.#addFailures.has(ip)
   }
 
   /** Run all checks that are due, and publish what has changed. @returns whether something has changed */
@@ -48,10 +48,10 @@ export class ReadinessReports {
     const problems = new Map(await Promise.all([...new Set(due.map(({ address: { check } }) => check))]
       .map(async check => [check, await this.#run(check)] as const)))
     for (const { address } of due) {
-      const problem = this.isRejected(address.ip)
-        ? this.#rejected.get(address.ip)?.problem ?? ''
+      const problem = this.hasAddFailed(address.ip)
+        ? this.#addFailures.get(address.ip)?.problem ?? ''
         : interfaceProblem(address) || (problems.get(address.check) ?? '')
-      const refusal = this.refusals.get(address.ip)
+      const refusal = this.providerErrors.get(address.ip)
       this.#reports.set(address.ip, { ready: problem === '', problem, ...refusal === undefined ? {} : { refusal } })
     }
     this.#forget(addresses)
@@ -65,6 +65,7 @@ export class ReadinessReports {
   async #run (check: string): Promise<string> {
     if (check === '') return ''
     const { ok, reason } = await runProbe(parseProbe(check), PROBE)
+    // A check that has never passed fails at once, so that a node is not ready before its service is.
     const failures = ok ? 0 : (this.#failures.get(check) ?? FAILURES - 1) + 1
     this.#failures.set(check, failures)
     return failures < FAILURES ? '' : `${check}: ${reason}`.slice(0, 200)

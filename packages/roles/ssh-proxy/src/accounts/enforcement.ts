@@ -19,7 +19,7 @@ const WRITES_MAX = 16
 const CHECKED_AT_ONCE = 200
 
 export async function checkAll (context: AccountsContext): Promise<void> {
-  context.view.present.admitHeld()
+  context.view.usage.admitHeld()
   await checkUsers(context.view.users, context)
 }
 
@@ -31,15 +31,15 @@ export async function checkChanged ({ users }: AccountsView, context: AccountsCo
 
 /** Check the users whose usage has just been reported, and tell the proxies when to report it next. */
 export async function checkReported (context: AccountsContext): Promise<void> {
-  const { present, allowances, rows } = context.view
-  const users = present.takeReported()
+  const { usage, allowances, rows } = context.view
+  const users = usage.takeReported()
   if (users.length > 0) await checkUsers(users, context)
   const now = Date.now()
   for (const user of users) {
     const [quota, version] = [quotaOf(user.quota), rows.get(user.id)?.version]
     if (quota === null || quota === 'invalid' || version === undefined) continue
-    const left = quota.bytes - bytesIn(quota.period, present.usageOf(user), now)
-    allowances.offer({ id: user.id, version, bytes: shareOf(left, present.proxies()) }, now)
+    const left = quota.bytes - bytesIn(quota.period, usage.usageOf(user), now)
+    allowances.offer({ id: user.id, version, bytes: shareOf(left, usage.proxies()) }, now)
   }
   const due = allowances.take(now)
   if (due.length === 0) return
@@ -50,7 +50,7 @@ export async function checkReported (context: AccountsContext): Promise<void> {
 /** @param areChanged - whether the users were just edited, in which case that edit is recorded as the cause */
 async function checkUsers (users: readonly User[], context: AccountsContext, areChanged = false): Promise<void> {
   const { view } = context
-  const isComplete = view.present.missing().length === 0
+  const isComplete = view.usage.missing().length === 0
   const found: User[] = []
   for (const [index, user] of users.entries()) {
     if (index % CHECKED_AT_ONCE === CHECKED_AT_ONCE - 1) await nextTurn()
@@ -58,18 +58,18 @@ async function checkUsers (users: readonly User[], context: AccountsContext, are
   }
   const left = found.values()
   await Promise.all(Array.from({ length: WRITES_MAX }, async () => {
-    for (const user of left) await change(user, { isComplete, isChanged: areChanged }, context)
+    for (const user of left) await updateSuspension(user, { isComplete, isChanged: areChanged }, context)
   }))
   const suspended = view.users.filter(user => user.suspended !== '').length
   context.report(`${suspended} of ${view.users.length} users suspended`)
 }
 
 /** Adding up usage is costly, so it is skipped for users without a quota. */
-const usageFor = (user: User, { present }: AccountsView): DailyBytes =>
-  user.quota === '' ? {} : present.usageOf(user)
+const usageFor = (user: User, { usage }: AccountsView): DailyBytes =>
+  user.quota === '' ? {} : usage.usageOf(user)
 
 /** Suspend a user or lift the suspension. A new suspension is also broadcast, so that the sessions end at once. */
-async function change (
+async function updateSuspension (
   known: User,
   { isComplete, isChanged }: Readonly<Record<'isComplete' | 'isChanged', boolean>>,
   context: AccountsContext
@@ -78,7 +78,7 @@ async function change (
   const { id } = known
   const fieldsFor = (user: User): ReturnType<typeof suspensionChange> =>
     suspensionChange(user, usageFor(user, view), isComplete, Date.now(), period =>
-      view.present.reportersOf(user, period, Date.now()))
+      view.usage.reportersOf(user, period, Date.now()))
   const expected = fieldsFor(known)
   if (expected === null) return
   const explanation = {
@@ -99,7 +99,7 @@ async function change (
 /** Save the usage that the proxies have reported in the log, so that it outlives them. */
 export async function saveUsage (context: AccountsContext): Promise<void> {
   let failure: unknown = null
-  for (const facts of context.view.present.unsaved(Date.now())) {
+  for (const facts of context.view.usage.unsaved(Date.now())) {
     await writeAll(facts, context, 'the proxies have counted it').catch((error: unknown) => { failure ??= error })
     await nextTurn()
   }
@@ -113,13 +113,13 @@ export async function resetUsage (
 ): Promise<void> {
   if (!context.dryRun)
     await writeAll(
-      names.flatMap(name => context.view.present.reset(name, Date.now())),
+      names.flatMap(name => context.view.usage.reset(name, Date.now())),
       context
     )
 }
 
 export async function compactUsage (context: AccountsContext): Promise<void> {
-  const { sums, removals } = context.view.present.compaction(Date.now())
+  const { sums, removals } = context.view.usage.compaction(Date.now())
   for (const facts of [sums, removals]) await writeAll(facts, context, 'old counts are summed up')
 }
 

@@ -41,7 +41,7 @@ export const role = defineRole({
     compaction: { ms: 600_000, run: compactUsage }
   },
   schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },
-  problems: ({ view }) => usageProblems(view.present.reportHealth()),
+  problems: ({ view }) => usageProblems(view.usage.reportHealth()),
   metrics: ({ view }) => userMetrics(view.users, Date.now()),
   asks: userAsks,
   commands: userCommands

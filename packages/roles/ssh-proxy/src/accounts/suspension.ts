@@ -6,10 +6,10 @@
  */
 import type { UserDefinition } from '@hivemind/contracts'
 import { formatDecimalSize } from '@hivemind/system'
-import { isAdmitted } from '../shared/admission.ts'
+import { decideAdmission } from '../shared/admission.ts'
 import { expiryTime } from '../shared/expiry.ts'
 import { type DailyBytes, type Period, parseQuota } from '../shared/quota.ts'
-import type { User } from '../shared/user.ts'
+import { hasQuotaSuspension, type User } from '../shared/user.ts'
 import type { Reporter } from './view.ts'
 
 /** Limits for the text of a suspension: the number of nodes that it names, and its length. */
@@ -25,7 +25,7 @@ export function suspensionChange (
   user: User, usage: DailyBytes, isComplete: boolean, now: number,
   reportersIn: (period: Period) => readonly Reporter[] = () => []
 ): Pick<UserDefinition, 'suspended' | 'suspendedUntil'> | null {
-  const admission = isAdmitted(user, usage, now)
+  const admission = decideAdmission(user, usage, now)
   const isSuspended = user.suspended !== ''
   const hasEnded = expiryTime(user.suspendedUntil) <= now
   if (!admission.admitted) {
@@ -40,7 +40,7 @@ export function suspensionChange (
   }
   // A suspension for a quota lasts until the period ends, or a person changes the quota. Lower usage does not lift it,
   // because the usage of a deleted node may just be missing.
-  const mayEnd = hasEnded || (user.suspendedUntil === '' && isComplete)
+  const mayEnd = hasEnded || (!hasQuotaSuspension(user) && isComplete)
   return isSuspended && mayEnd ? { suspended: '', suspendedUntil: '' } : null
 }
 

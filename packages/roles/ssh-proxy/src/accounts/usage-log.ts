@@ -11,7 +11,7 @@
 import { createHash } from 'node:crypto'
 import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
 import * as z from 'zod'
-import { mayCount, sumsByPeriod } from '../shared/accounting.ts'
+import { mayAffectQuota, sumsByPeriod } from '../shared/accounting.ts'
 import type { DailyBytes, OwnPeriods, Period } from '../shared/quota.ts'
 
 /** Resources that each have the usage of up to 80 users, so that a definition stays below 16 KiB. */
@@ -219,7 +219,7 @@ export function planReset (
   own?: Period
 ): readonly RoleFact[] {
   const days = sumOfDays([...usage.values()].map(({ days }) => days))
-  if (!mayCount(days, now)) return []
+  if (!mayAffectQuota(days, now)) return []
   const nodes = [...usage].sort(([, one], [, other]) => other.bytes - one.bytes).slice(0, NODES_MAX)
     .map(([node, { days }]) => [node, sumsByPeriod(days, now, own)])
   const digest = createHash('sha256').update(`reset/${user}`).digest('hex').slice(0, 16)
@@ -246,5 +246,5 @@ export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now
 
 /** The removals of resets that are too old to affect any quota period. */
 export const expiredResets = (resets: Iterable<Reset>, now: number): readonly RoleFact[] => [...resets]
-  .filter(({ days }) => !mayCount(days, now))
+  .filter(({ days }) => !mayAffectQuota(days, now))
   .map(({ row: { id, version: from } }) => ({ type: 'resource-removed', body: { id, from } }))

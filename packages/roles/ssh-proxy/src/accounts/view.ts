@@ -25,10 +25,10 @@ export interface AccountsView {
   /** The present resources of the users by id, to change them. */
   readonly rows: ReadonlyMap<string, ResourceRow>
   /** The latest usage. It changes every few seconds, so it is queried on demand, and does not produce a new view. */
-  readonly present: LiveUsage
+  readonly usage: LiveUsage
   readonly allowances: AllowanceQueue
   /** @throws if a node of the previous release would misread one of these users */
-  readonly requireUnderstood: (users: Parameters<typeof upgradeProblem>[0]) => void
+  readonly expectSupported: (users: Parameters<typeof upgradeProblem>[0]) => void
 }
 
 export type AccountsContext = Context<unknown, AccountsView>
@@ -83,7 +83,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
     this.#usage.apply(changes)
   }
 
-  readonly #requireUnderstood: AccountsView['requireUnderstood'] = users => {
+  readonly #expectSupported: AccountsView['expectSupported'] = users => {
     const problem = upgradeProblem(users, this.#capabilities)
     if (problem !== null) throw new Error(problem)
   }
@@ -92,9 +92,9 @@ class AccountsTracker implements StateTracker<AccountsView> {
     this.#view ??= {
       users: [...this.#users.values()],
       rows: this.#rows,
-      present: this.#usage,
+      usage: this.#usage,
       allowances: this.#allowances,
-      requireUnderstood: this.#requireUnderstood
+      expectSupported: this.#expectSupported
     }
     return this.#view
   }

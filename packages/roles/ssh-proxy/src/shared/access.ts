@@ -4,7 +4,7 @@
  * Pure: the same users, settings and time give the same result on each node.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { isAdmitted } from './admission.ts'
+import { decideAdmission } from './admission.ts'
 import { expiryTime } from './expiry.ts'
 import { type PublicKey, parsePublicKeys } from './public-key.ts'
 import type { User } from './user.ts'
@@ -39,7 +39,7 @@ export function decideAccess (
   if (changed !== null) return changed
   const owners = new Map<string, string>()
   const access = users.toSorted((one, other) => one.name < other.name ? -1 : 1)
-    .map(user => decideOne(user, ownKeys(user, owners), settings, now))
+    .map(user => decideOne(user, claimKeys(user, owners), settings, now))
   lastResults.set(settings, { users, access, from: now, until: nextChange(users, now) })
   return access
 }
@@ -119,7 +119,7 @@ export function keysOf (user: User): ReadKeys {
  *
  * @param owners - the owner of each key so far; the keys of this user are added
  */
-export function ownKeys (user: User, owners: Map<string, string>): ReadKeys {
+export function claimKeys (user: User, owners: Map<string, string>): ReadKeys {
   const { keys, problems } = keysOf(user)
   const taken = keys.filter(({ blob }) => (owners.get(blob) ?? user.name) !== user.name)
   for (const { blob } of keys) if (!owners.has(blob)) owners.set(blob, user.name)
@@ -141,7 +141,8 @@ function refusalOf (
 ): string | null {
   const nameProblem = problemOfName(user)
   if (nameProblem !== null) return nameProblem
-  const admission = isAdmitted(user, null, now)
+  // A proxy knows only its own traffic. Quotas reach it as a suspension, which `accounts/enforcement.ts` writes.
+  const admission = decideAdmission(user, null, now)
   if (!admission.admitted) return admission.reason
   if (isSuspended(user, now)) return user.suspended
   if (keys.length === 0) return problems[0] ?? 'has no key'
@@ -189,8 +190,8 @@ export function describeUser (
 export function userProblem (user: User, others: readonly User[]): string | null {
   if (onlyDisables(user, others.find(({ id }) => id === user.id))) return null
   const owners = new Map<string, string>()
-  for (const other of others) if (other.id !== user.id) ownKeys(other, owners)
-  return problemOfName(user) ?? fieldProblem(user) ?? ownKeys(user, owners).problems[0] ?? null
+  for (const other of others) if (other.id !== user.id) claimKeys(other, owners)
+  return problemOfName(user) ?? fieldProblem(user) ?? claimKeys(user, owners).problems[0] ?? null
 }
 
 /** Whether a change takes access away and does nothing else. That must be possible whatever is wrong with the user. */
@@ -202,6 +203,7 @@ export const onlyDisables = (user: User, present: User | undefined): boolean =>
 export function fieldProblem (user: User): string | null {
   const group = user.groups.find(group => !GROUP.test(group))
   if (group !== undefined) return `"${group}" is no group; expected a name such as dba`
-  const admission = isAdmitted({ ...user, enabled: true }, {}, 0)
+  // At time 0 and without usage, no valid limit has been reached. So a refusal means that a field is malformed.
+  const admission = decideAdmission({ ...user, enabled: true }, {}, 0)
   return admission.admitted ? null : admission.reason
 }

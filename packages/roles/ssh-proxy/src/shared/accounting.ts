@@ -124,7 +124,7 @@ export function periodStarts (now: number, own?: Period): readonly string[] {
 }
 
 /** Whether a period may still contain one of the days, on whichever day it begins. */
-export function mayCount (days: DailyBytes, now: number): boolean {
+export function mayAffectQuota (days: DailyBytes, now: number): boolean {
   const oldest = dayOf(now - 30 * DAY_MS)
   return Object.keys(days).some(day => day >= oldest)
 }

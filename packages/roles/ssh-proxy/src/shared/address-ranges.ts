@@ -24,7 +24,7 @@ export const invalidOrigin = (from: string): string | undefined => from.split(',
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '')
 
 /** Whether a `from=` admits a client: an entry matches its address, and none that begins with `!`. */
-export function isFrom (from: string, address: string): boolean {
+export function matchesFromOption (from: string, address: string): boolean {
   const plain = plainAddress(address)
   const matching = from.split(',').filter(entry => {
     const pattern = entry.replace(/^!/, '')

@@ -18,7 +18,7 @@ export type Admission =
 type Limits = Pick<User, 'enabled' | 'reason' | 'expires' | 'quota'>
 
 /** @param usage - the user's traffic on all nodes; null to skip the check of the quota */
-export function isAdmitted (
+export function decideAdmission (
   { enabled, reason, expires, quota }: Limits, usage: DailyBytes | null, now: number
 ): Admission {
   const refuse = (cause: 'person' | 'expiry' | 'quota', reason: string, until = Infinity): Admission =>

@@ -19,3 +19,6 @@ export const userOf = ({ id, name, definition: given }: Pick<ResourceRow, 'id' |
 
 /** A new user without anything. */
 export const NEW_USER: UserDefinition = USER.schema.parse({})
+
+/** Whether a user was suspended for a used-up quota, which is the only kind of suspension that has an end date. */
+export const hasQuotaSuspension = ({ suspendedUntil }: Pick<User, 'suspendedUntil'>): boolean => suspendedUntil !== ''

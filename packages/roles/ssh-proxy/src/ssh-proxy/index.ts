@@ -35,8 +35,8 @@ export const role = defineRole({
   },
   publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
   receives: {
-    [WITHDRAWN]: (value, from, context) => { proxy.withdraw(value, from, context) },
-    [ALLOWANCES]: (value, from, context) => { proxy.allow(value, from, context) }
+    [WITHDRAWN]: (value, from, context) => { proxy.onWithdrawn(value, from, context) },
+    [ALLOWANCES]: (value, from, context) => { proxy.onAllowances(value, from, context) }
   },
   secrets: [HOST_KEY_SECRET],
   config,

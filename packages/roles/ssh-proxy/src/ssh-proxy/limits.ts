@@ -22,7 +22,7 @@ export interface Client { readonly source: string, readonly user: string }
 
 export const isLoggedIn = ({ user }: Pick<Client, 'user'>): boolean => user !== ''
 
-export type Entry<One> = { readonly refusal: string } | { readonly displaces: One | null }
+export type ConnectionDecision<One> = { readonly refusal: string } | { readonly displaces: One | null }
 
 /**
  * Decide whether a new connection is accepted. On a full proxy, it displaces the oldest pending connection of the site
@@ -31,7 +31,9 @@ export type Entry<One> = { readonly refusal: string } | { readonly displaces: On
  *
  * @param clients - all connections, the oldest first
  */
-export function decideEntry<One extends Client> (source: string, clients: readonly One[], limits: Limits): Entry<One> {
+export function decideConnection<One extends Client> (
+  source: string, clients: readonly One[], limits: Limits
+): ConnectionDecision<One> {
   const pending = clients.filter(client => !isLoggedIn(client))
   const own = pending.filter(client => client.source === source).length
   if (own >= limits.pendingPerSource) return { refusal: `it has ${own} connections without a login` }

@@ -15,9 +15,8 @@ import { partlyClosed } from './gate/targets.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
-import { authorizedKeys, linesOf, linesOfPresentKeys, refusedKeys, withoutPatterns } from './sshd/files.ts'
-import { prepareAccounts, removeAccounts } from './sshd/login.ts'
-import { SshdSetup } from './sshd/setup.ts'
+import { authorizedKeys, splitLines, linesOfPresentKeys, refusedKeys, withoutPatterns } from './sshd/files.ts'
+import { prepareAccounts, removeAccounts, SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
 import { removePamService } from './system-accounts/pam.ts'
 import type { SyncFacts, View } from './view.ts'
@@ -77,7 +76,7 @@ export class SshProxy {
     const digest = digestOfAccess(access)
     try {
       await replaceOldListener(context)
-      await this.#withdraw(this.#linesOf(access), context)
+      await this.#applyWithdrawals(this.#keyLinesFor(access), context)
       const accounts = await prepareAccounts(users.map(({ name }) => name), context.config)
       if (accounts.problem !== '') context.again(now + ACCOUNTS_RETRY_MS)
       const { names } = accounts
@@ -100,7 +99,7 @@ export class SshProxy {
    * Handle the broadcast that users were disabled, by ending their sessions before the log arrives. Only a voter is
    * trusted, because a compromised proxy could otherwise lock users out.
    */
-  withdraw (value: unknown, from: Self, { view, again }: ProxyContext): void {
+  onWithdrawn (value: unknown, from: Self, { view, again }: ProxyContext): void {
     if (!view.isVoter(from.id)) return
     const names = this.#withdrawals.receive(value, view.rows, Date.now())
     if (names.size === 0) return
@@ -109,7 +108,7 @@ export class SshProxy {
   }
 
   /** Handle a broadcast of allowances. Only a voter is trusted, because a compromised proxy could delay reports. */
-  allow (value: unknown, from: Self, { view }: ProxyContext): void {
+  onAllowances (value: unknown, from: Self, { view }: ProxyContext): void {
     if (view.isVoter(from.id)) this.#statistics.allowances.receive(value, view.rows)
   }
 
@@ -147,10 +146,10 @@ export class SshProxy {
    * End what is not permitted any more, before accounts and sshd are prepared, which may take long or fail. Nobody gets
    * access here.
    */
-  async #withdraw (lines: readonly string[], context: ProxyContext): Promise<void> {
+  async #applyWithdrawals (lines: readonly string[], context: ProxyContext): Promise<void> {
     const [present, settings] = [readIfAny(FILES.authorizedKeys), readIfAny(FILES.settings)]
     if (present === null || settings === null) return
-    const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : linesOf(present))
+    const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : splitLines(present))
     if (this.#textOf(left) === present || (await context.process(PROGRAM).status()).pid === null) return
     await this.#applyFiles(left, settings, context)
   }
@@ -166,12 +165,12 @@ export class SshProxy {
     const settings: ListenerSettings =
       { port, address, connectionsMax, deny, forwardLogDays, ...sshd, adminNetworks: view.adminNetworks }
     const text = JSON.stringify({ ...settings, pendingPerSource, sessionsPerSource, sessionsPerUser })
-    await this.#applyFiles(this.#linesOf(access), text, context)
+    await this.#applyFiles(this.#keyLinesFor(access), text, context)
     const problem = readState()?.problem ?? ''
     if (problem !== '') throw new Error(problem)
   }
 
-  #linesOf (access: readonly Access[]): readonly string[] {
+  #keyLinesFor (access: readonly Access[]): readonly string[] {
     return authorizedKeys(this.#sshd.problems.guard === '' ? access : withoutPatterns(access))
   }
 

@@ -79,11 +79,11 @@ export function readState (): ListenerState | null {
 }
 
 /** Start time of a process; null when it does not run. */
-export const startOf = (pid: number): string | null => statOf(pid)?.start ?? null
+export const startTimeOf = (pid: number): string | null => statOf(pid)?.start ?? null
 
 /** End the sshd of a connection. @returns whether it was still running */
 export function endSession ({ pid, start }: Pick<Connection, 'pid' | 'start'>): boolean {
-  if (startOf(pid) !== start) return false
+  if (startTimeOf(pid) !== start) return false
   const problem = sendSignal(-pid, 'SIGTERM')
   if (problem !== '') throw new Error(`session ${pid}: ${problem}`)
   return true

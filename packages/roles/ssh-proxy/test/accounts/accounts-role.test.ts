@@ -7,7 +7,7 @@ import { role } from '../../src/accounts/index.ts'
 import { suspensionChange } from '../../src/accounts/suspension.ts'
 import { trackAccounts } from '../../src/accounts/view.ts'
 import { dayOf, USAGE } from '../../src/shared/accounting.ts'
-import { isAdmitted } from '../../src/shared/admission.ts'
+import { decideAdmission } from '../../src/shared/admission.ts'
 import { ALLOWANCES, Allowances } from '../../src/shared/allowances.ts'
 import { NEW_USER, type User } from '../../src/shared/user.ts'
 import { WITHDRAWN } from '../../src/shared/withdrawals.ts'
@@ -18,7 +18,7 @@ const user = (over: Partial<User> = {}): User => ({ ...NEW_USER, id: 'R1', name:
 const GB = 1_000_000_000
 
 t.test('a user is admitted unless disabled, expired or over the quota', t => {
-  const decide = (over: Partial<User>, days: Readonly<Record<string, number>>) => isAdmitted(user(over), days, NOW)
+  const decide = (over: Partial<User>, days: Readonly<Record<string, number>>) => decideAdmission(user(over), days, NOW)
   const used = { '2030-01-01': GB }
   t.same(decide({}, { '2030-01-01': GB - 1, '2029-12-31': GB }), { admitted: true })
   t.same(decide({}, used), {
@@ -200,9 +200,9 @@ t.test('usage that has not changed is compared with the log once, and not every 
     tracker.apply({
       resources: { put: resources, drop: [] }, members: { put: members, drop: [] }, feeds: { put: feeds, drop: [] }
     })
-  const { present } = tracker.view({ self: { id: 'a', name: 'a' }, degraded: false })
+  const { usage } = tracker.view({ self: { id: 'a', name: 'a' }, degraded: false })
   /** What is written of each node that was compared. */
-  const compare = (now: number) => [...present.unsaved(now)]
+  const compare = (now: number) => [...usage.unsaved(now)]
   apply([row('ada', {})], [member('a')], [feed('a', 5)])
   const [[written] = []] = compare(NOW)
   apply([{ ...written?.body as unknown as ResourceRow, version: 1 }], [], [])

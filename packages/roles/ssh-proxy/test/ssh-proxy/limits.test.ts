@@ -3,7 +3,7 @@ import t from 'tap'
 import { decideAccess } from '../../src/shared/access.ts'
 import { sourceOf } from '../../src/shared/address-ranges.ts'
 import { NEW_USER, type User } from '../../src/shared/user.ts'
-import { type Client, DEFAULT_LIMITS, decideEntry, sessionRefusal } from '../../src/ssh-proxy/limits.ts'
+import { type Client, DEFAULT_LIMITS, decideConnection, sessionRefusal } from '../../src/ssh-proxy/limits.ts'
 import { authorizedKeys, refusedKeys, withoutPatterns } from '../../src/ssh-proxy/sshd/files.ts'
 import { ADA } from '../keys.ts'
 
@@ -20,17 +20,18 @@ t.test('a source is an IPv4 address, or a /64', t => {
 })
 
 t.test('an office logs in at once, and its sessions do not count against further logins', t => {
-  t.same(decideEntry('office', [...many(200, 'office', 'ada'), ...many(49, 'office')], LIMITS), { displaces: null })
-  t.match(decideEntry('office', many(50, 'office'), LIMITS), { refusal: /50 connections without a login/ })
+  t.same(decideConnection('office', [...many(200, 'office', 'ada'), ...many(49, 'office')], LIMITS),
+    { displaces: null })
+  t.match(decideConnection('office', many(50, 'office'), LIMITS), { refusal: /50 connections without a login/ })
   t.end()
 })
 
 t.test('without room, a client displaces one of the source that holds most, and never a session', t => {
   const clients = [...many(20, 'a'), ...many(45, 'b'), ...many(35, 'c')]
-  const entry = decideEntry('d', clients, LIMITS)
+  const entry = decideConnection('d', clients, LIMITS)
   t.equal('displaces' in entry && entry.displaces, clients[20])
-  t.match(decideEntry('b', clients, LIMITS), { refusal: /100 of them/ })
-  t.match(decideEntry('d', many(1_000, 'a', 'ada'), LIMITS), { refusal: /1000 connections/ })
+  t.match(decideConnection('b', clients, LIMITS), { refusal: /100 of them/ })
+  t.match(decideConnection('d', many(1_000, 'a', 'ada'), LIMITS), { refusal: /1000 connections/ })
   t.end()
 })
 
@@ -38,8 +39,8 @@ t.test('the many sources of one /48 displace nobody else', t => {
   const site = Array.from({ length: 98 }, (_, at) => ({ source: sourceOf(`2001:db8:1:${at}::1`), user: '' }))
   const office = sourceOf('2001:db8:2::1')
   const clients = [...many(2, office), ...site]
-  t.same(decideEntry(office, clients, LIMITS), { displaces: site[0] })
-  t.match(decideEntry(sourceOf('2001:db8:1:ffff::1'), clients, LIMITS), { refusal: /100 of them/ })
+  t.same(decideConnection(office, clients, LIMITS), { displaces: site[0] })
+  t.match(decideConnection(sourceOf('2001:db8:1:ffff::1'), clients, LIMITS), { refusal: /100 of them/ })
   t.end()
 })
 

@@ -3,7 +3,7 @@ import { BlockList } from 'node:net'
 import { containsRange, parseRange } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
-import { invalidOrigin, isFrom } from '../../src/shared/address-ranges.ts'
+import { invalidOrigin, matchesFromOption } from '../../src/shared/address-ranges.ts'
 import {
   denies, isDeniable, isTarget, lostTargets, parseTarget, partlyClosed, permits
 } from '../../src/ssh-proxy/gate/targets.ts'
@@ -77,8 +77,9 @@ t.test('widening a target withdraws no access', t => {
 
 t.test('from= admits the addresses that it lists and does not negate', t => {
   const from = '10.0.0.0/8,!10.0.0.1,192.0.2.1?,2001:db8:*'
-  for (const address of ['10.2.3.4', '::ffff:192.0.2.15', '2001:db8::5']) t.ok(isFrom(from, address), address)
-  for (const address of ['10.0.0.1', '192.0.2.1', '2001:db9::5']) t.notOk(isFrom(from, address), address)
+  for (const address of ['10.2.3.4', '::ffff:192.0.2.15', '2001:db8::5'])
+    t.ok(matchesFromOption(from, address), address)
+  for (const address of ['10.0.0.1', '192.0.2.1', '2001:db9::5']) t.notOk(matchesFromOption(from, address), address)
   t.equal(invalidOrigin(from), undefined)
   for (const entry of ['*.example.org', 'office', '10.0.0.1/8', '', '*1*1*1*1*1']) t.equal(invalidOrigin(entry), entry)
   t.end()

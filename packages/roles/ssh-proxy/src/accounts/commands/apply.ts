@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto'
 import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
 import { type Ask, defineAsk, type ResourceRow, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
-import { fieldProblem, onlyDisables, ownKeys, problemOfName } from '../../shared/access.ts'
+import { fieldProblem, onlyDisables, claimKeys, problemOfName } from '../../shared/access.ts'
 import { NEW_USER, type User, userName } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
-import { changeOf } from '../import/plan.ts'
+import { withImpliedFields } from '../import/plan.ts'
 import type { AccountsView } from '../view.ts'
 
 const order = z.strictObject({
@@ -25,8 +25,8 @@ type Step = z.output<typeof order> & { readonly user: User | undefined, readonly
 
 export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (given, context) => {
   await context.refresh()
-  const { users, rows, requireUnderstood } = context.view
-  requireUnderstood(given.users.map(({ settings }) => settings))
+  const { users, rows, expectSupported } = context.view
+  expectSupported(given.users.map(({ settings }) => settings))
   const byName = new Map(users.map(user => [user.name, user]))
   const steps = given.users.map((one): Step => {
     const user = byName.get(one.name)
@@ -56,13 +56,13 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (give
 export function problemsOf (steps: readonly Step[], users: readonly User[]): UserBatchAnswer['refused'] {
   const named = new Set(steps.map(({ name }) => name))
   const owners = new Map<string, string>()
-  for (const user of users) if (!named.has(user.name)) ownKeys(user, owners)
+  for (const user of users) if (!named.has(user.name)) claimKeys(user, owners)
   const problemOf = ({ name, version, settings, user, row }: Step): string | null => {
     if (!named.delete(name)) return 'it is named twice'
     if ((row?.version ?? 0) !== version) return 'somebody has changed it since the plan'
     if (settings === null) return user === undefined ? 'there is no such user' : null
     const next = { ...NEW_USER, id: '', name, ...user, ...settings }
-    const [keyProblem = null] = ownKeys(next, owners).problems
+    const [keyProblem = null] = claimKeys(next, owners).problems
     return onlyDisables(next, user) ? null : problemOfName(next) ?? fieldProblem(next) ?? keyProblem
   }
   return steps.flatMap(step => {
@@ -79,8 +79,8 @@ function userWriteOf ({ name, settings, user, row }: Step, newTags: Readonly<Rec
   }
   const { id, version: from, tags, parent, keys } = row
   if (settings === null) return { type: 'resource-removed', body: { id, from } }
-  // Only a changed limit ends a suspension, so `changeOf` gets only the fields that differ.
+  // Only a changed limit ends a suspension, so `withImpliedFields` gets only the fields that differ.
   const limits = Object.entries(settings).filter(([field, value]) => value !== user[field as keyof User])
-  const definition = { ...row.definition, ...changeOf(Object.fromEntries(limits), user), ...settings }
+  const definition = { ...row.definition, ...withImpliedFields(Object.fromEntries(limits), user), ...settings }
   return { type: 'resource-changed', body: { id, from, name, definition, tags, parent, keys } }
 }

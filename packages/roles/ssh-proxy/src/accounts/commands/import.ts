@@ -25,7 +25,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   const read = readUserFile(file, name, ignore)
   await nextTurn() // Parsing thousands of keys takes long, so let the agent's messages through in between.
   const plan = planImport(read, users)
-  context.view.requireUnderstood(plan.steps.map(({ fields }) => fields))
+  context.view.expectSupported(plan.steps.map(({ fields }) => fields))
   const refused: FileProblem[] = [...plan.refused]
   const count = { created: 0, changed: 0 }
   if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)

@@ -10,19 +10,21 @@ import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
 import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
 import { bytesIn, parseQuota, periodAt, quotaText } from '../../shared/quota.ts'
-import { NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf } from '../../shared/user.ts'
+import {
+  hasQuotaSuspension, NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf
+} from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
-import { changeOf } from '../import/plan.ts'
-import { expected, linesOf } from '../import/user-file.ts'
+import { withImpliedFields } from '../import/plan.ts'
+import { parseField, storedKeyLines } from '../import/user-file.ts'
 import { reportersText } from '../suspension.ts'
 import type { AccountsContext, AccountsView } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
 
 /** The traffic of a user in the current period, and how much of the quota is left. */
-function usageRow (user: User, { present }: AccountsView, now: number) {
-  const days = present.usageOf(user)
+function usageRow (user: User, { usage }: AccountsView, now: number) {
+  const days = usage.usageOf(user)
   const quota = user.quota === '' ? null : parseQuota(user.quota)
   const period = quota?.period ?? 'month'
   const bytes = bytesIn(period, days, now)
@@ -30,7 +32,7 @@ function usageRow (user: User, { present }: AccountsView, now: number) {
     name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota, quotaBytes: quota?.bytes ?? null,
     left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
     until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
-    'reported-by': reportersText(present.reportersOf(user, period, now)),
+    'reported-by': reportersText(usage.reportersOf(user, period, now)),
     days: Object.fromEntries(Object.entries(days).sort())
   }
 }
@@ -67,17 +69,17 @@ async function findUser (name: string, { resources }: AccountsContext) {
 
 /** Describe a user without targets. Those are settings of the proxies, and this role only knows who has any. */
 function answerFor (user: User, context: AccountsContext) {
-  const { users, present } = context.view
-  const { targets: _targets, ...answer } = describeUser(user, users, present.targets(), Date.now())
+  const { users, usage } = context.view
+  const { targets: _targets, ...answer } = describeUser(user, users, usage.targets(), Date.now())
   return answer
 }
 
-async function change (name: string, context: AccountsContext, revise: (user: User) => Partial<UserDefinition>) {
+async function editUser (name: string, context: AccountsContext, revise: (user: User) => Partial<UserDefinition>) {
   let removed: readonly string[] = []
   const row = await context.resources.change(await findUser(name, context), present => {
     const user = userOf(present)
     const fields = revise(user)
-    context.view.requireUnderstood([fields])
+    context.view.expectSupported([fields])
     const problem = userProblem({ ...user, ...fields }, context.view.users)
     if (problem !== null) throw new Error(problem)
     removed = removedBy(fields, user)
@@ -117,13 +119,13 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     }),
     async ({ name, key, groups, expires, quota }, context) => {
       const definition = {
-        keys: key === undefined ? [] : linesOf(key),
+        keys: key === undefined ? [] : storedKeyLines(key),
         groups,
-        expires: expected(() => parseExpiry(expires)),
-        quota: expected(() => quotaText(parseQuota(quota)))
+        expires: parseField(() => parseExpiry(expires)),
+        quota: parseField(() => quotaText(parseQuota(quota)))
       }
-      const { users, requireUnderstood } = context.view
-      requireUnderstood([definition])
+      const { users, expectSupported } = context.view
+      expectSupported([definition])
       const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
       if (problem !== null) throw new Error(problem)
       if (await context.resources.find(USER.name, name) === null) await resetUsage([name], context)
@@ -135,14 +137,14 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-enable': defineAsk(
     z.strictObject({ name, expires: expires.optional() }),
     async ({ name, expires }, context) => {
-      const answer = await change(name, context, user => {
+      const answer = await editUser(name, context, user => {
         if (expires === undefined && user.enabled && isSuspended(user, Date.now()))
           throw new Error(
             `${name} is enabled, but suspended: ${user.suspended}; ` +
               'change the limit with "hivemind user quota", or with --expires'
           )
-        const limit = expires === undefined ? {} : { expires: expected(() => parseExpiry(expires)) }
-        return changeOf({ enabled: true, ...limit }, user)
+        const limit = expires === undefined ? {} : { expires: parseField(() => parseExpiry(expires)) }
+        return withImpliedFields({ enabled: true, ...limit }, user)
       })
       return { ...answer, notes: expires === undefined ? [] : expiryNotes(answer.expires) }
     },
@@ -153,9 +155,8 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     async ({ name }, context) => {
       await findUser(name, context)
       await resetUsage([name], context)
-      // A reset lifts only a suspension for a used-up quota, which is the only kind that has an end date.
-      return await change(name, context, user =>
-        user.suspendedUntil === '' ? {} : { suspended: '', suspendedUntil: '' }
+      return await editUser(name, context, user =>
+        hasQuotaSuspension(user) ? { suspended: '', suspendedUntil: '' } : {}
       )
     },
     WRITE
@@ -166,7 +167,8 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       quota: z.string().max(40).describe('Such as 50GB/month, "50GB/month from 15", 2GB/day, or none.')
     }),
     async ({ name, quota }, context) =>
-      await change(name, context, user => changeOf({ quota: expected(() => quotaText(parseQuota(quota))) }, user)),
+      await editUser(name, context, user =>
+        withImpliedFields({ quota: parseField(() => quotaText(parseQuota(quota))) }, user)),
     WRITE
   ),
   'user-disable': defineAsk(
@@ -174,7 +176,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       name,
       reason: z.string().max(256).default('').describe('Why, for those who look at the user later.')
     }),
-    async ({ name, reason }, context) => await change(name, context, () => ({ enabled: false, reason })),
+    async ({ name, reason }, context) => await editUser(name, context, () => ({ enabled: false, reason })),
     WRITE
   ),
   'user-key': defineAsk(
@@ -184,10 +186,10 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       remove: z.string().max(128).optional().describe('Fingerprint of a key to remove.')
     }),
     async ({ name, key, remove }, context) =>
-      await change(name, context, ({ keys }) => {
+      await editUser(name, context, ({ keys }) => {
         const left = remove === undefined ? keys : keys.filter(line => !fingerprintsOf(line).includes(remove))
         if (remove !== undefined && left.length === keys.length) throw notFound(`${name} has no key ${remove}`)
-        const added = key === undefined ? [] : linesOf(key)
+        const added = key === undefined ? [] : storedKeyLines(key)
         // A key that is given again replaces its line, which may have another from=.
         const again = new Set(added.flatMap(fingerprintsOf))
         const kept = left.filter(line => added.includes(line) || !isAmong(fingerprintsOf(line), again))
@@ -197,7 +199,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   ),
   'user-group': defineAsk(
     z.strictObject({ name, groups: groups.describe('All groups, with commas.') }),
-    async ({ name, groups }, context) => await change(name, context, () => ({ groups })),
+    async ({ name, groups }, context) => await editUser(name, context, () => ({ groups })),
     WRITE
   ),
   'user-remove': defineAsk(

@@ -5,10 +5,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { UserDefinition } from '@hivemind/contracts'
-import { fieldProblem, keysOf, onlyDisables, ownKeys, problemOfName } from '../../shared/access.ts'
+import { fieldProblem, keysOf, onlyDisables, claimKeys, problemOfName } from '../../shared/access.ts'
 import { expiryNotes } from '../../shared/expiry.ts'
 import { lineOf, parsePublicKeys } from '../../shared/public-key.ts'
-import { NEW_USER, type User } from '../../shared/user.ts'
+import { hasQuotaSuspension, NEW_USER, type User } from '../../shared/user.ts'
 import type { FileProblem, UserFile } from './user-file.ts'
 
 
@@ -47,14 +47,14 @@ export function planImport (file: UserFile, present: readonly User[]): ImportPla
   const refused = [...file.problems]
   let unchanged = 0
   for (const { line, name, user, fields, next, problem: ownProblem } of rows) {
-    const keyProblem = ownKeys(next, owners).problems[0] ?? null
+    const keyProblem = claimKeys(next, owners).problems[0] ?? null
     const problem = onlyDisables(next, user ?? undefined) ? null : ownProblem ?? keyProblem
     if (problem !== null) refused.push({ line, name, problem })
     else if (user === null) steps.push({ line, name, user, fields })
     else {
       const changed = changedFields(user, fields)
       if (Object.keys(changed).length === 0) unchanged++
-      else steps.push({ line, name, user, fields: changeOf(changed, user) })
+      else steps.push({ line, name, user, fields: withImpliedFields(changed, user) })
     }
   }
   const notes = [
@@ -124,14 +124,14 @@ const changedFields = (user: User, fields: Partial<UserDefinition>): Partial<Use
 
 /**
  * Complete a change with the fields that it implies. Enabling a user clears the reason for disabling. A new quota lifts
- * any suspension. A new expiry lifts one too, unless it is for a used-up quota, which shows in `suspendedUntil`.
+ * any suspension. A new expiry lifts one too, unless it is for a used-up quota.
  */
-export const changeOf = (
-  fields: Partial<UserDefinition>, { suspendedUntil }: Pick<User, 'suspendedUntil'>
+export const withImpliedFields = (
+  fields: Partial<UserDefinition>, user: Pick<User, 'suspendedUntil'>
 ): Partial<UserDefinition> => ({
   ...fields,
   ...fields.enabled === true ? { reason: '' } : {},
-  ...fields.quota !== undefined || (fields.expires !== undefined && suspendedUntil === '')
+  ...fields.quota !== undefined || (fields.expires !== undefined && !hasQuotaSuspension(user))
     ? { suspended: '', suspendedUntil: '' }
     : {}
 })

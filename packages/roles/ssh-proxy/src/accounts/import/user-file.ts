@@ -93,7 +93,7 @@ const readAuthorizedKeys = (text: string, name?: string): UserFile => {
       throw new Error(`${nameIn(text)} is an account of several people; name the user of the file with --name`)
     if (name === undefined && UNNAMED.test(nameIn(text)))
       throw new Error('the key has no comment that names its user; name the user of the file with --name')
-    return { keys: linesOf(text) }
+    return { keys: storedKeyLines(text) }
   })
   return { ...read, addsKeys: true, isByComment: name === undefined, notes: [] }
 }
@@ -103,7 +103,7 @@ const nameIn = (line: string): string =>
   (/AAAA\S*\s+(\S+)/.exec(line)?.[1] ?? '').replace(/@.*/, '').toLowerCase()
 
 /** Keys as they are stored. */
-export const linesOf = (text: string): string[] => parsePublicKeys(text).map(lineOf)
+export const storedKeyLines = (text: string): string[] => parsePublicKeys(text).map(lineOf)
 
 /** Read each row, and join those of the same user. */
 function collect<Row extends { readonly line: number }> (
@@ -141,10 +141,10 @@ function fieldsOf ({ fields, cells }: UserRow, { width, quotaHeading }: UserTabl
   const states = (['enabled', 'disabled'] as const).filter(column => fields[column] !== '')
     .map(column => isEnabled(fields[column], column))
   return {
-    ...key === '' ? {} : { keys: linesOf(key) },
+    ...key === '' ? {} : { keys: storedKeyLines(key) },
     ...groups === '' ? {} : { groups: groupsOf(groups) },
-    ...expires === '' ? {} : { expires: expected(() => parseExpiry(expires)) },
-    ...quota === '' ? {} : { quota: expected(() => quotaText(parseQuota(withHeading(quota, quotaHeading)))) },
+    ...expires === '' ? {} : { expires: parseField(() => parseExpiry(expires)) },
+    ...quota === '' ? {} : { quota: parseField(() => quotaText(parseQuota(withHeading(quota, quotaHeading)))) },
     ...states.length === 0 ? {} : { enabled: !states.includes(false) }
   }
 }
@@ -161,7 +161,7 @@ function isEnabled (text: string, column: 'enabled' | 'disabled'): boolean {
 }
 
 /** Run a parser whose error messages continue the word "expected", and complete them. */
-export function expected<Value> (parse: () => Value): Value {
+export function parseField<Value> (parse: () => Value): Value {
   try {
     return parse()
   } catch (error) { throw new Error(`expected ${(error as Error).message}`, { cause: error }) }

@@ -4,6 +4,8 @@
  * `accept` applies the connection limits and starts an sshd. When that sshd logs a login, `#admit` checks the key and
  * the session limits. `connect` decides each forward of a guarded session (`guard.ts`), and `apply` ends the sessions
  * that new keys or settings no longer permit.
+ *
+ * The rules for destinations are in `targets.ts`. This file supplies the machine's addresses, and resolves names.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -12,20 +14,23 @@ import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny } from '@hivemind/system'
-import { isFrom, sourceOf } from '../../shared/address-ranges.ts'
+import { matchesFromOption, sourceOf } from '../../shared/address-ranges.ts'
 import { recordUser, sessionFile } from '../accounting/journal.ts'
 import { endpointOf, SHELL, sessionArguments } from '../accounting/socket-counters.ts'
-import { type Client, DEFAULT_LIMITS, decideEntry, isLoggedIn, type Limits, sessionRefusal } from '../limits.ts'
+import { type Client, DEFAULT_LIMITS, decideConnection, isLoggedIn, type Limits, sessionRefusal } from '../limits.ts'
 import {
-  type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startOf
+  type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startTimeOf
 } from '../sessions.ts'
 import { explainsRefusals, type PamService } from '../system-accounts/pam.ts'
 import type { RequestHandlers } from './control-socket.ts'
-import { coverNames, mayConnect, ownAddresses } from './destinations.ts'
 import { GUARD_COMMAND } from './guard.ts'
 import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lines.ts'
 import { logForward, logLogin } from './logs.ts'
-import { denies, hasManyHosts, isPattern, isUnchecked, lostTargets, parseTarget, type Target } from './targets.ts'
+import {
+  denies, hasManyHosts, hasPort, isPattern, lostTargets, parseTarget, permits, sshdPermitsAnyHost, type Target
+} from './targets.ts'
+import { lookup } from 'node:dns/promises'
+import { networkInterfaces } from 'node:os'
 
 /** The sessions of an earlier listener are not child processes, so their end is detected by polling this often. */
 const ADOPTED_MS = 1_000
@@ -81,7 +86,7 @@ export class Gate implements RequestHandlers {
   /** Take over the sessions of an earlier listener. Pending logins are ended, because their output cannot be read. */
   adopt (connections: readonly Connection[]): void {
     for (const connection of connections) {
-      if (startOf(connection.pid) !== connection.start) continue
+      if (startTimeOf(connection.pid) !== connection.start) continue
       this.#sessions.set(connection.pid, { ...connection, source: sourceOf(connection.from) })
       if (!isLoggedIn(connection)) this.#end(connection, 'the listener restarted before the login')
     }
@@ -103,7 +108,8 @@ export class Gate implements RequestHandlers {
     for (const session of this.#sessions.values()) {
       const line = this.#lines.get(session.key)
       if (this.#needsGuards && session.isGuarded !== true) this.#end(session, 'its forwards cannot be checked')
-      else if (isLoggedIn(session) && (line === undefined || line !== before.get(session.key))) this.#review(session)
+      else if (isLoggedIn(session) && (line === undefined || line !== before.get(session.key)))
+        this.#endIfWithdrawn(session)
     }
   }
 
@@ -114,7 +120,7 @@ export class Gate implements RequestHandlers {
   /** The socket is passed on before anything is read from it. */
   accept (socket: Socket): void {
     const from = socket.remoteAddress
-    if (from !== undefined && this.#makeRoom(from)) this.#start(socket, from)
+    if (from !== undefined && this.#applyConnectionLimits(from)) this.#start(socket, from)
     socket.destroy()
   }
 
@@ -147,18 +153,18 @@ export class Gate implements RequestHandlers {
   async #forwardRefusal ({ line, key }: Session, to: Target): Promise<string | null> {
     if (denies(this.#denied, to)) return 'the setting "deny" names it'
     // Unless a pattern covers this port, sshd itself has already matched the destination against the key's targets.
-    if (!isUnchecked(grantOf(line).targets, to.port)) return null
+    if (!sshdPermitsAnyHost(grantOf(line).targets, to.port)) return null
     const { targets } = grantOf(this.#lines.get(key) ?? '')
     return await mayConnect(targets, to, this.#networks) ? null : 'no target names it'
   }
 
   #clients (): readonly Session[] { return [...this.#sessions.values()].filter(({ pid }) => !this.#dismissed.has(pid)) }
 
-  #makeRoom (from: string): boolean {
-    const entry = decideEntry(sourceOf(from), this.#clients(), this.#limits)
-    if ('refusal' in entry) logLogin('refused', from, entry.refusal)
-    else if (entry.displaces !== null) this.#dismiss(entry.displaces, 'too many pending connections')
-    return !('refusal' in entry)
+  #applyConnectionLimits (from: string): boolean {
+    const decision = decideConnection(sourceOf(from), this.#clients(), this.#limits)
+    if ('refusal' in decision) logLogin('refused', from, decision.refusal)
+    else if (decision.displaces !== null) this.#dismiss(decision.displaces, 'too many pending connections')
+    return !('refusal' in decision)
   }
 
   #start (socket: Socket, from: string): void {
@@ -178,7 +184,7 @@ export class Gate implements RequestHandlers {
     const { pid } = child
     if (pid === undefined) return
     this.#follow(child, {
-      id, pid, start: startOf(pid) ?? '', from, source: sourceOf(from), local, remote, since: Date.now(), isGuarded,
+      id, pid, start: startTimeOf(pid) ?? '', from, source: sourceOf(from), local, remote, since: Date.now(), isGuarded,
       user: '', key: '', line: ''
     })
   }
@@ -212,7 +218,7 @@ export class Gate implements RequestHandlers {
 
   #refusalOf (session: Session, line: string): string | null {
     const { user, targets, from } = grantOf(line)
-    if (from !== null && !isFrom(from, session.from)) return 'this key may not be used from your address'
+    if (from !== null && !matchesFromOption(from, session.from)) return 'this key may not be used from your address'
     if (session.isGuarded !== true && (this.#needsGuards || targets.some(isPattern)))
       return 'this proxy cannot check your targets'
     return sessionRefusal({ source: session.source, user }, this.#clients(), this.#limits)
@@ -227,6 +233,7 @@ export class Gate implements RequestHandlers {
       return this.#dismiss(pending, 'a login was reported that PAM has not seen')
     const line = this.#lineOf(key)
     if (line === undefined) return this.#dismiss(pending, 'this key has no access')
+    // sshd enforces the line that it has read, and there is no telling which version of the file that was.
     if (versions.some(lines => (lines.get(key) ?? line) !== line))
       return this.#dismiss(pending, 'the access of this key changed during the login')
     const refusal = this.#refusalOf(pending, line)
@@ -239,12 +246,12 @@ export class Gate implements RequestHandlers {
   }
 
   /** End a session unless its key still permits all that it did at the login. */
-  #review (session: Session): void {
+  #endIfWithdrawn (session: Session): void {
     const line = this.#lines.get(session.key)
     if (line === session.line) return
     const withdraw = (): void => this.#end(session, 'access was withdrawn')
     const { user, targets, from } = grantOf(line ?? '')
-    if (user !== session.user || (from !== null && !isFrom(from, session.from))) return withdraw()
+    if (user !== session.user || (from !== null && !matchesFromOption(from, session.from))) return withdraw()
     const lost = lostTargets(targets, grantOf(session.line).targets, ownAddresses(), this.#networks)
     if (lost.length === 0) return
     if (lost.some(hasManyHosts) || !targets.some(isPattern)) return withdraw()
@@ -263,8 +270,32 @@ export class Gate implements RequestHandlers {
   }
 
   #dropEnded (): void {
-    const ended = this.connections.filter(({ pid, start }) => startOf(pid) !== start)
+    const ended = this.connections.filter(({ pid, start }) => startTimeOf(pid) !== start)
     for (const { pid } of ended) this.#sessions.delete(pid)
     if (ended.length > 0) this.#changed()
   }
+}
+
+export const ownAddresses = (): readonly string[] =>
+  Object.values(networkInterfaces()).flatMap(addresses => addresses?.map(({ address }) => address) ?? [])
+
+/** With getaddrinfo(3), as sshd does. */
+const resolved = async ({ host, port }: Target): Promise<readonly Target[]> =>
+  (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => ({ host: address, port }))
+
+/** Whether the targets permit an address, either directly or because one of their names resolves to it. */
+async function mayConnect (
+  targets: readonly Target[], to: Target, networks: readonly AdminNetwork[]
+): Promise<boolean> {
+  if (permits(targets, to, ownAddresses(), networks)) return true
+  const named = targets.filter(target => !hasManyHosts(target) && hasPort(target, to.port))
+  return permits((await Promise.all(named.map(resolved))).flat(), to, [])
+}
+
+/** Whether the patterns among targets permit all addresses of some names. */
+async function coverNames (
+  targets: readonly Target[], names: readonly Target[], networks: readonly AdminNetwork[]
+): Promise<boolean> {
+  const [found, own] = [await Promise.all(names.map(resolved)), ownAddresses()]
+  return found.every(addresses => addresses.length > 0 && addresses.every(to => permits(targets, to, own, networks)))
 }

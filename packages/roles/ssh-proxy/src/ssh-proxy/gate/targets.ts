@@ -57,7 +57,7 @@ export function hasPort (target: Target, port: string): boolean {
 }
 
 /** Whether sshd lets a user with these targets connect to any host on a port, and so leaves the decision to us. */
-export const isUnchecked = (targets: readonly Target[], port: string): boolean =>
+export const sshdPermitsAnyHost = (targets: readonly Target[], port: string): boolean =>
   targets.some(target => hasPortRange(target) || (hasManyHosts(target) && hasPort(target, port)))
 
 /** A name cannot be denied: a client would use another one, or the address. */

@@ -67,7 +67,10 @@ export const refusedKeys = (access: readonly Access[]): string => access.flatMap
   .filter(({ from }) => (refusal !== null || from !== undefined) && !/[^\w.-]/.test(name))
   .map(({ type, blob }) => `restrict ${type} ${blob} ${name} ${reasonFor(name, refusal)}\n`)).join('')
 
-/** The reason as a client sees it: without the notes of admins, their settings, and the names of nodes. */
+/**
+ * The reason as a client sees it: without the notes of admins, their settings, and the names of nodes. The pattern
+ * matches the texts of `shared/admission.ts` and `shared/access.ts`.
+ */
 function reasonFor (name: string, refusal: string | null): string {
   const [known] =
     /^(?:disabled|expired on [\w:.+-]+|quota of [\w./ ]+? used up|has no target)/.exec(refusal ?? '') ?? []
@@ -81,14 +84,15 @@ function reasonFor (name: string, refusal: string | null): string {
  */
 export function linesOfPresentKeys (next: readonly string[], present: readonly string[]): readonly string[] {
   const [before, after] = [new Set(present), new Set(next)]
-  const replaced = new Set(present.filter(lines => !after.has(lines)).flatMap(lines => linesOf(lines).map(keyAndUser)))
+  const replaced =
+    new Set(present.filter(lines => !after.has(lines)).flatMap(lines => splitLines(lines).map(keyAndUser)))
   const left = next.map(lines => before.has(lines)
     ? lines
-    : linesOf(lines).filter(line => replaced.has(keyAndUser(line))).join(''))
+    : splitLines(lines).filter(line => replaced.has(keyAndUser(line))).join(''))
   return left.every((lines, index) => lines === next[index]) ? next : left
 }
 
-export const linesOf = (text: string): readonly string[] => text.split(/(?<=\n)/)
+export const splitLines = (text: string): readonly string[] => text.split(/(?<=\n)/)
 const keyAndUser = (line: string): string => line.split(' ').slice(2, 4).join(' ')
 
 /**

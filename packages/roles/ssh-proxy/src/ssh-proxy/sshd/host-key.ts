@@ -23,7 +23,7 @@ export class HostKey {
   async write ({ secret }: Pick<Context<unknown>, 'secret'>): Promise<void> {
     const present = readIfAny(FILES.hostKey)
     try {
-      this.problem = await this.#take(await secret(HOST_KEY_SECRET))
+      this.problem = await this.#install(await secret(HOST_KEY_SECRET))
     } catch (error) {
       const { code = '', message } = error as { readonly code?: string, readonly message: string }
       if (code === 'HIVE_SECRET_UNKNOWN') this.problem = ''
@@ -31,14 +31,14 @@ export class HostKey {
       else if (present === null) throw error // With a generated key, clients would see the host key change.
     }
     if (this.#working !== null && readIfAny(FILES.hostKey) === this.#working) return
-    if (present !== null && await this.#take(present) === '') return
+    if (present !== null && await this.#install(present) === '') return
     await rm(FILES.hostKey, { force: true })
     await run(SSH_KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', 'ssh-proxy', '-f', FILES.hostKey])
     this.#working = readIfAny(FILES.hostKey)
   }
 
   /** @returns why sshd cannot use it; empty when it is the host key now */
-  async #take (given: string): Promise<string> {
+  async #install (given: string): Promise<string> {
     // Editors and Windows add byte order marks, carriage returns and indentation, which OpenSSH does not read.
     const text = `${given.trim().split(/\s*[\r\n]\s*/).join('\n')}\n`
     if (text === this.#working && text === readIfAny(FILES.hostKey)) return ''

@@ -1,4 +1,7 @@
-/** Prepares what the sshd of a session reads, apart from the keys of users: settings, host key, and PAM rules. */
+/**
+ * Prepares what the sshd of a session needs, apart from the keys of users: settings, host key, PAM rules, and either
+ * one shared account or an account for each user.
+ */
 import { existsSync, symlinkSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { userInfo } from 'node:os'
@@ -6,14 +9,15 @@ import { resolve } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { replaceFileSync, run } from '@hivemind/system'
 import { allTargets, type Config, guardsAll, LOGIN_SECONDS } from '../config.ts'
-import { GREP, SSHD } from '../config-check.ts'
+import { GREP, loginOf, SSHD } from '../config-check.ts'
 import { probeGuard } from '../gate/guard.ts'
 import { isPattern, parseTarget } from '../gate/targets.ts'
 import { FILES, type ListenerSettings, makeRuntimeDirectory } from '../sessions.ts'
 import type { View } from '../view.ts'
-import { sshdConfigText } from './files.ts'
+import { type Login, sshdConfigText } from './files.ts'
 import { HostKey } from './host-key.ts'
-import { Logins } from './login.ts'
+import { explainsRefusals, removePamService, writePamService } from '../system-accounts/pam.ts'
+import { type SyncedAccounts, syncAccounts } from '../system-accounts/passwd-sync.ts'
 
 export class SshdSetup {
   readonly #hostKey = new HostKey()
@@ -71,3 +75,55 @@ export class SshdSetup {
 /** sshd shows it to clients before they log in. It cannot send a text to those that have. */
 const noticeText = (node: string): string =>
   `${node} will be switched off. Sessions go on until then; connect again to get another proxy.\n`
+
+/** Who may log in; `names` is null for everybody. */
+export interface PreparedAccounts extends Pick<SyncedAccounts, 'problem'> {
+  readonly names: SyncedAccounts['names'] | null
+}
+
+/** Create and remove accounts. A problem is returned, since it must not keep the role from withdrawing access. */
+export async function prepareAccounts (
+  users: readonly string[], { accounts }: Pick<Config, 'accounts'>
+): Promise<PreparedAccounts> {
+  const synced = accounts === 'shared' ? null : await syncAccounts(users)
+  try {
+    if (synced === null) await removeAccounts()
+    else writePamService()
+    return synced ?? { names: null, problem: '' }
+  } catch (error) { return { names: synced?.names ?? null, problem: (error as Error).message } }
+}
+
+/** Remove the accounts of users, and their PAM service. */
+export async function removeAccounts (): Promise<void> {
+  const { problem } = await syncAccounts([])
+  if (problem !== '') throw new Error(`cannot remove the accounts of users: ${problem}`)
+  await removePamService()
+}
+
+class Logins {
+  #hasPamSetting: boolean | null = null
+
+  /** A shared account needs PAM only to explain refusals, and does without where the role cannot write its rules. */
+  async prepare (config: Pick<Config, 'accounts' | 'login'>): Promise<Login> {
+    const account = config.accounts === 'shared' ? loginOf(config) : null
+    if (account !== null && !writeSharedService()) return { account, pam: null, explains: false }
+    const service = account === null ? FILES.sshd : FILES.sharedSshd
+    this.#hasPamSetting ??= await hasPamSetting()
+    return { account, pam: { service, hasSetting: this.#hasPamSetting }, explains: explainsRefusals(service) }
+  }
+}
+
+function writeSharedService (): boolean {
+  if (process.getuid?.() !== 0) return false
+  try {
+    writePamService(FILES.sharedSshd)
+    return true
+  } catch { return false }
+}
+
+async function hasPamSetting (): Promise<boolean> {
+  // Older versions of OpenSSH do not know `-V`, but print their version with the error.
+  const output = await run(SSHD, ['-V']).catch((error: { readonly stderr: string }) => error)
+  const [, major = 0, minor = 0] = /OpenSSH_(\d+)\.(\d+)/.exec(output.stderr) ?? []
+  return Number(major) * 100 + Number(minor) >= 908
+}

@@ -8,7 +8,7 @@ import { rm } from 'node:fs/promises'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { PERL } from '../accounting/socket-counters.ts'
 import { FILES } from '../sessions.ts'
-import { commentOf, directoryOf } from './comment.ts'
+import { ownerComment, directoryOf } from './comment.ts'
 
 /** Before OpenSSH 9.8, the PAM service has the name by which sshd was started. Later versions have a setting for it. */
 export type PamService = typeof FILES.sshd | typeof FILES.sharedSshd
@@ -45,7 +45,7 @@ session  required pam_permit.so
 `
 }
 /** The second line names the directory of the role, since several agents of a computer use the same service. */
-const headOf = (): string => `${FIRST_LINE}\n# ${commentOf()}\n`
+const headOf = (): string => `${FIRST_LINE}\n# ${ownerComment()}\n`
 
 export function writePamService (service: PamService = FILES.sshd): void {
   const present = readIfAny(fileOf(service))

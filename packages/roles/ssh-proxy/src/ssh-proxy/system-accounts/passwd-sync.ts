@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { NAMES } from '@hivemind/role'
 import { type ProgramError, readIfAny, replaceFileSync, run } from '@hivemind/system'
 import { NODE_OPTIONS, scriptPath } from '../scripts.ts'
-import { commentOf } from './comment.ts'
+import { ownerComment } from './comment.ts'
 import { ownAccounts, type WantedAccounts } from './passwd.ts'
 
 export const VIPW = '/usr/sbin/vipw'
@@ -28,7 +28,7 @@ export async function syncAccounts (names: readonly string[]): Promise<SyncedAcc
   try {
     await editPasswd(names)
   } catch (error) { problem = (error as Error).message }
-  const present = ownAccounts(readFileSync(PASSWD, 'utf8'), commentOf())
+  const present = ownAccounts(readFileSync(PASSWD, 'utf8'), ownerComment())
   const missing = names.filter(name => !present.has(name))
   if (missing.length === 0) return { names: present, problem }
   const [first = ''] = missing
@@ -38,7 +38,7 @@ export async function syncAccounts (names: readonly string[]): Promise<SyncedAcc
 }
 
 async function editPasswd (names: readonly string[]): Promise<void> {
-  const comment = commentOf()
+  const comment = ownerComment()
   const present = ownAccounts(readFileSync(PASSWD, 'utf8'), comment)
   const possible = names.filter(name => NAMES.account.pattern.test(name))
   const others = await foreignAccounts(possible.filter(name => !present.has(name)))
