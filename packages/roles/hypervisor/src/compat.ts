@@ -1,10 +1,14 @@
 /**
- * Code that exists only for nodes of earlier releases, and for the data that they have left. Pure.
+ * Code that exists only for nodes of earlier releases, and for the data that they have left.
  *
  * During an upgrade, a hypervisor of an earlier release would silently ignore the fields that it does not know. So
  * `placement` looks at the offer of a node before it relies on a newer capability.
+ *
+ * Both roles load this file, so it imports neither. That keeps `fetchWholeFileSystem` in `transfer/disks.ts`.
  */
-import { REPLICAS_FEATURE } from '@hivemind/contracts'
+import { existsSync, rmSync } from 'node:fs'
+import { GUEST_NETWORKS, REPLICAS_FEATURE } from '@hivemind/contracts'
+import type { MemberRow } from '@hivemind/role'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
 import { type HypervisorFact, hasFeature, type MoveFact } from './shared/facts.ts'
 import { LAYERS_FEATURE } from './shared/image.ts'
@@ -27,8 +31,23 @@ export const predatesRunOptions = (offer: Offer): boolean => predates(offer, RUN
 export const predatesReplicas = (offer: Offer): boolean => predates(offer, REPLICAS_FEATURE)
 
 /** Release 0.1.1 would start a container without its volumes. Later releases have the driver, or say why it fails. */
-export const predatesVolumes = (offer: Offer): boolean =>
+const predatesVolumes = (offer: Offer): boolean =>
   offer !== null && !offer.drivers.includes(VOLUME_DRIVER) && offer.problems[VOLUME_DRIVER] === undefined
+
+/** A container may move to any hypervisor, so all of them must know volumes. @returns null if they do */
+export function volumeUpgradeProblem (
+  hosts: Iterable<{ readonly name: string, readonly offer: Offer }>
+): string | null {
+  const older = [...hosts].find(({ offer }) => predatesVolumes(offer))
+  return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
+}
+
+/** The log keeps the manifest of release 0.1.1 until `upgrade finish`, and that manifest lacks the network topics. */
+export const hasNetworkTopics = (self: Pick<MemberRow, 'publishes'> | undefined): boolean =>
+  self?.publishes?.includes(GUEST_NETWORKS.name) === true
+
+/** Without the network topics, a replica would get no names and no requests. So the node offers to run none. */
+export const replicaFeatures = (hasTopics: boolean): readonly string[] => hasTopics ? [REPLICAS_FEATURE] : []
 
 /** Release 0.1.1 has no aliases, services or published ports, and would join an encrypted network in clear text. */
 export const supportsGuestNetworks = (offer: Offer): boolean => hasFeature(offer, NETWORKS_FEATURE)
@@ -68,3 +87,11 @@ export const needsWholeMiB = (processor: string): boolean => processor === ''
 export const predatesDiskClaims = (
   record: { readonly claimedAs?: string | undefined } | null, provenance: object | null
 ): boolean => record !== null && record.claimedAs === undefined && provenance === null
+
+/** Release 0.1.2 kept the output of a replica in two files. Each is removed only after it was added to the log. */
+export function migrateOutputFiles (paths: readonly string[], addToLog: (path: string) => void): void {
+  for (const path of paths.filter(existsSync)) {
+    addToLog(path)
+    rmSync(path)
+  }
+}

@@ -4,8 +4,9 @@ import { mkdirSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { BACKUP_JOBS, REPLICAS_FEATURE } from '@hivemind/contracts'
+import { BACKUP_JOBS } from '@hivemind/contracts'
 import type { Context, Metric, Problem } from '@hivemind/role'
+import { replicaFeatures } from '../compat.ts'
 import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProblemKey } from '../shared/facts.ts'
 import { LAYERS_FEATURE } from '../shared/image.ts'
 import { RUN_OPTIONS } from '../shared/run-options.ts'
@@ -20,7 +21,7 @@ import { areDependenciesUp, runningGuests, StartPace } from './controllers/start
 import { Conversions } from './controllers/volume-conversions.ts'
 import { VolumeCopies } from './controllers/volume-copies.ts'
 import { GrowthWatch } from './controllers/volume-growth.ts'
-import { RuncProgram } from './drivers/container/runc/program.ts'
+import { RuncProgram } from './drivers/container/runc.ts'
 import { Drivers } from './drivers/drivers.ts'
 import { Guests } from './guests/guests.ts'
 import { adoptionFacts, countKept, keptData, keptImages, logAccess } from './guests/kept-guests.ts'
@@ -229,8 +230,7 @@ export class Hypervisor {
     this.#storageProblems = failures
     this.#keptCount = countKept(this.#guests?.all ?? [], this.#context.view)
     this.#runsReplicas = runsReplicas(this.#context.view)
-    // With the manifest of release 0.1.1, a replica would get no names and no requests.
-    const replicas = this.#context.view.net.isUpgraded ? [REPLICAS_FEATURE] : []
+    const replicas = replicaFeatures(this.#context.view.net.isUpgraded)
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
       memoryMiB: offeredMiB(config),

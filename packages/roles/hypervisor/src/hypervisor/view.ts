@@ -9,7 +9,7 @@ import { BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport } from '@hivemind/
 import {
   addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
 } from '@hivemind/role'
-import { FILE_MOVES } from '../compat.ts'
+import { FILE_MOVES, hasNetworkTopics } from '../compat.ts'
 import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
@@ -226,7 +226,7 @@ class NetworkTracker {
   /** @returns the same object while nothing has changed */
   view (members: ReadonlyMap<string, MemberRow>, self: string): NetworkView {
     this.#view ??= {
-      isUpgraded: members.get(self)?.publishes?.includes(GUEST_NETWORKS.name) === true,
+      isUpgraded: hasNetworkTopics(members.get(self)),
       members: [...members.values()], reports: new Map(this.#reports), services: [...this.#services.values()]
     }
     return this.#view

@@ -1,8 +1,7 @@
 /** The known container escapes of each runc version, and when they are reported as a problem. */
 import { chmodSync } from 'node:fs'
 import t from 'tap'
-import { escapesOf } from '../../src/hypervisor/drivers/container/runc/escapes.ts'
-import { RuncProgram } from '../../src/hypervisor/drivers/container/runc/program.ts'
+import { escapesOf, RuncProgram } from '../../src/hypervisor/drivers/container/runc.ts'
 import { runcProblems, runcWarnings } from '../../src/placement/security-warnings.ts'
 import type { PlacementView } from '../../src/placement/view.ts'
 

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Driver, Guest } from '../../src/hypervisor/driver.ts'
-import { fetchChecked } from '../../src/hypervisor/guests/moves/arrival.ts'
+import { fetchChecked } from '../../src/hypervisor/guests/moves/mover.ts'
 import type { OfferedDisks } from '../../src/hypervisor/transfer/file-server.ts'
 import { PeerTransfer } from '../../src/hypervisor/transfer/peer-transfer.ts'
 import { volumeFile } from '../../src/hypervisor/volumes/driver.ts'

@@ -5,12 +5,11 @@
  */
 
 import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
-import { type Context, type Problem, SERVICES } from '@hivemind/role'
+import { type Problem, SERVICES } from '@hivemind/role'
 import { findProgram } from '@hivemind/system'
 import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
 import { readVm, type Vm } from '../../shared/vm.ts'
-import type { Config } from '../config.ts'
-import type { Guests } from '../guests/guests.ts'
+import type { LookupSources } from '../guests/lookup.ts'
 import { type NetworkState, NodeNetworks } from '../networks/node-networks.ts'
 import { offeredPorts, readNodePorts } from '../networks/node-ports.ts'
 import {
@@ -24,12 +23,8 @@ import {
 import { closedPorts, type Forwards, planForwards } from '../networks/published-ports.ts'
 import { applicationsHere, chosenServers, nameRecords } from '../networks/resolver/records.ts'
 import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
-import type { View } from '../view.ts'
 
-export interface NetworkSources {
-  readonly context: () => Context<Config, View>
-  /** Null until the role has started. */
-  readonly guests: () => Guests | null
+export interface NetworkSources extends Pick<LookupSources, 'context' | 'guests'> {
   /** The cluster that devices are named after, if that is not the present one. */
   readonly firstCluster?: (present: string) => string
 }

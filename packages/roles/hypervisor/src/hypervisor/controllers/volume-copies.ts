@@ -13,8 +13,9 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { factName, type MoveFact } from '../../shared/facts.ts'
 import { readVm, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type GuestPlace, type VolumeFile } from '../driver.ts'
+import { DisksBusyError, type GuestPlace } from '../driver.ts'
 import type { PauseUsers } from '../guests/local-volumes.ts'
+import type { NodeServices } from '../guests/services.ts'
 import { unlessFull } from '../os/files.ts'
 import type { View } from '../view.ts'
 import { isProtected } from '../volumes/btrfs.ts'
@@ -30,13 +31,9 @@ const ORIGINAL_MS = 10_000
 type Stage = NonNullable<MoveFact['copying']>
 type Copy = FileCopy | SnapshotCopy
 
-export interface VolumeCopiesOptions {
+export interface VolumeCopiesOptions extends Pick<NodeServices, 'volume' | 'changed'> {
   readonly view: () => Pick<View, 'vms' | 'others'>
-  /** @throws unless the volume is complete on this node */
-  readonly volume: (name: string) => VolumeFile
   readonly pauseUsers: PauseUsers
-  /** Is called when the result of `facts` has changed. */
-  readonly changed: () => void
 }
 
 /** The copies of a set that this node makes. */

@@ -15,7 +15,7 @@ const BUILT_IN: Readonly<Record<string, Driver>> = { container, qemu, [VOLUME_DR
 
 export class Drivers {
   readonly #drivers = new Map<string, Driver>()
-  /** Why drivers, or protected volumes, do not work here. */
+  /** Why a driver does not work here, or why volumes cannot have backups and standbys (see `volumes/btrfs.ts`). */
   readonly problems: Record<string, string> = {}
   /** The features of the working drivers, which guests can ask for. */
   features: readonly string[] = []
@@ -26,7 +26,7 @@ export class Drivers {
     await this.check()
   }
 
-  /** Load the drivers without checking them, which is enough for guests that already run. */
+  /** Load the drivers without checking them. `power/shut-down.ts` needs no more, since it only stops guests. */
   async import (modules: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, driver] of Object.entries(BUILT_IN)) this.#drivers.set(name, driver)
     for (const [name, path] of Object.entries(modules)) {

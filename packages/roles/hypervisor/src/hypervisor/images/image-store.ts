@@ -303,7 +303,7 @@ const HEAD_BYTES = 65_536
 const DEPTH = 3
 
 /** Find the images that disks refer to. @throws when a file cannot be read, because it might need any of them */
-export function usedImages (directories: readonly string[], images: readonly string[]): ReadonlySet<string> {
+function usedImages (directories: readonly string[], images: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>()
   const buffer = Buffer.alloc(HEAD_BYTES)
   const look = (directory: string, depth: number): void => {

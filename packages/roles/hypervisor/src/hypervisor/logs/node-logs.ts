@@ -7,7 +7,7 @@ import { logTime, mergeByTime } from '@hivemind/system'
 import PQueue from 'p-queue'
 import { firstTimeOf, LogReader, type TimedLine, type Window } from './reader.ts'
 import { beyondNodeLimits, nodeBytesMax } from './retention.ts'
-import { listSegments, namesIn, type Owner, readOwner, type Segment } from './segments.ts'
+import { listSegments, listIfExists, type Owner, readOwner, type Segment } from './segments.ts'
 
 export const PRUNE_MS = 10_000
 const POLL_MS = 200
@@ -67,8 +67,9 @@ export class NodeLogs {
   async #list (): Promise<readonly Log[]> {
     return await this.#queue.add(async () => {
       const found = new Map<string, Log>()
-      const guests = new Set(namesIn(join(this.#directory(), 'guests'))) // A replica with volumes can move back here.
-      for (const id of namesIn(this.#pathOf())) {
+      // A replica with volumes can move back here.
+      const guests = new Set(listIfExists(join(this.#directory(), 'guests')))
+      for (const id of listIfExists(this.#pathOf())) {
         const known = this.#known.get(id)
         found.set(id, known?.isFormer === true && !guests.has(id) ? known : await this.#load(id, known))
       }

@@ -36,11 +36,11 @@ export interface Segment {
 /** @param guest - the directory of a guest */
 export const logDirectoryOf = (guest: string): string => join(dirname(dirname(guest)), 'logs', basename(guest))
 
-export const namesIn = (directory: string): string[] => existsSync(directory) ? readdirSync(directory) : []
+export const listIfExists = (directory: string): string[] => existsSync(directory) ? readdirSync(directory) : []
 
 /** The oldest comes first. */
 export function listSegments (directory: string): Segment[] {
-  return namesIn(directory).filter(name => /^\d+\.log$/.test(name)).sort().map(name => {
+  return listIfExists(directory).filter(name => /^\d+\.log$/.test(name)).sort().map(name => {
     const path = join(directory, name)
     const { size: bytes, mtimeMs: writtenAt, ino: inode, nlink } = statSync(path)
     return { path, offset: Number.parseInt(name, 10), bytes, writtenAt, inode, isActive: nlink > 1 }

@@ -14,9 +14,9 @@ export class Batches<Item, Result> {
   readonly #work: Work<Item, Result>
   readonly #waiting: Array<Waiting<Item, Result>> = []
 
-  /** @param turns - the queue for the batches; a batch takes all items that were added before it begins */
-  constructor (turns: PQueue, work: Work<Item, Result>) {
-    this.#queue = turns
+  /** @param queue - the queue for the batches; a batch takes all items that were added before it begins */
+  constructor (queue: PQueue, work: Work<Item, Result>) {
+    this.#queue = queue
     this.#work = work
   }
 

@@ -5,6 +5,7 @@
  * address of that node. A node routes, and has an address in every network, so further rules keep the networks apart:
  * plain networks with a gateway reach each other unless they are `isolated`, and all others are on their own.
  *
+ * `node-rules.ts` has the rules for resolvers and published ports, and `forwarding.ts` those for other hosts' traffic.
  * With br_netfilter, frames that only cross a bridge pass the hooks for routing too.
  */
 import { VXLAN_PORT } from '../../shared/exposure.ts'
@@ -76,7 +77,7 @@ export const guestRules = (cluster: string, ports: readonly GuestPort[]): readon
 /**
  * Like `guestRules`, but also drops the rules of ports that are gone. A script is atomic, so no rule is ever missing.
  */
-export const onlyGuestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
+export const replaceGuestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
   `add table bridge ${tableOf(cluster)}`, `delete table bridge ${tableOf(cluster)}`, ...guestRules(cluster, ports)
 ]
 
@@ -96,7 +97,7 @@ function portRules (table: string, { port, mac, address }: GuestPort): readonly 
   ]
 }
 
-export function withoutGuestRules (cluster: string, port: string): readonly string[] {
+export function deleteGuestRules (cluster: string, port: string): readonly string[] {
   const table = tableOf(cluster)
   // What does not exist cannot be deleted, so it is made first.
   return [
@@ -108,7 +109,7 @@ export function withoutGuestRules (cluster: string, port: string): readonly stri
 }
 
 /** Remove all rules, when no network is left. */
-export const withoutRules = (cluster: string): readonly string[] =>
+export const deleteNetworkRules = (cluster: string): readonly string[] =>
   ['bridge', 'ip'].flatMap(family => [
     `add table ${family} ${tableOf(cluster)}`,
     `delete table ${family} ${tableOf(cluster)}`
@@ -123,7 +124,7 @@ const METADATA = `{ ${LINK_LOCAL}, 100.100.100.200, 168.63.129.16 }`
 const devicesOf = (networks: readonly LocalNetwork[]): string =>
   networks.map(({ devices: { bridge, gateway } }) => `"${bridge}", "${gateway}"`).join(', ')
 
-const isOpen = ({ network: { gateway, encrypted, isolated } }: LocalNetwork): boolean =>
+const reachesOtherNetworks = ({ network: { gateway, encrypted, isolated } }: LocalNetwork): boolean =>
   gateway !== '' && encrypted !== true && isolated !== true
 
 /** Clouds have their name and time servers at the same addresses. */
@@ -151,8 +152,8 @@ const strayRule = (ours: string, networks: readonly LocalNetwork[]): string =>
 function isolationRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
   const ours = `"${clusterPrefix(cluster)}*"`
   const routed = networks.filter(({ network }) => network.gateway !== '')
-  const closed = networks.filter(one => !routed.includes(one))
-  const open = networks.filter(isOpen)
+  const withoutGateway = networks.filter(one => !routed.includes(one))
+  const open = networks.filter(reachesOtherNetworks)
   // A VXLAN accepts frames from any sender, so a guest could put frames into any network.
   const noVxlan = `iifname ${ours} udp dport ${VXLAN_PORT} drop`
   const chain = (name: string, hook: string, rules: readonly string[]): readonly string[] => [
@@ -165,7 +166,7 @@ function isolationRules (table: string, cluster: string, networks: readonly Loca
       noVxlan,
       // This cannot depend on the state of the connection, because the other guest's node routes the answers.
       ...open.length < 2 ? [] : [`iifname { ${devicesOf(open)} } oifname { ${devicesOf(open)} } accept`],
-      ...closed.map(one => `iifname { ${devicesOf([one])} } drop`),
+      ...withoutGateway.map(one => `iifname { ${devicesOf([one])} } drop`),
       'ct state established,related accept',
       'ct status dnat accept', // A published port.
       `oifname ${ours} drop`,
@@ -176,12 +177,12 @@ function isolationRules (table: string, cluster: string, networks: readonly Loca
     ...chain('local', 'input', [
       noVxlan,
       'ct state established,related accept',
-      ...closed.filter(({ network }) => network.sealed).flatMap(sealedRules),
+      ...withoutGateway.filter(({ network }) => network.sealed).flatMap(sealedRules),
       'ct status dnat accept', // A guest with several networks has one resolver for all of them.
       strayRule(ours, networks),
       ...networks.flatMap(one => {
         const destination = `ip daddr ${subnetText(one.network)}`
-        const from = `{ "lo", ${devicesOf(isOpen(one) ? open : [one])} }`
+        const from = `{ "lo", ${devicesOf(reachesOtherNetworks(one) ? open : [one])} }`
         return [`${destination} iifname ${from} accept`, `${destination} ct state new drop`]
       }),
       ...metadataRules(ours) // A proxy for that service may listen on the node.

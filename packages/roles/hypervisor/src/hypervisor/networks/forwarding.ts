@@ -6,7 +6,7 @@
  * belongs to the network namespace, outlives the role, and ends with a reboot.
  */
 import { isNetworkDevice } from '../../shared/network.ts'
-import { changeFilter, getIpv4, type Links, listChains, setIpv4 } from './links.ts'
+import { applyNftScript, readIpv4Sysctl, type Links, listChains, writeIpv4Sysctl } from './links.ts'
 
 const TABLE = 'hivemind-forwarding'
 /** The chain that exists says who has turned forwarding on. Ours has the filter, and the other one is empty. */
@@ -22,7 +22,7 @@ const outerBridges = (links: Links): ReadonlySet<string> => new Set([...links.va
   .filter(bridge => !isNetworkDevice(bridge)))
 
 /** The filter. It lets the guests of Docker or libvirt pass, which must work as if these had turned forwarding on. */
-const strangerRules = (links: Links): readonly string[] => [
+const transitFilterRules = (links: Links): readonly string[] => [
   `add chain ip ${TABLE} ${CHAINS.us} { type filter hook forward priority filter; policy drop; }`,
   `flush chain ip ${TABLE} ${CHAINS.us}`,
   ...[
@@ -53,14 +53,15 @@ export class Forwarding {
   async prepare (links: Links, isNeeded: boolean): Promise<void> {
     this.#isNeeded = isNeeded
     // Read the setting before the chain: another node in the same namespace writes them in the opposite order.
-    const isOn = await getIpv4('ip_forward') !== 0
-    const noted = await notedOwner()
+    const isOn = await readIpv4Sysctl('ip_forward') !== 0
+    const noted = await readOwner()
+    // Our devices without a chain mean that hivemind has run here before, and may have turned forwarding on.
     const found = [...links.keys()].some(isNetworkDevice) ? 'unknown' : 'others'
     const owner = !isOn && isNeeded ? 'us' : noted ?? this.#owner ?? (isOn ? found : 'others')
     this.#owner = owner
     if (owner === 'unknown') return
-    const rules = owner === 'us' ? strangerRules(links) : [`add chain ip ${TABLE} ${CHAINS.others}`]
-    await changeFilter([`add table ip ${TABLE}`, ...rules])
+    const rules = owner === 'us' ? transitFilterRules(links) : [`add chain ip ${TABLE} ${CHAINS.others}`]
+    await applyNftScript([`add table ip ${TABLE}`, ...rules])
   }
 
   /**
@@ -69,16 +70,16 @@ export class Forwarding {
    */
   async release (links: Links): Promise<void> {
     this.#isNeeded = false
-    const isOurs = (await notedOwner() ?? this.#owner) === 'us'
+    const isOurs = (await readOwner() ?? this.#owner) === 'us'
     const bridges = [...links.values()].filter(({ linkinfo }) => linkinfo?.info_kind === 'bridge')
     if (bridges.some(({ ifname }) => isOurs || isNetworkDevice(ifname))) return
-    if (isOurs) await setIpv4('ip_forward', 0)
-    await changeFilter([`add table ip ${TABLE}`, `delete table ip ${TABLE}`])
+    if (isOurs) await writeIpv4Sysctl('ip_forward', 0)
+    await applyNftScript([`add table ip ${TABLE}`, `delete table ip ${TABLE}`])
     this.#owner = null
   }
 }
 
-async function notedOwner (): Promise<Owner | undefined> {
+async function readOwner (): Promise<Owner | undefined> {
   const chains = await listChains(TABLE)
   return (['us', 'others'] as const).find(owner => chains.includes(CHAINS[owner]))
 }

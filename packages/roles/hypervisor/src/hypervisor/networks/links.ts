@@ -25,7 +25,7 @@ const COMMAND_MS = 10_000
 const PACKAGES = { ip: 'iproute2', bridge: 'iproute2', nft: 'nftables' } as const
 type Program = keyof typeof PACKAGES
 
-/** Run a program with a text as its input. @throws with what to do */
+/** Run a program with a text as its input. @throws an error that names the remedy */
 async function run (program: Program, given: readonly string[], input = ''): Promise<string> {
   const { stdout } = await runProgram(program, given, { input, timeoutMs: COMMAND_MS }).catch((error: ProgramError) => {
     throw new Error(explain(program, error))
@@ -49,13 +49,13 @@ export async function listLinks (): Promise<Links> {
   return new Map(links.map(link => [link.ifname, link]))
 }
 
-/** Change devices with a command of ip(8) a line. */
+/** Run commands of ip(8) as one batch, which stops at the first failure. */
 export async function changeLinks (commands: readonly string[]): Promise<void> {
   if (commands.length > 0) await run('ip', ['-batch', '-'], `${commands.join('\n')}\n`)
 }
 
 /** Apply a script for nft(8): all of it, or nothing. */
-export async function changeFilter (script: readonly string[]): Promise<void> {
+export async function applyNftScript (script: readonly string[]): Promise<void> {
   await run('nft', ['-f', '-'], `${script.join('\n')}\n`)
 }
 
@@ -91,19 +91,19 @@ export async function setFlooding (vxlan: string, hosts: ReadonlySet<string>, tu
   if (commands.length > 0) await run('bridge', ['-batch', '-'], `${commands.join('\n')}\n`)
 }
 
-/** Frames for a MAC go to a port of its bridge: always, or until it is seen elsewhere. */
-export async function setPorts (
+/** Map MACs to ports in the bridge's forwarding database. A `dynamic` entry ends when the MAC is seen elsewhere. */
+export async function setFdbEntries (
   cards: ReadonlyArray<{ readonly mac: string, readonly port: string }>, until: 'static' | 'dynamic'
 ): Promise<void> {
   const commands = cards.map(({ mac, port }) => `fdb replace ${mac} dev ${port} master ${until}\n`)
   await run('bridge', ['-batch', '-'], commands.join(''))
 }
 
-export const getIpv4 = async (name: string): Promise<number> =>
+export const readIpv4Sysctl = async (name: string): Promise<number> =>
   Number(await readFile(`/proc/sys/net/ipv4/${name}`, 'utf8'))
 
 /** Change a setting of the kernel, such as `conf/eth0/arp_ignore`. */
-export const setIpv4 = async (name: string, value: number): Promise<void> =>
+export const writeIpv4Sysctl = async (name: string, value: number): Promise<void> =>
   await writeFile(`/proc/sys/net/ipv4/${name}`, String(value))
 
 /** The kernel may have no IPv6. */

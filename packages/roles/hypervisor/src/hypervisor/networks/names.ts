@@ -1,6 +1,9 @@
 /**
  * Names of network devices: at most 15 characters, derived from ids, so that they are found again after a crash. Pure.
  *
+ * A name has a prefix of six characters, a letter for the kind of device, and a hash. The firewall rules and
+ * `isNetworkDevice` in `shared/network.ts` match this form.
+ *
  * Nodes that share a network namespace, as in a lab, also share the bridges of their cluster.
  */
 import { createHash } from 'node:crypto'
@@ -31,6 +34,12 @@ export function networkDevices (cluster: string, network: string): NetworkDevice
 /** The WireGuard device. wireguard-go needs a name that no other network namespace of the machine has. */
 export const tunnelDevice = (cluster: string, namespace: string): string =>
   `${clusterPrefix(cluster)}w${hash(namespace, 7)}`
+
+/** The node's end of a gateway's veth pair, among the devices that have a `clusterPrefix`. */
+export const isGatewayDevice = (device: string): boolean => /^.{6}g/.test(device)
+
+/** Whether hivemind has made a device, for a guest or a network of any cluster. */
+export const isManagedDevice = (device: string): boolean => /^h[gn].{4}[a-z]/.test(device)
 
 export const isTunnel = (device: string): boolean => /^hn.{4}w/.test(device)
 

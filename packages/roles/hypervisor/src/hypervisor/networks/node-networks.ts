@@ -10,15 +10,15 @@ import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
 import { Batches } from './batches.ts'
 import {
-  aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
+  aliasOf, guestPorts, guestRules, networkRules, replaceGuestRules, deleteGuestRules, deleteNetworkRules
 } from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
 import {
-  announcement, changeFilter, changeLinks, disableIpv6, type Links, listLinks, sendFrames, setFlooding, setIpv4,
-  setPorts
+  announcement, applyNftScript, changeLinks, disableIpv6, type Links, listLinks, sendFrames, setFdbEntries, setFlooding,
+  writeIpv4Sysctl
 } from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
-import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
+import { nodeRules, ownerName, deleteNodeRules } from './node-rules.ts'
 import {
   type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
   planRemoval, underlayOf
@@ -54,7 +54,7 @@ export class NodeNetworks {
   readonly #attachments =
     new Batches<Attachment, readonly GuestLink[]>(this.#queue, async guests => await this.#attach(guests))
   readonly #detachments = new Batches<string, string>(this.#queue, async ids => {
-    await this.#remove(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
+    await this.#removePorts(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
     return ids
   })
   /** Announcements have their own queue, because a guest that has moved is unreachable until it is announced. */
@@ -62,7 +62,7 @@ export class NodeNetworks {
     await this.#announce(vms)
     return vms
   })
-  /** What was applied last, as text. */
+  /** The `#stateKey` that was applied last. It is cleared to make the next update apply everything again. */
   #applied = ''
   #appliedRules = ''
   readonly #resolvers = new Resolvers()
@@ -94,16 +94,16 @@ export class NodeNetworks {
   async update (isRepair = false): Promise<void> {
     if (isRepair) this.#applied = ''
     await this.#queue.add(async () => {
-      if (!isRepair && this.#applied === this.#text) return this.#resolvers.updateHosts(this.#hostsFiles())
-      const { links, local } = await this.#join()
+      if (!isRepair && this.#applied === this.#stateKey) return this.#resolvers.updateHosts(this.#hostsFiles())
+      const { links, local } = await this.#reconcileDevices()
       const { cluster } = this.#state()
       const ports = guestPorts(cluster, links)
       // A restart of the node's firewall often removes all rules, including those of running guests.
-      if (isRepair && local.length + ports.length > 0) await changeFilter(onlyGuestRules(cluster, ports))
+      if (isRepair && local.length + ports.length > 0) await applyNftScript(replaceGuestRules(cluster, ports))
       // Guests of an encrypted network stay connected to their bridge when the tunnel fails.
       if (isRepair && local.length === 0 && this.#tunnelFailure !== null)
-        await changeFilter(networkRules(cluster, local))
-      await this.#serve(local, links, isRepair)
+        await applyNftScript(networkRules(cluster, local))
+      await this.#applyResolversAndPorts(local, links, isRepair)
     })
   }
 
@@ -111,7 +111,7 @@ export class NodeNetworks {
   async leave (): Promise<void> {
     await this.#queue.add(async () => {
       const { cluster, self } = this.#state()
-      const { links } = await this.#join(true)
+      const { links } = await this.#reconcileDevices(true)
       // A container's port vanishes when it ends, but its resolver would stay until the next repair.
       if (guestPorts(cluster, links).length === 0)
         await this.#resolvers.keep(ownerName(cluster, self), [], this.#hostsFiles())
@@ -125,10 +125,10 @@ export class NodeNetworks {
 
   async #attach (guests: readonly Attachment[]): Promise<ReadonlyArray<readonly GuestLink[]>> {
     const { cluster, self } = this.#state()
-    const { links, local } = await this.#join()
+    const { links, local } = await this.#reconcileDevices()
     const cardsOfGuests = guests.map(({ vm, device }) => vm.networks.map((card, index) => {
       const devices = cardDevices(self, vm.id, index)
-      const { bridge, mtu, network } = this.#placeOf(card, local, links)
+      const { bridge, mtu, network } = this.#bridgeFor(card, local, links)
       const { name, subnet: { prefix }, gateway, nameServers } = network
       const link: GuestLink = {
         network: name, mac: card.mac, address: card.address, prefix, gateway, nameServers,
@@ -143,8 +143,8 @@ export class NodeNetworks {
       ...network.bridge === '' ? [`link set ${devices.port} type bridge_slave hairpin on`] : [],
       `link set ${devices.port} alias ${aliasOf(cluster, link)}`
     ]))
-    await changeFilter(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
-    await this.#serve(local, await listLinks())
+    await applyNftScript(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
+    await this.#applyResolversAndPorts(local, await listLinks())
     return cardsOfGuests.map(own => this.#withResolvers(own))
   }
 
@@ -160,7 +160,8 @@ export class NodeNetworks {
   }
 
   /**
-   * A container says nothing by itself when it starts on another node, and frames for it would go to the former one.
+   * Send a gratuitous ARP for each card of a guest. A container sends none when it starts on another node, so the
+   * bridges would keep sending its frames to the former node.
    */
   async announce (vm: Vm): Promise<void> {
     // A failure is harmless: the bridges find the guest as soon as it sends something.
@@ -174,7 +175,7 @@ export class NodeNetworks {
       networks.map((card, index) => ({ ...card, port: cardDevices(self, id, index).port })))
     for (const [bridge, own] of Map.groupBy(cards, ({ port }) => links.get(links.get(port)?.master ?? ''))) {
       if (bridge === undefined) continue
-      await setPorts(own, 'dynamic')
+      await setFdbEntries(own, 'dynamic')
       await sendFrames(bridge.ifindex, own.map(({ address, mac }) => announcement(address, mac)))
     }
   }
@@ -186,18 +187,23 @@ export class NodeNetworks {
   /** Remove the devices of all other guests: a crash may have left them. */
   async keepOnly (vms: () => Iterable<string>): Promise<void> {
     const choose = (devices: readonly string[]): readonly string[] => otherPorts(devices, this.#state().self, vms())
-    await this.#queue.add(async () => await this.#remove(choose))
+    await this.#queue.add(async () => await this.#removePorts(choose))
   }
 
-  get #text (): string {
+  get #stateKey (): string {
     const { networks, networkNodes, hasResolvers, forwards } = this.#state()
     return JSON.stringify([networks, networkNodes, hasResolvers, forwards])
   }
 
-  /** Make what is missing of the networks of this node, and remove the others. */
-  async #join (isLeaving = false): Promise<{ readonly links: Links, readonly local: readonly LocalNetwork[] }> {
+  /**
+   * Create the missing devices of this node's networks, and remove those of other networks. After each change it plans
+   * again, so that the returned links are current.
+   */
+  async #reconcileDevices (
+    isLeaving = false
+  ): Promise<{ readonly links: Links, readonly local: readonly LocalNetwork[] }> {
     const { cluster, self, networks, networkNodes } = this.#state()
-    const text = this.#text
+    const text = this.#stateKey
     for (let attempt = 1; ; attempt++) {
       const needsTunnel = !isLeaving && await this.#connectTunnel()
       const links = await listLinks()
@@ -213,12 +219,12 @@ export class NodeNetworks {
         if (attempt === ATTEMPTS_MAX) throw error
         continue
       }
-      if (local.length > 0) await changeFilter(networkRules(cluster, local))
+      if (local.length > 0) await applyNftScript(networkRules(cluster, local))
       else if (removal.length > 0 && ![...links.keys()].some(isGuestPort)) {
-        await changeFilter([...withoutRules(cluster), ...withoutNodeRules(ownerName(cluster, self))])
+        await applyNftScript([...deleteNetworkRules(cluster), ...deleteNodeRules(ownerName(cluster, self))])
         await this.forwarding.release(await listLinks())
       }
-      for (const network of local) await configure(network)
+      for (const network of local) await configureDevices(network)
       this.#applied = text
       if (commands.length === 0) return { links, local }
     }
@@ -250,7 +256,7 @@ export class NodeNetworks {
   /**
    * Run the resolvers of the guests that are connected, and lead their queries and published ports to the right place.
    */
-  async #serve (local: readonly LocalNetwork[], links: Links, isRepair = false): Promise<void> {
+  async #applyResolversAndPorts (local: readonly LocalNetwork[], links: Links, isRepair = false): Promise<void> {
     const { cluster, self, hasResolvers, forwards, dns, applications } = this.#state()
     const owner = ownerName(cluster, self)
     const networks = local.map(({ network }) => network)
@@ -259,7 +265,7 @@ export class NodeNetworks {
     // A node that never had a network needs neither root nor nft.
     if (local.length === 0 && this.#appliedRules === '') return
     const rules = nodeRules(owner, { networks: local, resolvers: this.#resolvers.running, forwards })
-    if (isRepair || rules.join() !== this.#appliedRules) await changeFilter(rules)
+    if (isRepair || rules.join() !== this.#appliedRules) await applyNftScript(rules)
     this.#appliedRules = rules.join()
   }
 
@@ -274,7 +280,7 @@ export class NodeNetworks {
   }
 
   /** The bridge for a card. @throws when there is none, or the card has no address yet */
-  #placeOf (
+  #bridgeFor (
     { network: name, address, mac }: NetworkCard, local: readonly LocalNetwork[], links: Links
   ): { readonly network: Network, readonly bridge: string, readonly mtu: number } {
     const network = this.#state().networks.find(one => one.name === name)
@@ -295,13 +301,13 @@ export class NodeNetworks {
     throw new Error(problem ?? `this node has no address in the network ${name} yet`)
   }
 
-  async #remove (choose: (devices: readonly string[]) => readonly string[]): Promise<void> {
+  async #removePorts (choose: (devices: readonly string[]) => readonly string[]): Promise<void> {
     const ports = choose([...(await listLinks()).keys()])
     if (ports.length === 0) return
     await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
-    await changeFilter(ports.flatMap(port => withoutGuestRules(this.#state().cluster, port)))
-    const { links, local } = await this.#join() // Their network may be gone already.
-    await this.#serve(local, links)
+    await applyNftScript(ports.flatMap(port => deleteGuestRules(this.#state().cluster, port)))
+    const { links, local } = await this.#reconcileDevices() // Their network may be gone already.
+    await this.#applyResolversAndPorts(local, links)
   }
 }
 
@@ -309,9 +315,9 @@ export class NodeNetworks {
  * Changes are retried, because another node in the same network namespace may change the same devices at the same time,
  * and those of a container vanish some moments after its end.
  */
-export const ATTEMPTS_MAX = 3
+const ATTEMPTS_MAX = 3
 
-export async function changeDevices (plan: (links: Links) => readonly string[]): Promise<void> {
+async function changeDevices (plan: (links: Links) => readonly string[]): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const commands = plan(await listLinks())
     try { return await changeLinks(commands) } catch (error) { if (attempt === ATTEMPTS_MAX) throw error }
@@ -319,16 +325,16 @@ export async function changeDevices (plan: (links: Links) => readonly string[]):
 }
 
 /** Apply the settings of a network that ip(8) does not cover. */
-export async function configure ({ network, devices, hosts, tunnel }: LocalNetwork): Promise<void> {
+async function configureDevices ({ network, devices, hosts, tunnel }: LocalNetwork): Promise<void> {
   const { bridge, vxlan, gateway, gatewayPort } = devices
   await setFlooding(vxlan, hosts, tunnel)
   await disableIpv6(bridge) // This node would believe a guest that says it is a router.
   // Each address answers with the MAC of its own device: the gateway's is the same on all nodes, and the node's is not.
-  await setIpv4(`conf/${bridge}/arp_ignore`, 1)
-  await setIpv4(`conf/${bridge}/arp_announce`, 2)
-  await setPorts([{ mac: GATEWAY_MAC, port: gatewayPort }], 'static')
-  await setIpv4(`conf/${gateway}/arp_ignore`, 1)
+  await writeIpv4Sysctl(`conf/${bridge}/arp_ignore`, 1)
+  await writeIpv4Sysctl(`conf/${bridge}/arp_announce`, 2)
+  await setFdbEntries([{ mac: GATEWAY_MAC, port: gatewayPort }], 'static')
+  await writeIpv4Sysctl(`conf/${gateway}/arp_ignore`, 1)
   // What guests send arrives at the gateway's device, and what they get leaves from the bridge.
-  await setIpv4(`conf/${gateway}/rp_filter`, 2)
-  if (network.gateway !== '') await setIpv4('ip_forward', 1)
+  await writeIpv4Sysctl(`conf/${gateway}/rp_filter`, 2)
+  if (network.gateway !== '') await writeIpv4Sysctl('ip_forward', 1)
 }

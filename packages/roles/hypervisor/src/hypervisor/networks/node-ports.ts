@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { type NodePort, type NodePorts, portText, reservedProblem } from '../../shared/exposure.ts'
+import { isManagedDevice } from './names.ts'
 
 /** The state of a TCP socket that listens, and of a UDP socket without a peer. */
 const LISTENING = { tcp: '0A', udp: '07' } as const
@@ -23,7 +24,7 @@ export function parseSockets (table: string, protocol: NodePort['protocol']): re
 export function readNodePorts (permitted: readonly number[]): NodePorts {
   const sockets = (['tcp', 'udp'] as const).flatMap(protocol => [`/proc/net/${protocol}`, `/proc/net/${protocol}6`]
     .filter(existsSync).flatMap(file => parseSockets(readFileSync(file, 'utf8'), protocol)))
-  const addresses = Object.entries(networkInterfaces()).filter(([name]) => !/^h[gn].{4}[a-z]/.test(name))
+  const addresses = Object.entries(networkInterfaces()).filter(([name]) => !isManagedDevice(name))
     .flatMap(([, rows = []]) => rows.filter(({ family }) => family === 'IPv4').map(({ address }) => address))
   const taken = [...new Map(sockets.map(one => [portText(one), one])).values()]
   return { taken: taken.sort((one, other) => one.port - other.port), permitted: [...permitted], addresses }

@@ -17,18 +17,20 @@ export interface NodeTargets {
 
 export const ownerName = (cluster: string, self: string): string => `${clusterPrefix(cluster)}-${nodePrefix(self)}`
 
-export const withoutNodeRules = (owner: string): readonly string[] =>
+export const deleteNodeRules = (owner: string): readonly string[] =>
   [`add table ip hivemind-${owner}`, `delete table ip hivemind-${owner}`]
 
 /** The rules replace the whole table atomically. */
 export function nodeRules (owner: string, { networks, resolvers, forwards }: NodeTargets): readonly string[] {
   const table = `ip hivemind-${owner}`
-  const removal = withoutNodeRules(owner)
+  const removal = deleteNodeRules(owner)
   if (resolvers.length + forwards.length === 0) return removal
   const chain = (name: string, hook: string, rules: readonly string[]): readonly string[] => [
     `add chain ${table} ${name} { ${hook}; policy accept; }`, ...rules.map(rule => `add rule ${table} ${name} ${rule}`)
   ]
   const published = forwards.filter(({ isClosed }) => isClosed !== true).map(forwardRule)
+  // The UDP ports of stopped guests reject packets. Otherwise conntrack would keep delivering a sender's packets to the
+  // node itself after the guest has started. See `closedPorts`.
   const closed = forwards.filter(({ isClosed }) => isClosed).map(closedRule)
   return [
     ...removal, `add table ${table}`,

@@ -8,7 +8,8 @@ import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
 import type { Links } from './links.ts'
 import {
-  type CardDevices, clusterPrefix, isGuestPort, isTunnel, type NetworkDevices, networkDevices, networkPart
+  type CardDevices, clusterPrefix, isGatewayDevice, isGuestPort, isManagedDevice, isTunnel, type NetworkDevices,
+  networkDevices, networkPart
 } from './names.ts'
 import type { Tunnel } from './tunnel.ts'
 
@@ -90,7 +91,7 @@ export function overlapProblem (
 ): string | null {
   const isInside = (address: string): boolean => contains(subnet, address)
   for (const { ifname, addr_info: rows } of links.values()) {
-    if (/^h[gn].{4}[a-z]/.test(ifname)) continue // Devices of guests and their networks.
+    if (isManagedDevice(ifname)) continue
     const own = rows.map(({ local }) => local).find(isInside)
     // A guest may be the node's name server, so only a neighbour counts.
     const server = nameServers.filter(isInside)
@@ -157,8 +158,8 @@ export function planRemoval (
     ? needsTunnel || all.some(({ linkinfo }) => linkinfo?.info_data?.link === name)
     : kept.has(networkPart(name))
   return all.map(({ ifname }) => ifname)
-    // The other end of a veth pair goes with its port.
-    .filter(name => name.startsWith(clusterPrefix(cluster)) && !isUsed(name) && !/^.{6}g/.test(name))
+    // The kernel deletes the gateway's device together with its port, so a second deletion would fail.
+    .filter(name => name.startsWith(clusterPrefix(cluster)) && !isUsed(name) && !isGatewayDevice(name))
     .map(name => `link delete ${name}`)
 }
 

@@ -63,9 +63,10 @@ const isSoleWriter = ({ replica, volumes = [] }: Vm): boolean =>
 
 /**
  * A node that was cut off may learn that a database was removed, and has a successor elsewhere. It stays an instance
- * until it has shut down, so that the node's balancer does not serve both.
+ * until it has shut down, so that the node's balancer does not serve both. The balancer recognises such an instance by
+ * `SOLE_WRITER_TAG`.
  *
- * @param before - those that were offered last
+ * @param before - the guests whose services were published last
  */
 export const withDyingWriters = (
   present: readonly PresentGuest[], before: readonly PresentGuest[], isDying: (id: string) => boolean

@@ -46,14 +46,14 @@ const wg = async (...given: readonly string[]): Promise<string> =>
  * Make what is missing of the tunnel.
  *
  * @param underlayMtu - of the network of the nodes
- * @throws with what to do
+ * @throws an error that names the remedy
  */
 export async function openTunnel (cluster: string, underlayMtu: number, links: Links): Promise<Tunnel> {
   if (findProgram('wg') === undefined) throw new Error('this node lacks the program wg: apt install wireguard-tools')
   const device = tunnelDevice(cluster, readlinkSync('/proc/self/ns/net'))
   const link = links.get(device)
   if (link === undefined) await createDevice(device)
-  const publicKey = await keyOf(device)
+  const publicKey = await ensureKey(device)
   const tunnel = {
     device, publicKey, address: addressOf(publicKey), mtu: Math.max(IPV6_MTU_MIN, underlayMtu - WIREGUARD_HEADER)
   }
@@ -82,7 +82,7 @@ async function createDevice (device: string): Promise<void> {
   }
 }
 
-async function keyOf (device: string): Promise<string> {
+async function ensureKey (device: string): Promise<string> {
   const present = await wg('show', device, 'public-key')
   if (present !== NO_KEY && present !== '') return present
   await run('sh', ['-c', 'wg genkey | wg set "$0" private-key /dev/stdin', device], { timeoutMs: COMMAND_MS })
@@ -98,9 +98,10 @@ export async function connectPeers (
   { device }: Tunnel, peers: readonly TunnelPeer[]
 ): Promise<ReadonlyMap<string, string>> {
   const rows = (await wg('show', device, 'endpoints')).split('\n').filter(line => line !== '')
-  const present = new Map(rows.map(line => line.split('\t')).map(([key = '', at = '']) => [key, at.split(':')[0]]))
+  const present = new Map(rows.map(line => line.split('\t'))
+    .map(([key = '', endpoint = '']) => [key, endpoint.split(':')[0]]))
   const keys = new Map(peers.flatMap(({ host, publicKey }) => {
-    const key = publicKey ?? [...present].find(([, at]) => at === host)?.[0]
+    const key = publicKey ?? [...present].find(([, known]) => known === host)?.[0]
     return key === undefined ? [] : [[key, host] as const]
   }))
   const changes = [

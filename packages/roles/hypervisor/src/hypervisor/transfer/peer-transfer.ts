@@ -9,7 +9,7 @@ import type { Vm } from '../../shared/vm.ts'
 import { fetchDisks } from './disks.ts'
 import { FileClient, fetchFile } from './file-client.ts'
 import { makeFileServer, type ServedFiles } from './file-server.ts'
-import { type DiskTarget, deriveKey, diskPath, imagePath } from './protocol.ts'
+import { type DiskTarget, deriveKey, diskUrlPath, imagePath } from './protocol.ts'
 import { STALL_MS } from './standby-protocol.ts'
 
 /** A hypervisor that serves files. */
@@ -106,7 +106,7 @@ export class PeerTransfer {
 
   async fetchDisks (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {
     if (port === 0) throw new Error(`${host} does not serve its disks yet`)
-    const source = diskPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#node.self() })
+    const source = diskUrlPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#node.self() })
     await this.#fetch({ host, port }, signal, async client => await fetchDisks(client, source, target, signal))
   }
 

@@ -23,7 +23,7 @@ export interface DiskCopy {
 export const imagePath = (sha256: string): string => `/images/${sha256}`
 
 /** The path of the list of a guest's disks. Each disk has a path below it. */
-export const diskPath = ({ vm, install, move, node }: DiskCopy): string =>
+export const diskUrlPath = ({ vm, install, move, node }: DiskCopy): string =>
   `/disks/${encodeURIComponent(vm)}/${install}/${move}/${encodeURIComponent(node)}`
 
 export interface FilePath {

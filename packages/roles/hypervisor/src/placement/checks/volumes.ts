@@ -1,7 +1,7 @@
 /** Checks the disk of a volume or container, the mounts of a container, and the removal of volumes. Pure. */
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { predatesVolumes } from '../../compat.ts'
+import { volumeUpgradeProblem } from '../../compat.ts'
 import { isContainer, isGuest, isVolume, type Vm } from '../../shared/vm.ts'
 import { resourceNameOf, SIZE_MIN_MIB, sizeOf } from '../../shared/volume.ts'
 import { containersOf, groupOf, isPlaced, leaderOf } from '../cluster/groups.ts'
@@ -36,14 +36,8 @@ export function volumeProblem (vm: Vm, view: PlacementView): string | null {
   if (!isContainer(vm)) return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
   const twice = volumes.find(({ path }, index) => volumes.findIndex(one => one.path === path) !== index)
   if (twice !== undefined) return `two volumes have the path ${twice.path}`
-  return oldNodeProblem(view) ??
+  return volumeUpgradeProblem(view.hosts.values()) ??
     volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
-}
-
-/** A container may move to any hypervisor, so all of them must know volumes. */
-function oldNodeProblem ({ hosts }: PlacementView): string | null {
-  const older = [...hosts.values()].find(({ offer }) => predatesVolumes(offer))
-  return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
 }
 
 /** Why a container cannot mount the volume of this name. A volume that does not exist yet is fine. */

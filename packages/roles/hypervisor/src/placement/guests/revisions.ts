@@ -4,6 +4,8 @@
  *
  * A revision gives a guest a node, records that its disks are complete or that it has ended, or begins, completes or
  * gives up a move. A guest that has disks gets another node only if that node has the same disks.
+ *
+ * `explainRevision` gives a revision its reason and the log entry that has caused it, for `hivemind why`.
  */
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
@@ -13,6 +15,9 @@ import { keeperOf } from '../cluster/kept-disks.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { Host, PlacementView } from '../view.ts'
+import type { WriteOptions } from '@hivemind/role'
+import { groupOf, leaderOf } from '../cluster/groups.ts'
+import { isOff } from '../cluster/nodes.ts'
 
 export interface Revision {
   readonly change: Partial<VmFields>
@@ -187,4 +192,28 @@ export const isSameRefusal = (one: string, other: string): boolean => withoutNum
 export function nextInstallation (vm: Pick<Vm, 'install' | 'parent' | 'placed'>): Partial<VmFields> {
   const install = vm.install + 1
   return { installed: true, install, placed: hasNode(vm) ? install : vm.placed, stamp: newStamp() }
+}
+
+type View = Pick<PlacementView, 'vms' | 'hosts' | 'rows' | 'members'>
+
+export function explainRevision (vm: Vm, revision: Revision, view: View): WriteOptions {
+  const { change: { placed, moved, moveTo }, parent, reason } = revision
+  const target = view.hosts.get(parent ?? moveTo ?? '')?.name
+  const text = moveTo ? `${reason}, so it moves to ${target}`
+    : moved !== undefined ? `${reason} to ${target}`
+    : placed !== undefined && reason.startsWith(`${target}:`) ? `it fits best on ${reason}` : reason
+  return { cause: causeOf(vm, revision, view), reason: text }
+}
+
+/** @returns the log index of the cause, or undefined if the cause is a node's report, which is not in the log */
+function causeOf (vm: Vm, { change, parent }: Revision, view: View): number | undefined {
+  const lastOf = (id = ''): number | undefined => view.rows.get(id)?.changedIndex
+  if (change.wanted === 'stopped') return undefined
+  const leaves = Boolean(change.moveTo) || (parent !== undefined && change.moved === undefined && hasNode(vm))
+  if (leaves && isOff(vm.parent, view)) return lastOf(view.hosts.get(vm.parent)?.fence?.id)
+  const leader = leaderOf(groupOf(vm, view), view)
+  const isInstalled = change.install !== undefined
+  if ((leaves || isInstalled) && leader !== undefined && leader.id !== vm.id) return lastOf(leader.id)
+  const isDrained = leaves || change.installed === false
+  return (isDrained ? view.members.get(vm.parent)?.drainedIndex : undefined) ?? lastOf(vm.id)
 }

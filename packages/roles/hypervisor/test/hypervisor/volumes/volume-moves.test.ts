@@ -7,7 +7,7 @@ import t from 'tap'
 import { type Guest, MoveRefusedError } from '../../../src/hypervisor/driver.ts'
 import { withFileLock } from '../../../src/hypervisor/os/file-lock.ts'
 import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
-import { diskPath } from '../../../src/hypervisor/transfer/protocol.ts'
+import { diskUrlPath } from '../../../src/hypervisor/transfer/protocol.ts'
 import { volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
 import { deviceOf } from '../../../src/hypervisor/volumes/file-system.ts'
 import { volumeDefinition } from '../../../src/shared/volume.ts'
@@ -94,7 +94,7 @@ t.test('a node that reads slowly holds a volume only until the move is called of
     from.signal
   )
   t.teardown(() => client.close())
-  const archive = await client.stream(`${diskPath({ vm: 'V', install: 1, move: 1, node: 'B' })}/volume.ext4?tree`)
+  const archive = await client.stream(`${diskUrlPath({ vm: 'V', install: 1, move: 1, node: 'B' })}/volume.ext4?tree`)
   t.not(deviceOf(volumeFile(from)), null)
   node.offered = null
   await withFileLock(volumeFile(from), async () => {})

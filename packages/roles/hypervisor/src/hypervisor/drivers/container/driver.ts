@@ -18,7 +18,7 @@ import { execute } from './exec/exec.ts'
 import { HealthChecks } from './health/checks.ts'
 import { UnpackedImages } from './images/unpack.ts'
 import { prepareReplica } from './mounts/replica.ts'
-import { createDisk, lowerOf, mayBeMounted, originOf, unmount, usedImages } from './mounts/root.ts'
+import { createDisk, lowerOf, mayBeMounted, imageHashOf, unmount, imagesOfContainers } from './mounts/root.ts'
 import { fullDisk, ROOT_FILE, rootOf } from './mounts/volumes.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
@@ -51,7 +51,7 @@ export const container: Driver = {
     await unmount(place)
     for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
   },
-  imageOf: place => originOf(diskOf(place)),
+  imageOf: place => imageHashOf(diskOf(place)),
   fileSystem: { name: ROOT_FILE, pointOf: rootOf },
   checkDisks (place) { if (exists('directory', diskOf(place))) ownEntries(diskOf(place)) },
   async prepare (guest) { if (guest.image !== null) await lowerOf(guest, guest.image) },
@@ -61,7 +61,7 @@ export const container: Driver = {
   },
   async undefine (place) {
     await stop(place)
-    await new UnpackedImages(unpackedOf(place)).keep(usedImages(place))
+    await new UnpackedImages(unpackedOf(place)).keep(imagesOfContainers(place))
   },
   start, stop, shutdown, status, execute, attach,
   nextLookMs: place => healthChecks.nextLookMs(place),

@@ -3,8 +3,9 @@
  * empty one. So we give each file a second name, which keeps it: a replica has a log of many such files, and any
  * other container keeps one.
  */
-import { appendFileSync, existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { appendFileSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { migrateOutputFiles } from '../../../compat.ts'
 import { isReplica } from '../../../shared/vm.ts'
 import type { GuestPlace, OutputFiles } from '../../driver.ts'
 import { decodeOutput } from '../../logs/output-files.ts'
@@ -41,11 +42,7 @@ function keepLastFile (place: Place): void {
 
 function keepInLog (place: GuestPlace): void {
   const [[old, link, newest], log] = [pathsOf(place), logDirectoryOf(place.directory)]
-  // Release 0.1.2 kept the output of replicas in these files.
-  for (const path of [old, link].filter(existsSync)) {
-    addSegment(log, path, place.vm)
-    rmSync(path)
-  }
+  migrateOutputFiles([old, link], path => addSegment(log, path, place.vm))
   if (statSync(newest, { throwIfNoEntry: false })?.nlink === 1) addSegment(log, newest, place.vm)
 }
 

@@ -1,4 +1,7 @@
-/** Client of the QEMU Machine Protocol: lines of JSON with commands, answers and events. See docs/interop/qmp-spec. */
+/**
+ * Client of the QEMU Machine Protocol: lines of JSON with commands, answers and events. See "QEMU Machine Protocol
+ * Specification" in the manual of QEMU.
+ */
 import type { Duplex } from 'node:stream'
 
 export interface QmpEvent { readonly event: string, readonly data: Readonly<Record<string, unknown>> }

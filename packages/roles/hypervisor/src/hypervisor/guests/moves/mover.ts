@@ -1,6 +1,8 @@
 /**
  * Performs the long steps of a move: prepares for a guest, sends it, receives it, or fetches its disks. A step reports
  * its progress, and is aborted when the order in the log changes. A move that keeps failing is given up.
+ *
+ * The other node may be compromised, so the disks and the definition that it sends are checked on arrival.
  */
 import { randomInt } from 'node:crypto'
 import { readdirSync } from 'node:fs'
@@ -17,8 +19,9 @@ import { shortDefinition } from '../guest-report.ts'
 import type { GuestFile } from '../record.ts'
 import type { MovePeer, NodeServices } from '../services.ts'
 import type { Action } from '../step.ts'
-import { fetchChecked, leavesFilesBehind, startedGuest } from './arrival.ts'
-import { checkSpace, Preparation } from './preparation.ts'
+import { expectRoomForDisks, Preparation } from './preparation.ts'
+import { UnpackError } from '../../os/tar.ts'
+import { ChangedDiskError } from '../../os/untrusted-paths.ts'
 
 /**
  * Connects what the guest needs on this node.
@@ -122,7 +125,7 @@ export class Mover {
       await driver.prepare?.({ ...guest, signal })
     }
     // The space is checked last, because the image takes space, too.
-    await checkSpace(place, bytes)
+    await expectRoomForDisks(place, bytes)
     this.preparation.ready = vm.move
   }
 
@@ -252,3 +255,43 @@ function checkEmpty ({ vm: { storage }, disks }: GuestPlace): void {
   throw new MoveRefusedError(`${disks} has files that this node did not make. If all nodes have the same ones there, ` +
     `set "shared": true for the storage ${storage}; if nobody needs them, delete them`)
 }
+
+/** @throws {MoveRefusedError} for disks that could lead to files of this node */
+export async function fetchChecked (
+  place: GuestPlace, driver: Driver, { host, port }: MovePeer,
+  node: Pick<NodeServices, 'transfer' | 'isUpgradeFinished'>, signal: AbortSignal
+): Promise<void> {
+  const fileSystem = driver.fileSystem &&
+    { name: driver.fileSystem.name, point: driver.fileSystem.pointOf(place), mayBeWhole: !node.isUpgradeFinished() }
+  try {
+    await node.transfer.fetchDisks(place.vm, host, port, { directory: place.disks, fileSystem }, signal)
+    driver.checkDisks?.(place)
+  } catch (error) {
+    const isFinal = error instanceof ChangedDiskError || error instanceof UnpackError
+    throw isFinal ? new MoveRefusedError(error.message) : error
+  }
+}
+
+/**
+ * A running guest must be received with the definition that it was started with, which only its node knows. That
+ * definition is untrusted, so it may add no network, and cannot change the driver or the storage.
+ *
+ * @throws {MoveRefusedError}
+ */
+function startedGuest (vm: Vm, driver: Driver, definition: Readonly<Record<string, unknown>>): Vm {
+  if (driver.migration === undefined)
+    throw new MoveRefusedError(`the other node offers it while it runs, and the driver ${vm.driver} moves no such guest`)
+  const started = { ...withDefinition(vm, definition), driver: vm.driver, storage: vm.storage }
+  const other = started.networks.find(({ network }) => !vm.networks.some(card => card.network === network))
+  if (other === undefined) return started
+  throw new MoveRefusedError(`it runs in the network ${other.network}, which its definition does not have; ` +
+    `first run: hivemind vm reboot ${vm.name}`)
+}
+
+/**
+ * A replica with rights on its node starts afresh from its image after a move. With the other node's files, it could
+ * run that node's programs here with those rights. Its data is in its volumes, which do move.
+ */
+const leavesFilesBehind = ({ replica }: Vm): boolean =>
+  replica?.runtime?.hostNetwork === true || replica?.runtime?.unconfined === true ||
+  Object.values(replica?.rights ?? {}).some(right => Array.isArray(right) ? right.length > 0 : right === true)

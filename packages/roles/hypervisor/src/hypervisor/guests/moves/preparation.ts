@@ -18,7 +18,7 @@ import { completedTransfer, type LocalGuest, type Step, type StepContext } from 
 const HANDOVER_MS = { serving: 3_000, finishing: 3_000 } as const
 
 /** @throws when the disks do not fit. Their files that are already here count as free: they are replaced or resumed */
-export async function checkSpace ({ vm, disks }: GuestPlace, bytes: number): Promise<void> {
+export async function expectRoomForDisks ({ vm, disks }: GuestPlace, bytes: number): Promise<void> {
   const { bavail, bsize } = await statfs(disks)
   const free = bavail * bsize
   if (bytes > free && bytes > free + await usedBytes(disks))

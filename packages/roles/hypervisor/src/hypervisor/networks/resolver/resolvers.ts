@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
-import { RESOLVER_PORTS, resolverOptions, type Scope, visitorsOf } from './scopes.ts'
+import { RESOLVER_PORTS, resolverOptions, type Scope, visitingApplication } from './scopes.ts'
 
 /** The files are not in the data directory, which dnsmasq cannot read after it has dropped its rights. */
 const RESOLVERS_DIRECTORY = '/run/hivemind-resolvers'
@@ -41,7 +41,8 @@ export class Resolvers {
   /** Run the resolvers of exactly these scopes. @param owner - tells the nodes of one machine apart */
   async keep (owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
     const wanted = new Map(scopes.map(scope => {
-      const text = JSON.stringify([scope.networks.map(({ id }) => id), resolverOptions(scope), ...visitorsOf(scope)])
+      const ids = scope.networks.map(({ id }) => id)
+      const text = JSON.stringify([ids, resolverOptions(scope), ...visitingApplication(scope)])
       return [`${owner}-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`, scope]
     }))
     const present = existsSync(RESOLVERS_DIRECTORY) ? readdirSync(RESOLVERS_DIRECTORY) : []

@@ -40,7 +40,7 @@ export type ChosenServers = Readonly<Record<string, readonly string[]>>
 export type Applications = Readonly<Record<string, string | undefined>>
 
 /** The application of a scope, if one of its networks belongs to another one. */
-export const visitorsOf = ({ networks, application }: Scope): readonly string[] =>
+export const visitingApplication = ({ networks, application }: Scope): readonly string[] =>
   application === undefined || networks.every(({ name }) => name.startsWith(`${application}.`)) ? [] : [application]
 
 /** An application that has a `db` must never be led to the `db` of another one, even while its own is down. */
@@ -50,7 +50,7 @@ const isShadowed = ({ application, claimants }: NameRecord, scope: Scope): boole
 /** The resolver asks from the node, so it must skip the servers that the guest could not reach. Guests have no IPv6. */
 function isReachable (server: string, scope: Scope, all: readonly Network[]): boolean {
   if (scope.networks.some(network => contains(network, server))) return true
-  return hasWayOut(scope) && !/^0\.|:/.test(server) && !all.some(network => contains(network, server))
+  return hasGateway(scope) && !/^0\.|:/.test(server) && !all.some(network => contains(network, server))
 }
 
 /** @param networks - those that this node is in */
@@ -70,14 +70,14 @@ export function scopesOf (
     const dns = (chosen[address] ?? [])
       .map(server => server.startsWith('127.') ? address : server) // A guest means its own loopback.
       .filter(server => isReachable(server, scope, networks))
-    const key = [...scope.networks.map(({ id }) => id), ...dns, ...visitorsOf(scope)].join()
+    const key = [...scope.networks.map(({ id }) => id), ...dns, ...visitingApplication(scope)].join()
     const known = scopes.get(key)
     scopes.set(key, { ...known, ...scope, dns, clients: [...known?.clients ?? [], ...clients] })
   }
   return [...scopes.values()]
 }
 
-const hasWayOut = ({ networks }: Scope): boolean => networks.some(({ gateway }) => gateway !== '')
+const hasGateway = ({ networks }: Scope): boolean => networks.some(({ gateway }) => gateway !== '')
 
 /**
  * The names of a scope in the format of hosts(5).
@@ -88,7 +88,7 @@ export function hostsFile (scope: Scope, records: readonly NameRecord[], all: re
   const isIn = (networks: readonly Network[], address: string): boolean => networks.some(one => contains(one, address))
   const spanning = all.filter(isVxlan)
   const visible = records.filter(({ type, address }) => isIn(scope.networks, address) ||
-    (type === 'service' && hasWayOut(scope) && !isIn(spanning, address))).filter(one => !isShadowed(one, scope))
+    (type === 'service' && hasGateway(scope) && !isIn(spanning, address))).filter(one => !isShadowed(one, scope))
   const lines = [...Map.groupBy(visible, ({ type, name }) => `${name}.${type}.${ZONE}`)].flatMap(([full, found]) => {
     const confirmed = found.filter(({ isConfirmed }) => isConfirmed)
     return (confirmed.length > 0 ? confirmed : found)
@@ -103,7 +103,7 @@ export function resolverOptions (scope: Scope): readonly string[] {
   // Without a gateway, no query may leave the network, because the names themselves could carry data.
   const servers = dns.length > 0 ? [] : networks.flatMap(network =>
     network.nameServers.filter(server => network.gateway !== '' || contains(network, server)))
-  const usesNode = servers.length + dns.length === 0 && hasWayOut(scope)
+  const usesNode = servers.length + dns.length === 0 && hasGateway(scope)
   return [
     '--conf-file=/dev/null', '--no-hosts', '--bind-interfaces',
     `--listen-address=${resolverAddress(networks[0])}`, '--cache-size=1000', `--local=/${GUEST_ZONE}/`,

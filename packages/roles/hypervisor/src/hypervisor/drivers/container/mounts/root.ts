@@ -114,7 +114,7 @@ export async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly
 /** @throws when the container's changes were made on another image, and would make no sense on this one */
 function findOrigin (guest: Guest): ImageFile {
   const { image, vm: { name } } = guest
-  const sha256 = originOf(diskOf(guest))
+  const sha256 = imageHashOf(diskOf(guest))
   if (image === null || image.sha256 !== sha256)
     throw new Error(`its files belong to the image with SHA-256 ${sha256}, and not to ${image?.sha256 ?? 'none'}; ` +
       `install it afresh: hivemind vm provision ${name}`)
@@ -122,14 +122,14 @@ function findOrigin (guest: Guest): ImageFile {
 }
 
 /** SHA-256 of the image that its files were made from; null if it has none. */
-export const originOf = (disk: string): string | null => readOrigin(disk)?.sha256 ?? null
+export const imageHashOf = (disk: string): string | null => readOrigin(disk)?.sha256 ?? null
 
 function readOrigin (disk: string): z.output<typeof origin> | undefined {
   try { return origin.safeParse(JSON.parse(readInside(disk, ORIGIN) ?? '')).data } catch { return undefined }
 }
 
 /** Images that the other guests of this node use. */
-export function usedImages ({ directory }: Pick<GuestPlace, 'directory'>): ReadonlySet<string> {
+export function imagesOfContainers ({ directory }: Pick<GuestPlace, 'directory'>): ReadonlySet<string> {
   const others = readdirSync(dirname(directory)).filter(name => name !== basename(directory))
   const origins = others.map(name => readOrigin(join(bundleOf({ directory: join(dirname(directory), name) }), 'disk')))
   return new Set(origins.flatMap(one => [one?.sha256, one?.filesImage]).filter(sha256 => sha256 !== undefined))

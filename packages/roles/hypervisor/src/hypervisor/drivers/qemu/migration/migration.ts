@@ -1,6 +1,8 @@
 /**
  * Live migration: moves a guest to another node while it runs. The target offers new disks by NBD. The source copies
  * the disks there, and then the memory. QEMU pauses the guest for the last part of both, the *switchover*.
+ *
+ * A migration may take any time while it makes progress. `MigrationProgress` decides when to give up.
  */
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -19,7 +21,6 @@ import { dropCopies } from '../snapshots.ts'
 import { addCredentials, CREDENTIALS, listenAtFreePort, removeCredentials } from './connection.ts'
 import { missesWrites } from './emulation.ts'
 import { dropMirrors, type Export, exportName, Mirrors } from './mirrors.ts'
-import { MigrationProgress } from './progress.ts'
 
 const POLL_MS = 500
 const QUICK_MS = 5
@@ -218,4 +219,40 @@ export async function resume (place: GuestPlace): Promise<void> {
 
 export const liveMigration: LiveMigration = {
   receive, send, machineOf: place => ({ paddingKiB: readRun(place).paddingKiB })
+}
+
+/** After this long without progress, the target or the network has failed. The guest's writes may wait so long. */
+const SILENT_MS = 15_000
+/** How many rounds through the memory are tried once QEMU throttles the guest's processors as far as it can. */
+const SLOWED_ROUNDS_MAX = 10
+const SLOWEST_PERCENT = 99
+
+/** What QEMU says while it copies memory. */
+export interface MemoryState {
+  /** Number of rounds through the memory. */
+  readonly rounds: number
+  /** How much of their time the processors of the guest do not get. */
+  readonly slowedPercent: number
+}
+
+export class MigrationProgress {
+  #sent = -1
+  #sinceMs = 0
+  #firstSlowRound: number | null = null
+
+  /** @throws when nothing has moved for a while. @param sent - bytes that have left until now */
+  noteSent (sent: number, nowMs: number): void {
+    if (sent !== this.#sent) {
+      this.#sent = sent
+      this.#sinceMs = nowMs
+    } else if (nowMs - this.#sinceMs > SILENT_MS)
+      throw new Error(`the other node has taken nothing for ${SILENT_MS / 1_000} seconds`)
+  }
+
+  /** @returns whether the guest changes its memory faster than the network carries it */
+  isHopeless ({ rounds, slowedPercent }: MemoryState): boolean {
+    if (slowedPercent < SLOWEST_PERCENT) return false
+    this.#firstSlowRound ??= rounds
+    return rounds - this.#firstSlowRound > SLOWED_ROUNDS_MAX
+  }
 }
