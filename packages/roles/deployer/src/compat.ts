@@ -53,3 +53,15 @@ export const runtimeProblem = (spec: ServiceSpec, view: View): string | null =>
   (isLegacySpec(spec) && newResourceOptions(spec).length === 0) || supportsRuntimeOptions(view)
     ? null
     : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
+
+/** @throws while nodes of release 0.1.2, which knows no runs, may read the log */
+export function expectRunSupport (view: View): void {
+  if (!supportsJobs(view) || !supportsRuntimeOptions(view))
+    throw new Error('release 0.1.2 knows no runs; upgrade all nodes, and run: hivemind upgrade finish')
+}
+
+/** Why services cannot have a schedule or a timeout yet; null if they can, or have none. */
+export const jobOptionsProblem = (specs: readonly ServiceSpec[], view: View): string | null =>
+  specs.some(spec => (spec.schedule ?? spec.timeoutSeconds) !== undefined) && !supportsJobs(view)
+    ? 'release 0.1.2 knows no schedules and timeouts; upgrade all nodes, and run: hivemind upgrade finish'
+    : null

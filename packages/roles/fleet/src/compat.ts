@@ -1,7 +1,8 @@
 /**
- * What the role needs only while a cluster is being upgraded from release 0.1.1, whose schemas of `pool` and `machine`
- * lack the fields for port checks and boot reports.
+ * What the role needs only for clusters that began with release 0.1.1, whose schemas of `pool` and `machine` lack the
+ * fields for port checks and boot reports.
  */
+import type { Pool } from './pool.ts'
 
 /** Until an upgrade is finished, the log refuses new fields. */
 const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
@@ -17,3 +18,12 @@ export async function withNewFields<Fields extends object, Written> (
     return await write({})
   }
 }
+
+/** A pool of release 0.1.1 has no field `portCheck`, which a configuration file shows as `off`. */
+export const LEGACY_POOL_FIELDS = { portCheck: 'off' } as const
+
+/**
+ * Whether a new machine gets clients after a while even if its ports do not answer. A pool of release 0.1.1 has no
+ * `portCheck`, and its firewall may admit only clients.
+ */
+export const toleratesClosedPorts = (pool: Pick<Pool, 'portCheck'> | undefined): boolean => pool?.portCheck !== 'on'

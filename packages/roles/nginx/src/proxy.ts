@@ -5,6 +5,7 @@
  * a reload. An instance is first a candidate (`candidatesOf`), and gets traffic when it has passed its tests
  * (`poolsOf`).
  */
+import { hasLegacyManifest } from './compat.ts'
 
 /** What a node does with a TCP route. */
 export interface TcpRoutes {
@@ -218,7 +219,7 @@ export class WebProxy {
     const own = proxyProblems(status)
       .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
     return [
-      ...own, ...offerProblems(view.refusedOffers, view.targetRule.behind === 'manifest'),
+      ...own, ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
       ...clusterProblems(status.routes, this.clusters.problem)
     ]
   }

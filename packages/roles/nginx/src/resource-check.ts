@@ -7,6 +7,7 @@ import { type Route, readRoute } from './routes/route.ts'
 import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
 import type { View } from './view.ts'
+import { supportsAdminTargets } from './compat.ts'
 
 /** A client need not know these fields, so they keep their values if a write leaves them out. */
 const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']
@@ -26,7 +27,7 @@ export function checkResource (
   const problem = 'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) : null
   if (problem !== null) return problem
   const present = typeof earlier === 'string' ? undefined : earlier
-  const mayChoose = isAdmin === true && targetRule.behind === null && !('host' in after && isStream(after))
+  const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))
   if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition }
   return { definition: withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text)) }
 }

@@ -4,21 +4,11 @@
  */
 
 import {
-  ADDRESS,
-  APPLICATION_TAG, adminNetworksIn,
-  matchText,
-  pickFields,
-  publishersOf,
-  ROUTE,
-  ROUTE_KEY_PREFIX,
-  ROUTES,
-  readFacts,
-  readRows,
-  SHADOW_TALLIES,
-  SOLE_WRITER_TAG
+  ADDRESS, adminNetworksIn, APPLICATION_TAG, matchText, pickFields, publishersOf, readRows, ROUTE, ROUTE_KEY_PREFIX,
+  ROUTES, SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
-import { pendingUpgrade } from './compat.ts'
+import { hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsShadows } from './compat.ts'
 import type { Config } from './config.ts'
 import { clustersOf } from './routes/clusters.ts'
 import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/groups.ts'
@@ -118,10 +108,9 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     behind: pendingUpgrade(state)
   }
   const all = selectOffers(state, config, targetRule)
-  const offers = all.filter(({ refusal }) => refusal === null || targetRule.behind === 'manifest')
+  const offers = all.filter(({ refusal }) => refusal === null || hasLegacyManifest(targetRule))
   const refused = all.filter(({ refusal }) => refusal !== null)
-  const published = readFacts(ROUTES, state.feeds)
-  const isOld = (id: string): boolean => published.has(id) && published.get(id)?.facts.routes?.format === undefined
+  const legacyIds = legacyBalancerIds(state)
   const agents = selectAgents(state)
   return {
     routes, invalid, closed, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state, offers),
@@ -135,9 +124,9 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
     unknownNodes: missing(state, SERVICES)
       .filter(({ at, name }) => at === null && agents[name]?.isReachable === true).map(({ name }) => name).sort(),
-    balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: isOld(id) })),
+    balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: legacyIds.has(id) })),
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
-    canShadow: publishersOf(SHADOW_TALLIES, state.members).length > 0,
+    canShadow: supportsShadows(state),
     unclaimed: isClaimant(state) ? unclaimed : [],
     targetRule, ...isRelieved(state) && { isRelieved: true },
     refusedOffers: refused.filter(({ service }) =>

@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { isOpenRun, type OrderedRun, type RunStatus } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
-import { supportsJobs, supportsRuntimeOptions } from '../compat.ts'
+import { expectRunSupport } from '../compat.ts'
 import { type OneOff, RUN, type Run, runName } from '../kinds.ts'
 import { runRefusals } from '../releases/scope/admission.ts'
 import { isJobRun, nextRunNumber } from '../rollout/runs/history.ts'
@@ -30,8 +30,7 @@ export interface RunRequest extends Target {
 function findServing ({ name, service }: Target, snapshot: Snapshot) {
   const application = findApplication(name, snapshot.applications)
   const { serving: release } = application.app
-  if (!supportsJobs(snapshot.view) || !supportsRuntimeOptions(snapshot.view))
-    throw new Error('release 0.1.2 knows no runs; upgrade all nodes, and run: hivemind upgrade finish')
+  expectRunSupport(snapshot.view)
   if (release === 0) throw new Error(`no release of ${name} serves yet: hivemind app show ${name}`)
   const services = servicesOf(application, release)
   return { release, services, version: findService(service, services, name) }

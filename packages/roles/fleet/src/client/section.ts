@@ -12,6 +12,7 @@ import {
 import { POOL } from '@hivemind/contracts'
 import * as z from 'zod'
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
+import { LEGACY_POOL_FIELDS } from '../compat.ts'
 
 const ROLE = 'fleet'
 const amount = z.number().min(0).multipleOf(0.01, 'expected an amount with at most two decimals, such as 4.51')
@@ -52,8 +53,7 @@ const ownFields = (row: Resource | undefined): readonly string[] =>
   row?.tags[APP_TAG] === undefined ? FIELDS : FIELDS.filter(field => field !== 'service' && field !== 'scaleBy')
 
 function presentPool (row: Resource): Present {
-  // A pool of release 0.1.1 has no check of ports.
-  const fields = withoutDefaults(withAmounts({ portCheck: 'off', ...row.definition }, cents => cents / 100))
+  const fields = withoutDefaults(withAmounts({ ...LEGACY_POOL_FIELDS, ...row.definition }, cents => cents / 100))
   return { ...presentOf(row, row.name, pickFields(fields, ownFields(row))), owner: row.parentName || undefined }
 }
 

@@ -11,6 +11,7 @@ import { runProbe } from '@hivemind/system'
 import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
 import type { FleetContext } from '../view.ts'
 import { unreadyRoles } from './machine-records.ts'
+import { toleratesClosedPorts } from '../compat.ts'
 
 /** The prefix of a machine's `reason` while its ports do not answer. */
 export const UNREACHED = 'not reached: '
@@ -79,8 +80,7 @@ async function reach ({ machine, instance, hasWaited }: Candidate, context: Flee
   const targets = pool?.portCheck === 'off' ? [] : targetsOf(ports, pool, own, address === undefined ? own : [address])
   const closed = (await Promise.all(targets.map(async target => await problemOf(target, signal)))).flat()
   const why = closed.length === 0 ? '' : `${UNREACHED}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
-  // Pools of release 0.1.1 have no `portCheck`, and their firewall may admit only clients, so they pass after the wait.
-  if (why !== '' && (pool?.portCheck === 'on' || !hasWaited || await unreadyRoles(machine, context) !== null))
+  if (why !== '' && (!toleratesClosedPorts(pool) || !hasWaited || await unreadyRoles(machine, context) !== null))
     return why
   const unchecked = why || unknown
   const publicPorts = [

@@ -5,7 +5,7 @@ import { isStream, isUdp, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS 
 import { type AskContext, type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { readKeys } from '../clusters/marks.ts'
-import { formatProblem } from '../compat.ts'
+import { formatProblem, supportsAdminTargets } from '../compat.ts'
 import type { Config } from '../config.ts'
 import { readStatistics } from '../control/statistics.ts'
 import { checkServers } from '../instances/server-addresses.ts'
@@ -69,7 +69,7 @@ function revised (before: Definition, fields: Definition, { caller, view }: Rout
   if (typeof route === 'string') throw new Error(route)
   const named = [...'to' in fields ? route.to : [], ...'clusters' in fields ? route.clusters ?? [] : []]
   // For TCP, even an admin needs a permit.
-  const mayChoose = caller.isAdmin && view.targetRule.behind === null && !isStream(route)
+  const mayChoose = caller.isAdmin && supportsAdminTargets(view.targetRule) && !isStream(route)
   return withChosenTargets(definition, route, mayChoose ? named : [])
 }
 

@@ -11,6 +11,7 @@ import {
 import type { Shadows } from '../shadow/shadows.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { findRow, type RouteAsks, routeOption } from './lookup.ts'
+import { supportsAdminTargets } from '../compat.ts'
 
 const shadowOption = z.string().min(1).max(1_024).describe('Name of the shadow, or its route.')
 const start = z.strictObject({
@@ -74,7 +75,7 @@ const writes: RouteAsks = {
       if (problem !== null) throw new Error(problem)
       const servers = serversOf(targetsOf(shadow))
       if (!isAdmin) await checkServers(servers, view.targetRule)
-      const isChosen = isAdmin && servers.length > 0 && view.targetRule.behind === null
+      const isChosen = isAdmin && servers.length > 0 && supportsAdminTargets(view.targetRule)
       await context.resources.create(SHADOW.name, name, {
         definition: { ...definition, ...isChosen && { adminTargets: settings.to } }
       })

@@ -1,23 +1,15 @@
 /**
  * Enforces the target rule (`routes/target-rule.ts`) on this node: withholds closed addresses from nginx, and reports
  * the routes that lead to them.
- *
- * Routes of earlier releases do not say whether an admin has written them. So nothing is withheld until the upgrade is
- * finished. Then each balancer lists the closed targets that it serves in `inheritedTargets` of their routes, and notes
- * in a file that the rule is in force.
  */
-import { existsSync, rmSync } from 'node:fs'
 import { isStream } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { type Endpoint, replaceFileSync } from '@hivemind/system'
-import { FILES } from '../files.ts'
+import type { Endpoint } from '@hivemind/system'
 import type { Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
-import { SERVERS_PREFIX, serverId } from '../routes/target.ts'
 import { closedProblem, type NamedServer, permitFor, serversOf, type TargetRule } from '../routes/target-rule.ts'
 import type { ProxyContext, View } from '../view.ts'
-
-const RETRY_MS = 2_000
+import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 
 export interface GuardSources {
   readonly addressesOf: (host: string) => readonly string[]
@@ -35,47 +27,21 @@ interface Closed {
 
 export class TargetGuard {
   readonly #sources: GuardSources
-  #isInForce = existsSync(FILES.targetRule)
+  readonly #migration = new TargetRuleMigration()
 
   constructor (sources: GuardSources) { this.#sources = sources }
 
   /** Why this node does not connect to an address for an operator; null if it does. */
   refusal (endpoint: Endpoint, rule: TargetRule): string | null {
-    const problem = rule.behind === 'manifest' ? null : closedProblem(endpoint, rule)
-    if (problem === null || this.#isInForce) return problem
-    const isServed = Object.entries(this.#sources.sent())
-      .some(([pool, instances]) =>
-        pool.startsWith(SERVERS_PREFIX) && instances.some(({ id }) => id === serverId(endpoint)))
-    return isServed || rule.behind === 'balancers' ? null : problem
+    const problem = closedProblem(endpoint, rule)
+    return problem === null || this.#migration.tolerates(endpoint, rule, this.#sources.sent()) ? null : problem
   }
 
-  /** Put the rule in force as soon as all balancers can read `inheritedTargets`. */
-  async update ({ routes, targetRule: rule }: View, { resources, log, again }: ProxyContext): Promise<void> {
-    if (rule.behind === 'manifest' && this.#isInForce) { // A backup of an earlier release was restored.
-      rmSync(FILES.targetRule, { force: true })
-      this.#isInForce = false
-    }
-    if (this.#isInForce || rule.behind !== null) return
-    const unlisted = routes.flatMap(route => {
-      const texts = this.#closedOf(route, rule).filter(({ server, isServed }) => isServed && server.isExempt !== true)
-        .map(({ server }) => server.text)
-      const inheritedTargets = [...new Set([...route.inheritedTargets ?? [], ...texts])]
-      return texts.length === 0 ? [] : [{ id: route.id, inheritedTargets }]
-    })
-    if (unlisted.length === 0) {
-      replaceFileSync(FILES.targetRule, '')
-      this.#isInForce = true
-    }
-    try {
-      // Each write changes the view, so the rule begins in a later round, when nginx has the changed routes.
-      for (const { id, inheritedTargets } of unlisted) {
-        await resources.change({ id }, ({ definition }) => ({ definition: { ...definition, inheritedTargets } }),
-          { reason: 'it has served before the upgrade' })
-      }
-    } catch (error) {
-      log('warn', `the targets of earlier routes cannot be recorded yet: ${(error as Error).message}`)
-      again(Date.now() + RETRY_MS)
-    }
+  /** Take the next step towards enforcing the rule, if this node does not enforce it yet. */
+  async update ({ routes, targetRule: rule }: View, context: ProxyContext): Promise<void> {
+    const toleratedOf = (route: Route): readonly string[] => this.#closedOf(route, rule)
+      .filter(({ server, isServed }) => isServed && server.isExempt !== true).map(({ server }) => server.text)
+    await this.#migration.advance(routes, rule, toleratedOf, context)
   }
 
   /** @returns undefined for a route that leads to no closed address, or only by the choice of an admin */
@@ -85,7 +51,7 @@ export class TargetGuard {
     if (found === undefined) return undefined
     const { server: { text }, endpoint, why, isServed } = found
     const option = route.to.includes(text) ? `--to ${route.to.join()}` : `--clusters ${route.clusters?.join()}`
-    const remedy = `If that is intended, an admin ${rule.behind === null ? '' : 'finishes the upgrade, and '}` +
+    const remedy = `If that is intended, an admin ${supportsAdminTargets(rule) ? '' : 'finishes the upgrade, and '}` +
       `adds ${permitFor(endpoint)} to the setting "tcpPermitted" of the role nginx` +
       (isStream(route) ? '.' : `, or names the target again: hivemind route change ${route.name} ${option}`)
     const about = { remedy, adminOnly: true } as const

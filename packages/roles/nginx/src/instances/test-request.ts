@@ -13,6 +13,7 @@ import { encryptionOf, hasCertificate } from '../routes/encryption.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { hostHeader } from '../routes/target.ts'
+import { legacyTestOrigin } from '../compat.ts'
 
 const REQUESTS = 5
 const TIMEOUT_MS = 10_000
@@ -100,12 +101,13 @@ const FRAMING = /^(content-length|transfer-encoding|connection|upgrade|expect)$/
 
 /**
  * The sets of headers to try. The first set guesses the scheme of clients, and the name that they use for a wildcard.
- * The second set has plain HTTP and the instance's address, which tests that were written for release 0.1.1 expect.
+ * The second set has plain HTTP and the instance's address (see `legacyTestOrigin`).
  */
 export function testHeaders (route: Route, { id }: Pick<Instance, 'id'>): readonly [Headers, ...Headers[]] {
   const { host, https } = route
   const likely = headersOf(route, host === '*' ? id : host.replace('*', 'www'), https === 'off' ? 'http' : 'https')
-  const plain = headersOf(route, host.includes('*') ? id : host, 'http')
+  const legacy = legacyTestOrigin(route, id)
+  const plain = headersOf(route, legacy.host, legacy.scheme)
   return JSON.stringify(likely) === JSON.stringify(plain) ? [likely] : [likely, plain]
 }
 

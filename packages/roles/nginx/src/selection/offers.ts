@@ -6,12 +6,12 @@
  * name, and a route never leads back to a balancer. DNS returns both; on a node that has both, it returns the
  * application.
  */
-import { closedRangeOf, publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
+import { closedRangeOf } from '@hivemind/contracts'
 import {
   addressesOf, availabilityOf, ipFamily, type PublishedService, publishedServices, type RoleState,
   SERVICES, serviceAddresses
 } from '@hivemind/role'
-import { isOldBalancer } from '../compat.ts'
+import { untaggedBalancerTest } from '../compat.ts'
 import type { Config } from '../config.ts'
 import { closedProblem, type TargetRule } from '../routes/target-rule.ts'
 
@@ -41,13 +41,10 @@ export function selectOffers (
   { members, feeds, self }: RoleState, config: OwnOffer, rule: TargetRule
 ): readonly Offer[] {
   const rows = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
-  const formats = readFacts(ROUTES, feeds)
-  const untagged = new Set(
-    publishersOf(ROUTES, members).filter(({ id }) => formats.get(id)?.facts.routes?.format === undefined)
-  )
+  const isUntaggedBalancer = untaggedBalancerTest({ members, feeds }, config)
   return members.toSorted((one, other) => one.name < other.name ? -1 : 1).flatMap(member => {
     const isBalancer = (service: PublishedService): boolean =>
-      service.tags.includes(BALANCER_TAG) || (untagged.has(member) && isOldBalancer(service, member, config))
+      service.tags.includes(BALANCER_TAG) || isUntaggedBalancer(service, member)
     // This node can reach itself, whatever others observe.
     const node = { addresses: addressesOf(member), reachable: member.reachable || member.id === self.id }
     return publishedServices(rows.get(member.id) ?? { facts: {} }).services

@@ -84,9 +84,9 @@ const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 const ownVolumesOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
 
-/** Undefined for no limit. Without runtime options, a service has the fixed sizes of release 0.1.2. */
-const memoryLimitOf = ({ container, runtime }: ServiceSpec): number | undefined =>
-  container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : undefined)
+/** Undefined for no limit. */
+const memoryLimitOf = (spec: ServiceSpec): number | undefined =>
+  spec.container.memoryMiB ?? (isLegacySpec(spec) ? REPLICA_DEFAULTS.memoryMiB : undefined)
 
 /**
  * Fill in the limits that a file leaves out: the present ones, or the defaults for what is new. Memory or a volume that

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type JobSchedule, SCHEDULED_JOBS_MAX } from '@hivemind/contracts'
 import { parseSchedule, Schedule } from '@hivemind/role/cron'
-import { supportsJobs } from '../../compat.ts'
+import { jobOptionsProblem } from '../../compat.ts'
 import type { App } from '../../kinds.ts'
 import { ownValue, type ServiceVersion } from '../../state/applications.ts'
 import type { View } from '../../view.ts'
@@ -50,9 +50,8 @@ export function scheduledSinceAfter (
 
 /** Why a release cannot have its schedules and timeouts. */
 export function jobRefusals (services: ReadonlyArray<Pick<ServiceVersion, 'name' | 'spec'>>, view: View): string[] {
-  const hasNewKeys = services.some(({ spec }) => (spec.schedule ?? spec.timeoutSeconds) !== undefined)
-  if (hasNewKeys && !supportsJobs(view))
-    return ['release 0.1.2 knows no schedules and timeouts; upgrade all nodes, and run: hivemind upgrade finish']
+  const unsupported = jobOptionsProblem(services.map(({ spec }) => spec), view)
+  if (unsupported !== null) return [unsupported]
   const scheduled = services.flatMap(({ name, spec: { schedule } }) => schedule ? [{ name, ...schedule }] : [])
   if (scheduled.length > SCHEDULED_JOBS_MAX)
     return [`it has ${scheduled.length} scheduled jobs, and at most ${SCHEDULED_JOBS_MAX} are possible`]
