@@ -18,7 +18,7 @@ export const rangesOf = (clients: readonly string[]): readonly string[] =>
   clients.flatMap(one => one === LOCAL ? [...PRIVATE, ...ownNetworks()] : [one])
 
 /** With `local`, every node may query, because name servers check each other, also over the internet. */
-export const nodesOf = (
+export const nodeAddressTest = (
   clients: readonly string[] | undefined, status: { isNode (address: string): boolean }
 ): ((address: string) => boolean) | undefined =>
   clients?.includes(LOCAL) === true ? address => status.isNode(address) : undefined

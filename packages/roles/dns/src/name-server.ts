@@ -9,7 +9,7 @@ import { readFile } from 'node:fs/promises'
 import { NAME_SERVERS, publishFacts } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
-import { nodesOf, rangesOf } from './addresses.ts'
+import { nodeAddressTest, rangesOf } from './addresses.ts'
 import { ChallengeReports } from './challenges/reports.ts'
 import type { Config } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
@@ -59,7 +59,7 @@ export class NameServer {
     this.#responder = new Responder({
       responsesPerSecond,
       clients: clients && rangesOf(clients),
-      isNode: nodesOf(clients, this.status),
+      isNode: nodeAddressTest(clients, this.status),
       transfers: { allow, key },
       seed: randomInt(2 ** 31),
       lookUpStatus: (zone, name) => statusRecord(zone, name, this.main, this.status, Date.now())

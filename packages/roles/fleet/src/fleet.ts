@@ -6,7 +6,7 @@
 import { type Provider, ProviderError } from '@hivemind/clouds'
 import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { BudgetWatch, type Notifier, usesOf } from './budgets/budget-watch.ts'
+import { BudgetWatch, type Notifier, budgetUsesOf } from './budgets/budget-watch.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { PriceList } from './machines/price-list.ts'
@@ -142,7 +142,7 @@ export class Fleet {
       .map(({ name, provider }) => ({ name, problem: `the settings of the role have no provider ${provider}` }))
     return {
       pools: pools.map(pool => this.#statusOf(pool, view)), invalid: [...view.invalid, ...unserved],
-      budgets: usesOf({ view, config }, new Set(exhausted), now), now
+      budgets: budgetUsesOf({ view, config }, new Set(exhausted), now), now
     }
   }
 

@@ -75,7 +75,16 @@ export const weightOf = (machines: ReadonlyArray<Pick<MachineDefinition, 'weight
  * appears after all, and takes no place under a maximum or a budget.
  */
 export const billedOf = (machines: readonly MachineRow[]): readonly MachineRow[] =>
-  machines.filter(({ state, instance }) => state !== 'failed' || instance !== '')
+  machines.filter(machine => machine.state !== 'failed' || wasCreated(machine))
+
+/** Whether a pool scales by the response times of a service. */
+export const hasService = ({ service }: Pick<Pool, 'service'>): boolean => service !== ''
+
+/** The field `paused` has the reason for the pause. */
+export const isPaused = ({ paused = '' }: { readonly paused?: string | undefined }): boolean => paused !== ''
+
+/** Whether the provider is known to have created a machine, so that it has an ID there and costs money. */
+export const wasCreated = ({ instance }: Pick<MachineDefinition, 'instance'>): boolean => instance !== ''
 
 export const followsConnections = ({ service, scaleBy = 'connections' }: Pool): boolean =>
   service === '' && scaleBy === 'connections'

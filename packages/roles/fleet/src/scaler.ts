@@ -10,7 +10,7 @@ import { type Cause, deletionStateOf, enterState } from './machines/machine-reco
 import { UNREACHED } from './machines/port-checks.ts'
 import type { PriceList } from './machines/price-list.ts'
 import { REFUSED } from './machines/provisioner.ts'
-import { announcedAt, startMsOf } from './policy/announcements.ts'
+import { announcedAt, slowestStartMs } from './policy/announcements.ts'
 import { type Change, type Decision, isChange } from './policy/change.ts'
 import {
   causeOfDecision, DECISION_EVENT, DecisionFilter, decideOn, type Inputs, recordOf
@@ -59,7 +59,7 @@ export class Scaler {
     const price = this.priceOf(pool)
     const waits = this.#options.waits.waits(pool, view, at)
     const choices = this.#options.pricesOf(pool)?.choices(pool)
-    const announced = announcedAt(pool.announcements, startMsOf(own), at)
+    const announced = announcedAt(pool.announcements, slowestStartMs(own), at)
     const inputs: Inputs = {
       pool: pool.name, at, ...waits === undefined ? {} : { waits },
       policy: {

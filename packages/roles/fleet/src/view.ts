@@ -154,6 +154,7 @@ function nodesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): rea
 
 function dataOn ({ hasData, publishes = [] }: MemberRow, keptDisks: number | undefined): string {
   if (hasData === true) return 'guests, or other data of users'
+  // Deleting a machine cannot be undone, so a hypervisor that has not reported counts as one with data.
   if (keptDisks === undefined)
     return publishes.includes(KEPT_DISKS.name) ? 'a hypervisor whose disks are not known' : ''
   return keptDisks > 0 ? 'disks of former guests' : ''

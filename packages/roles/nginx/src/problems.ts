@@ -3,15 +3,6 @@
  * Pure.
  */
 
-/** Requests, those with a status of 500 or more, and the last such status. */
-export interface Errors {
-  readonly requests: number
-  readonly errors: number
-  readonly status: number
-  /** Requests whose clients gave up waiting. */
-  readonly abandoned?: number
-}
-
 import { isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { substitutesOf } from './clusters/monitoring.ts'
@@ -23,6 +14,15 @@ import { isProxied } from './routes/target.ts'
 import { permitFor } from './routes/target-rule.ts'
 import type { Offer } from './selection/offers.ts'
 import type { InvalidRoute } from './view.ts'
+
+/** Requests, those with a status of 500 or more, and the last such status. */
+export interface Errors {
+  readonly requests: number
+  readonly errors: number
+  readonly status: number
+  /** Requests whose clients gave up waiting. */
+  readonly abandoned?: number
+}
 
 /** A route that nginx serves. */
 export interface RouteStatus {

@@ -25,7 +25,7 @@ import { addressOf, portOf } from './config.ts'
 import { CachePurge, purgePatterns } from './control/cache-purge.ts'
 import { askGeneration } from './control/client.ts'
 import { ConfigLoader } from './control/config-loader.ts'
-import { InstanceSender, keepUnknown, readSaved } from './control/instance-sender.ts'
+import { InstanceSender, keepUnknown, readSavedInstances } from './control/instance-sender.ts'
 import { AdmittedElsewhere } from './control/shared-limits.ts'
 import { readCounts } from './control/statistics.ts'
 import { FILES } from './files.ts'
@@ -50,9 +50,9 @@ import { routesWithBodies } from './nginx/location.ts'
 import { offerProblems, type ProxyStatus, proxyProblems } from './problems.ts'
 import { instancesOf, withGroups } from './routes/groups.ts'
 import type { Instance, Pools } from './routes/instance.ts'
-import { keyOf } from './routes/match.ts'
+import { uniqueKeyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
-import { isProxied, poolOf } from './routes/target.ts'
+import { isProxied, poolNameOf } from './routes/target.ts'
 import { BucketKeySender } from './secrets/bucket-keys.ts'
 import { Https } from './secrets/https.ts'
 import { writeUserFiles } from './secrets/user-files.ts'
@@ -73,7 +73,7 @@ const CLAIMS_MAX = 20
 export class WebProxy {
   readonly #instances = new InstanceSender()
   readonly #bucketKeys = new BucketKeySender()
-  readonly #servers = new ServerAddresses(readSaved())
+  readonly #servers = new ServerAddresses(readSavedInstances())
   readonly #loader = new ConfigLoader()
   readonly #listeners = new Listeners()
   readonly #kept = new KeptInstances()
@@ -195,7 +195,7 @@ export class WebProxy {
   status (view: View): ProxyStatus {
     const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
     const poolsFor = (route: Route): Pools =>
-      isStream(route) ? { [poolOf(route.targets.filter(isProxied))]: this.#tcpInstances(route, pools, view) } : pools
+      isStream(route) ? { [poolNameOf(route.targets.filter(isProxied))]: this.#tcpInstances(route, pools, view) } : pools
     return {
       routes: this.#servedRoutes(view)
         .map(route => this.#monitor.statusOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))
@@ -331,7 +331,7 @@ async function claimKeys ({ view, resources, log }: ProxyContext): Promise<void>
     await resources.change({ id }, row => {
       const route = row.kind === ROUTE.name ? readRoute(row) : ''
       if (typeof route === 'string') return null
-      return { keys: [...row.keys.filter(key => !key.startsWith(ROUTE_KEY_PREFIX)), keyOf(route)] }
+      return { keys: [...row.keys.filter(key => !key.startsWith(ROUTE_KEY_PREFIX)), uniqueKeyOf(route)] }
     }).catch(error => log('warn', `the key of route ${id} cannot be claimed: ${(error as Error).message}`))
   }))
 }

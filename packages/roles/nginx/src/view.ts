@@ -13,10 +13,10 @@ import type { Config } from './config.ts'
 import { clustersOf } from './routes/clusters.ts'
 import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/groups.ts'
 import { type Instance, instanceAt, type Pools, socketAt } from './routes/instance.ts'
-import { keyOf } from './routes/match.ts'
+import { uniqueKeyOf } from './routes/match.ts'
 import { type LocalPaths, pathProblem } from './routes/permissions.ts'
-import { closedRoute, definitionText, type Route, readRoute } from './routes/route.ts'
-import { isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
+import { placeholderForInvalid, definitionText, type Route, readRoute } from './routes/route.ts'
+import { isProxied, type ProxiedTarget, poolNameOf } from './routes/target.ts'
 import type { TargetRule } from './routes/target-rule.ts'
 import { type Certificates, selectCertificates } from './selection/certificates.ts'
 import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './selection/machines.ts'
@@ -151,7 +151,7 @@ function selectPools (
   for (const { targets } of routes) {
     const proxied = targets.filter(isProxied)
     const [first] = proxied
-    const pool = poolOf(proxied)
+    const pool = poolNameOf(proxied)
     if (first?.type === 'service') {
       const found = byService.get(first.service)?.filter(({ udp }) => udp === (first.udp === true)) ?? []
       const all = withoutSuccessors(found, admitting.get(pool), state.self.name)
@@ -174,7 +174,7 @@ function selectPools (
     } else if (first?.type === 'socket') services[pool] = [socketAt(first.path, state.self.name)]
     else if (first !== undefined) servers[pool] = proxied.flatMap(serverOf)
   }
-  for (const cluster of routes.flatMap(clustersOf)) servers[poolOf([cluster])] = serverOf(cluster)
+  for (const cluster of routes.flatMap(clustersOf)) servers[poolNameOf([cluster])] = serverOf(cluster)
   return { services, draining, offered, reports, servers }
 }
 
@@ -275,7 +275,7 @@ function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: Loca
     const problem = typeof route === 'string' ? route : pathProblem(route, config)
     if (typeof route === 'string' || problem !== null) {
       invalid.push({ ...shown, reason: problem ?? '' })
-      for (const one of closedRoute(row.id, row.name, row.definition)) closed.set(matchText(one), one)
+      for (const one of placeholderForInvalid(row.id, row.name, row.definition)) closed.set(matchText(one), one)
       continue
     }
     const match = matchText(route)
@@ -283,7 +283,7 @@ function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: Loca
     if (other !== undefined) invalid.push({ ...shown, reason: `route ${other.name} has ${match} already` })
     else {
       routes.set(match, route)
-      if (!row.keys.includes(keyOf(route))) unclaimed.push(row.id)
+      if (!row.keys.includes(uniqueKeyOf(route))) unclaimed.push(row.id)
     }
   }
   const sorted = [...routes].sort(([one], [other]) => one < other ? -1 : 1)

@@ -12,7 +12,7 @@ import type { Settings } from '../src/nginx/config-text.ts'
 import { clustersOf } from '../src/routes/clusters.ts'
 import { type Instance, instanceAt } from '../src/routes/instance.ts'
 import type { Route } from '../src/routes/route.ts'
-import { poolOf } from '../src/routes/target.ts'
+import { poolNameOf } from '../src/routes/target.ts'
 import { type Answer, Nginx } from './nginx.ts'
 
 /** No other test takes ports of this address. */
@@ -78,7 +78,7 @@ export class TestCluster {
   async check (): Promise<void> {
     const pools = this.#routes
       .flatMap(clustersOf)
-      .map(one => [poolOf([one]), [instanceAt(ADDRESS, one.port, one.host)]])
+      .map(one => [poolNameOf([one]), [instanceAt(ADDRESS, one.port, one.host)]])
     process.chdir(this.nginx.directory)
     await this.watcher.check(this.#routes, () => Object.fromEntries(pools), this.name)
   }

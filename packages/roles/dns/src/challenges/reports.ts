@@ -16,7 +16,7 @@ const QUERY = { timeout: 700, tries: 2 }
 const REPORTS_MAX = 12
 const REASON_LENGTH_MAX = 400
 
-interface Copy {
+interface ExternalServer {
   readonly address: string
   /**
    * Whether to wait for the server even while it does not answer. Resolvers skip a silent secondary, but not the
@@ -26,15 +26,15 @@ interface Copy {
 }
 
 export class ChallengeReports {
-  readonly #copies: readonly Copy[]
+  readonly #servers: readonly ExternalServer[]
   readonly #records: Pick<ChallengeRecords, 'placed'>
   readonly #onChange: () => void
   /** The servers that lack the records of a challenge. */
-  readonly #lacking = new WeakMap<PlacedChallenge, readonly Copy[]>()
+  readonly #lacking = new WeakMap<PlacedChallenge, readonly ExternalServer[]>()
   #isClosed = false
 
   constructor ({ transfer, driver }: Config, records: Pick<ChallengeRecords, 'placed'>, onChange: () => void) {
-    this.#copies = [
+    this.#servers = [
       ...transfer.notify.map(address => ({ address, isPrimary: false })),
       ...driver.kind === 'update' ? [{ address: driver.server, isPrimary: true }] : []
     ]
@@ -60,18 +60,18 @@ export class ChallengeReports {
   #reportOf (challenge: PlacedChallenge): ChallengeReport {
     const { index, refusal } = challenge
     if (refusal !== null) return { index, state: 'refused', reason: refusal.slice(0, REASON_LENGTH_MAX) }
-    const addresses = (this.#lacking.get(challenge) ?? this.#copies).map(({ address }) => address).join(', ')
+    const addresses = (this.#lacking.get(challenge) ?? this.#servers).map(({ address }) => address).join(', ')
     if (addresses === '') return { index, state: 'served', reason: '' }
     return { index, state: 'waiting', reason: `they have not reached ${addresses}`.slice(0, REASON_LENGTH_MAX) }
   }
 
   async #follow (id: string, challenge: PlacedChallenge): Promise<void> {
-    let lacking = this.#copies
+    let lacking = this.#servers
     this.#lacking.set(challenge, lacking)
     while (lacking.length > 0) {
       await delay(POLL_MS, undefined, { ref: false })
       if (this.#isClosed || this.#records.placed.get(id) !== challenge) return
-      const lacks = await Promise.all(lacking.map(async copy => await lacksAny(copy, challenge.records)))
+      const lacks = await Promise.all(lacking.map(async server => await lacksAny(server, challenge.records)))
       lacking = lacking.filter((_, index) => lacks[index])
       this.#lacking.set(challenge, lacking)
       if (lacks.includes(false) && !this.#isClosed) this.#onChange()
@@ -79,7 +79,7 @@ export class ChallengeReports {
   }
 }
 
-async function lacksAny ({ address, isPrimary }: Copy, records: readonly ChallengeRecord[]): Promise<boolean> {
+async function lacksAny ({ address, isPrimary }: ExternalServer, records: readonly ChallengeRecord[]): Promise<boolean> {
   const resolver = new Resolver(QUERY)
   resolver.setServers([address])
   const lacks = await Promise.all(records.map(async ({ name, value }) => {

@@ -39,6 +39,7 @@ export interface DynamicUpdateStatus {
   /** Serial of the remote zone; null when unknown. */
   readonly serial: number | null
   readonly updates: number
+  /** How often the remote zone was transferred. */
   readonly copies: number
   readonly problem: string | null
 }
@@ -61,7 +62,7 @@ export class DynamicUpdateClient {
   /** SOA of the version of our zone that was sent last. */
   #sent: RecordSet | null = null
   #updates = 0
-  #copies = 0
+  #transfers = 0
   #problem: string | null = null
   #wake: () => void = () => {}
 
@@ -76,7 +77,7 @@ export class DynamicUpdateClient {
     return {
       server: this.#options.server, zone: nameText(this.#apex), state,
       serial: this.#remote === null ? null : serialIn(this.#remote.soa),
-      updates: this.#updates, copies: this.#copies, problem: this.#problem
+      updates: this.#updates, copies: this.#transfers, problem: this.#problem
     }
   }
 
@@ -138,7 +139,7 @@ export class DynamicUpdateClient {
     if (this.#remote !== null && this.#sent === zone.soa && !await this.#isUnchanged(this.#remote)) this.#remote = null
     // Try again once if somebody else changed the zone meanwhile; after that, with backoff.
     for (let tries = 0; tries < 2; tries++) {
-      this.#remote ??= await this.#copyZone(zone)
+      this.#remote ??= await this.#transferZone(zone)
       if (await this.#sendChanges(this.#remote, zone)) return
       this.#remote = null
     }
@@ -187,7 +188,7 @@ export class DynamicUpdateClient {
   }
 
   /** Transfer the zone, which is between two copies of its SOA. RFC 5936 2.2. */
-  async #copyZone (zone: Zone): Promise<RemoteZone> {
+  async #transferZone (zone: Zone): Promise<RemoteZone> {
     const records: ResponseRecord[] = []
     await this.#exchange(encodeQuestion(this.#apex, TYPE.AXFR, randomInt(0x1_0000)), answer => {
       if (answer.rcode !== RCODE.noError)
@@ -196,7 +197,7 @@ export class DynamicUpdateClient {
       if (records[0]?.type !== TYPE.SOA) throw new Error(`${this.#options.server} sent a zone transfer without a SOA`)
       return records.length > 1 && records.at(-1)?.type === TYPE.SOA
     })
-    this.#copies++
+    this.#transfers++
     const isServerRecord = serverRecords(records, zone)
     this.#outdated = null
     const [soa] = records

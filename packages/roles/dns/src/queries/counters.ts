@@ -7,8 +7,10 @@ import { rcodeText } from '../wire/constants.ts'
 export interface Counters {
   readonly queries: number
   readonly rcodes: Readonly<Record<string, number>>
+  /** The answers that the rate limit has truncated, and those that it has dropped. */
   readonly cut: number
   readonly dropped: number
+  /** Zone transfers. */
   readonly copies: number
 }
 

@@ -6,7 +6,7 @@
 import { BlockList, isIPv4 } from 'node:net'
 import { ClientFilter } from '../addresses.ts'
 import { type Key, Signer, signatureError, timeError, type Verified, verify } from '../tsig.ts'
-import { OPCODE, RCODE, TCP_BYTES_MAX, TYPE, UDP_BYTES_EDNS, UDP_BYTES_PLAIN } from '../wire/constants.ts'
+import { CLASS, OPCODE, RCODE, TCP_BYTES_MAX, TYPE, UDP_BYTES_EDNS, UDP_BYTES_PLAIN } from '../wire/constants.ts'
 import { keyOf, type NameKey } from '../wire/name.ts'
 import { type Query, readQuery } from '../wire/query-reader.ts'
 import { type Answer, writeAnswer, writeError, writeTruncated } from '../wire/response-writer.ts'
@@ -240,8 +240,9 @@ export class Responder {
     const byAddress = transfers.allow.length === 0 || this.#allowed.check(address, isIPv4(address) ? 'ipv4' : 'ipv6')
     const byKey = transfers.key === null || key !== null
     const histories = this.#histories.get(keyOf(query.name))
-    const open = transfers.allow.length > 0 || transfers.key !== null
-    if (histories === undefined || !open || !byAddress || !byKey) {
+    // A transfer reveals every name of the zone, so nobody gets one while neither is configured.
+    const isEnabled = transfers.allow.length > 0 || transfers.key !== null
+    if (histories === undefined || !isEnabled || !byAddress || !byKey) {
       const rcode = histories === undefined ? RCODE.notAuth : RCODE.refused
       incrementRcode(this.counts, rcode)
       return yield writeAnswer(query, errorAnswer(rcode), TCP_BYTES_MAX)
@@ -258,7 +259,7 @@ const REFUSED_KEY = hashOf('refused')
 const SIGNATURE_BYTES = 400
 
 const isTransfer = ({ type, opcode, class: of }: Query): boolean =>
-  (type === TYPE.AXFR || type === TYPE.IXFR) && opcode === OPCODE.query && of === 1
+  (type === TYPE.AXFR || type === TYPE.IXFR) && opcode === OPCODE.query && of === CLASS.IN
 
 /** Allocate memory for one message. */
 function allocateMessage (maxBytes: number): MessageMemory {

@@ -41,7 +41,7 @@ export const ORDERS_MAX = 8
  * Header of an entry, in words. `drawn` has a bit for each order that was sent in this round. `packets` has offset and
  * length of the truncated answer and of each order.
  */
-const FIELD = { bytes: 0, kind: 1, rcode: 2, orders: 3, drawn: 4, packets: 5 } as const
+const FIELD = { bytes: 0, rateKey: 1, rcode: 2, orders: 3, drawn: 4, packets: 5 } as const
 const ENTRY_WORDS = FIELD.packets + 2 * (1 + ORDERS_MAX)
 
 /** Words of a message after its id. */
@@ -91,7 +91,7 @@ export class ResponseCache {
     return true
   }
 
-  rateKeyOf (entry: number): number { return this.#words[entry + FIELD.kind] as number }
+  rateKeyOf (entry: number): number { return this.#words[entry + FIELD.rateKey] as number }
   rcodeOf (entry: number): number { return this.#words[entry + FIELD.rcode] as number }
 
   /** One of the orders of an answer. Each is sent once before any is sent again. */

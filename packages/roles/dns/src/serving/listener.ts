@@ -7,27 +7,13 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
-import type { Config } from '../config.ts'
 import type { CounterArray } from '../queries/counters.ts'
 import type { Transport } from '../queries/responder.ts'
-import type { StatusTable } from '../queries/status-records.ts'
-import type { Key } from '../tsig.ts'
-import type { NameKey } from '../wire/name.ts'
-import type { ZoneHistory } from '../zone/history.ts'
 import type { WorkerRequest } from './worker-messages.ts'
-import { WorkerPool } from './worker-pool.ts'
+import { WorkerPool, type WorkerPoolOptions } from './worker-pool.ts'
 
-export interface ListenerOptions {
-  readonly host: string
-  readonly port: number
-  readonly config: Config
-  readonly key: Key | null
-  /** The zones and the status with which workers start. */
-  readonly zones: ReadonlyMap<NameKey, ZoneHistory>
-  readonly status: StatusTable
+export interface ListenerOptions extends WorkerPoolOptions {
   readonly respond: (packet: Buffer, address: string, transport: Transport) => Iterable<Buffer>
-  /** Called when answering one packet throws; the others are still answered. */
-  readonly onError: (error: unknown) => void
 }
 
 const CONNECTIONS_MAX = 512

@@ -20,8 +20,10 @@ export interface WorkerPoolOptions {
   readonly port: number
   readonly config: Config
   readonly key: Key | null
+  /** The zones and the status with which workers start. */
   readonly zones: ReadonlyMap<NameKey, ZoneHistory>
   readonly status: StatusTable
+  /** Called when answering one packet throws; the others are still answered. */
   readonly onError: (error: unknown) => void
 }
 

@@ -6,7 +6,7 @@
  * arrives after a change is answered with the new zones.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
-import { isAnyAddress, nodesOf, rangesOf } from '../addresses.ts'
+import { isAnyAddress, nodeAddressTest, rangesOf } from '../addresses.ts'
 import { Responder } from '../queries/responder.ts'
 import { StatusTable, statusRecord } from '../queries/status-records.ts'
 import { keyOf, type Name, type NameKey, parseName } from '../wire/name.ts'
@@ -41,7 +41,7 @@ class DatagramWorker {
     this.#responder = new Responder({
       responsesPerSecond: config.responsesPerSecond,
       clients: config.clients && rangesOf(config.clients),
-      isNode: nodesOf(config.clients, this.#status),
+      isNode: nodeAddressTest(config.clients, this.#status),
       transfers: { allow: config.transfer.allow, key },
       lookUpStatus: (zone, name) => statusRecord(zone, name, main, this.#status, Date.now()),
       counts, limits, seed

@@ -83,7 +83,7 @@ function addressText (rdata: Rdata): string {
   return `${groups.slice(0, at)}::${groups.slice(at + longest.length).replace(/^:/, '')}`
 }
 
-const whole = (text: string | undefined): number | null =>
+const parseUint16 = (text: string | undefined): number | null =>
   text !== undefined && /^\d{1,5}$/.test(text) && Number(text) <= 0xffff ? Number(text) : null
 
 export type ParsedRdata = { readonly rdata: Rdata } | { readonly problem: string }
@@ -107,12 +107,12 @@ export function parseRdata (type: number, text: string): ParsedRdata {
     case TYPE.PTR:
       return valueOr(words.length === 1 ? last : null, `"${text}" is not a domain name`)
     case TYPE.MX: {
-      const preference = whole(words[0])
+      const preference = parseUint16(words[0])
       const isValid = preference !== null && last !== null && words.length === 2
       return valueOr(isValid ? word(preference) + last : null, `"${text}": expected PREFERENCE NAME`)
     }
     case TYPE.SRV: {
-      const [priority, weight, port] = words.map(whole)
+      const [priority, weight, port] = words.map(parseUint16)
       const isValid = priority != null && weight != null && port != null && last !== null && words.length === 4
       return valueOr(
         isValid ? srvRdata(priority, weight, port, last) : null,

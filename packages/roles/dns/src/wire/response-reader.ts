@@ -47,7 +47,7 @@ export function readResponse (packet: Buffer): Response | null {
       tsig = readTsig(packet, at, owner.name, body, end)
       if (tsig === null) return null
     } else if (nth < answers) {
-      const rdata = wholeRdata(packet, type, body, end)
+      const rdata = decompressRdata(packet, type, body, end)
       if (rdata === null) return null
       records.push({ name: owner.name, type, ttl: packet.readUInt32BE(owner.next + 4), rdata })
     }
@@ -61,7 +61,7 @@ const NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new
   [TYPE.NS, [0, 1]], [TYPE.CNAME, [0, 1]], [TYPE.PTR, [0, 1]], [TYPE.SOA, [0, 2]], [TYPE.MX, [2, 1]], [TYPE.SRV, [6, 1]]
 ])
 
-function wholeRdata (packet: Buffer, type: number, body: number, end: number): Rdata | null {
+function decompressRdata (packet: Buffer, type: number, body: number, end: number): Rdata | null {
   const [before, names] = NAMES.get(type) ?? [0, 0]
   if (body + before > end) return null
   let rdata = packet.toString('latin1', body, body + before)

@@ -26,7 +26,7 @@ const SERVICE = label('service')
 const GUEST = label('guest')
 const WHY = label('_why')
 
-/** Whether a service has instances that are no standbys. */
+/** The best rank among the instances of a service. Only instances with that rank get records. */
 type Availability = Pick<ServiceAvailability, 'bestRankOf'>
 
 export function hostRecords (
@@ -115,9 +115,9 @@ function * serviceSets (
     const serviceName = joined(label(name) + SERVICE, main)
     const addresses = serviceAddresses(host, service)
     const rank = rankOf(host, service)
-    const isSpare = rank !== null && rank > availability.bestRankOf(name)
-    yield explanation(serviceName, reasonOf(host, service, addresses, isSpare), ttl)
-    if (rank === null || isSpare) continue
+    const isOutranked = rank !== null && rank > availability.bestRankOf(name)
+    yield explanation(serviceName, reasonOf(host, service, addresses, isOutranked), ttl)
+    if (rank === null || isOutranked) continue
     const place = joined((instance === undefined ? '' : label(instance)) + label(host.name), serviceName)
     const srv = [srvRdata(0, 0, port, place)]
     yield * addressSets(serviceName, addresses, ttl)
@@ -130,12 +130,12 @@ function * serviceSets (
 }
 
 function reasonOf (
-  host: Host, service: PublishedService, addresses: readonly string[], isSpare: boolean
+  host: Host, service: PublishedService, addresses: readonly string[], isOutranked: boolean
 ): string {
   const what = `${host.name} ${addresses.join(' ')} port ${service.port}`
   if (!host.reachable) return `${what}: left out, the node is unreachable`
   if (addresses.length === 0) return `${what}: left out, the node has no known address`
-  if (isSpare) return `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and others work`
+  if (isOutranked) return `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and others work`
   if (service.health === 'passing') return `${what}: passing`
   return `${what}: left out, ${service.health}${publicReason(service)}`
 }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ClientFilter, nodesOf, rangesOf } from '../../src/addresses.ts'
+import { ClientFilter, nodeAddressTest, rangesOf } from '../../src/addresses.ts'
 import { initialConfig, config as schema } from '../../src/config.ts'
 import { StatusTable } from '../../src/queries/status-records.ts'
 import { socketAddress } from '../../src/serving/libc.ts'
@@ -33,7 +33,7 @@ t.test('"local" includes the addresses of all nodes, since name servers check ea
   const host = (...addresses: readonly string[]) => ['b', { name: 'b', seq: null, addresses }] as const
   const change = { degradedSince: null, changedAt: 0 }
   status.apply({ ...change, versions: [host('203.0.113.2', '2001:db8::2')] })
-  const filter = new ClientFilter(rangesOf(['local']), nodesOf(['local'], status))
+  const filter = new ClientFilter(rangesOf(['local']), nodeAddressTest(['local'], status))
   const allows = (address: string): boolean => {
     t.equal(filter.allowsSockaddr(socketAddress(address, 53), 0), filter.allows(address), address)
     return filter.allows(address)
@@ -43,7 +43,7 @@ t.test('"local" includes the addresses of all nodes, since name servers check ea
   t.same(['203.0.113.2', '203.0.113.3'].map(allows), [false, true])
   status.apply({ ...change, versions: [['b', null]] })
   t.notOk(allows('203.0.113.3'))
-  t.equal(nodesOf(['10.0.0.0/8'], status), undefined)
+  t.equal(nodeAddressTest(['10.0.0.0/8'], status), undefined)
 })
 
 t.test('a new server on all addresses admits "local", and an existing one still admits everybody', async t => {

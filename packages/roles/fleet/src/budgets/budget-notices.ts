@@ -1,5 +1,5 @@
 /** Notices about budgets: which are due, and their text. Pure. */
-import type { Ledger } from '../spending.ts'
+import { amountText, type Ledger } from '../spending.ts'
 
 export const CHANNELS = ['webhook', 'mail'] as const
 export type Channel = typeof CHANNELS[number]
@@ -38,15 +38,13 @@ export function dueNotices (
     const percent = isExhausted ? 100 : PERCENTS.find(percent => spent * 100 >= budget * percent)
     if (percent === undefined || percent <= (notified[keyOf(channel, pool)] ?? 0)) return []
     const what = pool === null ? 'all pools' : `pool ${pool}`
-    const found = `${amount(spent)} of ${amount(budget)} spent in ${month}`
+    const found = `${amountText(spent)} of ${amountText(budget)} spent in ${month}`
     const text = `${cluster.name}: the budget for ${what} has reached ${percent} %: ${found}` +
       (isExhausted ? '; another machine is needed, and not created' : '')
     const id = `${cluster.id}.${month}.${pool ?? ''}.${percent}`
     return [{ id, cluster: cluster.name, month, pool, percent, spent, budget, text }]
   })
 }
-
-const amount = (cents: number): string => (cents / 100).toFixed(2)
 
 export const withNotified = (known: Ledger, channel: Channel, { pool, percent }: BudgetNotice): Ledger =>
   ({ ...known, notified: { ...known.notified, [keyOf(channel, pool)]: percent } })

@@ -37,7 +37,7 @@ export class BudgetWatch {
     const now = this.#now()
     if (now < this.#retryAt) return this.#problem
     this.#problem = null
-    const uses = usesOf(context, exhausted, now)
+    const uses = budgetUsesOf(context, exhausted, now)
     for (const channel of CHANNELS) {
       for (const notice of dueNotices(channel, context.cluster, uses, presentLedger(context.view.ledger, now))) {
         try {
@@ -60,7 +60,7 @@ export class BudgetWatch {
 }
 
 /** Every budget, and what is spent of it. */
-export function usesOf (
+export function budgetUsesOf (
   { view: { pools, machines, ledger }, config: { budget: total } }: Pick<FleetContext, 'view' | 'config'>,
   exhausted: ReadonlySet<string | null>, now: number
 ): readonly BudgetUse[] {

@@ -4,7 +4,7 @@ import { type Announcement, announcement } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import type { FleetHolder } from '../holder.ts'
-import { startMsOf } from '../policy/announcements.ts'
+import { slowestStartMs } from '../policy/announcements.ts'
 import { nextStart, type PoolRow } from '../pool.ts'
 import type { FleetView } from '../view.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
@@ -71,7 +71,7 @@ async function changeAnnouncements (
 /** An announcement as a row of the table, with its next start, and the time at which its machines are ordered. */
 function rowOf (pool: PoolRow, one: Announcement, { machines }: FleetView, now: number): object {
   const start = nextStart(one, now)
-  const startMs = startMsOf(machines.filter(({ pool: name }) => name === pool.name))
+  const startMs = slowestStartMs(machines.filter(({ pool: name }) => name === pool.name))
   const timeOf = (ms: number): string => new Date(ms).toISOString()
   return {
     pool: pool.name, name: one.name, machines: one.machines, at: one.at, minutes: one.minutes, zone: one.zone,

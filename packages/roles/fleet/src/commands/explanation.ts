@@ -5,8 +5,10 @@ import type { DemandMeter } from '../demand/demand-meter.ts'
 import { isBetter } from '../demand/forecast.ts'
 import { CPU_PERCENT } from '../policy/cpu-policy.ts'
 import type { Inputs } from '../policy/decision-log.ts'
-import { GROW_AT, METHOD_TEXTS, SHRINK_AT, SPARE, targetMsOf, type Waits } from '../policy/wait-policy.ts'
-import { followsConnections, POOLS, type Pool } from '../pool.ts'
+import {
+  GROW_AT, METHOD_TEXTS, SHRINK_AT, SHRINK_AT_OF_SLOW_LOAD, targetMsOf, type Waits
+} from '../policy/wait-policy.ts'
+import { followsConnections, hasService, type Pool, POOLS } from '../pool.ts'
 import { START_MS } from '../reports/service-load.ts'
 import { amountText } from '../spending.ts'
 
@@ -44,7 +46,7 @@ const money = (cents: number): number => Number(amountText(cents))
 export function explain (pool: Pool, measured: Measurements): readonly ExplainedNumber[] {
   const { price } = measured.inputs.policy
   return [
-    ...pool.service === '' ? ownNumbers(pool, measured.inputs) : serviceNumbers(pool, measured),
+    ...hasService(pool) ? serviceNumbers(pool, measured) : ownNumbers(pool, measured.inputs),
     setting(pool, 'idleSeconds', 'idle', 's'), setting(pool, 'minimum', 'minimum'), setting(pool, 'maximum', 'maximum'),
     optional('spares', pool.spares), optional('budget', money(pool.budget), 'a month'),
     pool.price > 0 ? number('set', 'price', money(price), 'a month')
@@ -94,7 +96,7 @@ function loadNumbers (pool: Pool, waits: Waits, { meter, inputs: { at } }: Measu
     ...forecasts.length > 0 ? forecasts : [number('measured', 'forecast', null, '', 'too few minutes of load')],
     number(demand?.origin === 'calibrated' ? 'set' : 'measured', 'capacity', demand?.capacity ?? null, RATE,
       demand === undefined ? unknown : `of one machine, ${source}`),
-    ...demand === undefined ? [number('default', 'shrink at', SPARE * 100, '%', 'of the load at which it grew')] : [
+    ...demand === undefined ? [number('default', 'shrink at', SHRINK_AT_OF_SLOW_LOAD * 100, '%', 'of the load at which it grew')] : [
       number('default', 'grow at', GROW_AT * 100, '%', 'of the capacity'),
       number('default', 'shrink at', SHRINK_AT * 100, '%', 'of the capacity')
     ],

@@ -8,7 +8,7 @@ import { deletionStateOf, enterState } from '../machines/machine-records.ts'
 import { orphansOf } from '../machines/provisioner.ts'
 import { changeText } from '../policy/change.ts'
 import { roomOf } from '../policy/growth.ts'
-import { isLost, limitOf } from '../policy/load-policy.ts'
+import { isLost, machineLimitOf } from '../policy/load-policy.ts'
 import { simulate } from '../simulation/simulator.ts'
 import type { FleetView } from '../view.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
@@ -108,7 +108,7 @@ const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.poo
   const living = machines.filter(machine => !isLost(machine, machine.statistic, at))
   return {
     name: pool.name, provider: pool.provider, machines: view.machines.filter(one => one.pool === pool.name).length,
-    limit: limitOf(policy, living), price: fleet.scaler.priceOf(pool), change: changeText(change),
+    limit: machineLimitOf(policy, living), price: fleet.scaler.priceOf(pool), change: changeText(change),
     reason: reasons.join('; '), problem: fleet.problemOf(pool, view)
   }
 })

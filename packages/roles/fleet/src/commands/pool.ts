@@ -8,10 +8,10 @@ import { withNewFields } from '../compat.ts'
 import { hasProvider } from '../config.ts'
 import type { FleetEnvironment } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
-import { limitOf } from '../policy/load-policy.ts'
+import { machineLimitOf } from '../policy/load-policy.ts'
 import { isOutdated } from '../policy/refresh.ts'
 import {
-  ADMIN_FIELDS, type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem, unknownProvider
+  ADMIN_FIELDS, isPaused, type MachineRow, type Pool, poolProblem, type PoolRow, poolRowProblem, POOLS, unknownProvider
 } from '../pool.ts'
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 import { amountText } from '../spending.ts'
@@ -38,7 +38,7 @@ const changeInput = z.strictObject({ name: poolName, ...z.object(withoutDefaults
 const nameInput = z.strictObject({ name: poolName })
 
 /** The fields that go into the order of a machine. Changing one does not affect existing machines. */
-const ORDERED = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', 'network', 'ports'] as const
+const ORDER_FIELDS = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', 'network', 'ports'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   // The image of a machine is code that runs on a node of the cluster.
@@ -111,7 +111,7 @@ function stateOf (pool: Pool, { config: { providers } }: CommandContext): string
   const problem = poolProblem(pool)
   if (problem !== null) return `invalid: ${problem}`
   if (providers[pool.provider] === undefined) return 'its provider is not in the settings of the role'
-  return pool.paused === '' ? 'active' : `paused: ${pool.paused}`
+  return isPaused(pool) ? `paused: ${pool.paused}` : 'active'
 }
 
 function describe (pool: Pool & Pick<PoolRow, 'name'>, context: CommandContext) {
@@ -164,7 +164,7 @@ function checkPool (name: string, definition: ResourceRow['definition'], { view 
  *
  * @throws when the role lacks the provider, or a required option is missing
  */
-function orderAt (
+function orderDefaultsOf (
   provider: Pool['provider'],
   input: Readonly<Record<string, unknown>>,
   context: CommandContext
@@ -185,7 +185,7 @@ function orderAt (
 async function addPool (
   { name, ...input }: z.output<typeof addInput>, environment: FleetEnvironment, context: CommandContext
 ): Promise<object> {
-  const pool = checkPool(name, { ...orderAt(input.provider, input, context), ...given(input) }, context)
+  const pool = checkPool(name, { ...orderDefaultsOf(input.provider, input, context), ...given(input) }, context)
   const present = context.view.pools.find(pool => pool.name === name)
   if (present !== undefined && differences(present, { ...present.portCheck && NEW_POOL_FIELDS, ...pool }).length > 0)
     throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
@@ -209,7 +209,7 @@ async function changePool (
   const changeOf = (present: ResourceRow): Pool => {
     before = POOLS.schema.safeParse(present.definition).data ?? present.definition
     const { provider } = input
-    const order = provider === undefined || provider === before['provider'] ? {} : orderAt(provider, input, context)
+    const order = provider === undefined || provider === before['provider'] ? {} : orderDefaultsOf(provider, input, context)
     return checkPool(name, { ...before, ...order, ...changes }, context)
   }
   const unchecked = await review(changeOf(row), environment, context, POOLS.schema.safeParse(row.definition).data)
@@ -229,14 +229,14 @@ async function changePool (
 }
 
 /** Fields whose change is worth asking the provider for its price. */
-const PAID = ['budget', 'price', 'provider', 'size', 'region', 'fallbackSizes', 'fallbackRegions'] as const
+const PRICE_FIELDS = ['budget', 'price', 'provider', 'size', 'region', 'fallbackSizes', 'fallbackRegions'] as const
 
 /** @returns notes and warnings on a pool before it is written @throws when its provider could not serve it */
 async function review (
   pool: Pool, environment: FleetEnvironment, context: CommandContext, before?: Pool
 ): Promise<readonly string[]> {
   const { budget: total } = context.config
-  const isPriced = pool.budget + total > 0 && PAID.some(field => !isDeepStrictEqual(pool[field], before?.[field]))
+  const isPriced = pool.budget + total > 0 && PRICE_FIELDS.some(field => !isDeepStrictEqual(pool[field], before?.[field]))
   const [notes, price] = await Promise.all([
     checkOrder(pool, environment, context, before),
     isPriced ? askPrice(pool, environment, context) : null
@@ -263,9 +263,9 @@ function valueText (field: Field, value: unknown): string {
 /** What follows from a change for the machines that exist, and for those that are announced. */
 function effectsOf (pool: Pool, changed: readonly Field[], all: readonly MachineRow[]): readonly string[] {
   const machines = all.filter(machine => !isLeaving(machine))
-  const limit = pool.price > 0 ? limitOf(pool)
-    : limitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
-  const isOtherOrder = machines.length > 0 && ORDERED.some(field => changed.includes(field))
+  const limit = pool.price > 0 ? machineLimitOf(pool)
+    : machineLimitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
+  const isOtherOrder = machines.length > 0 && ORDER_FIELDS.some(field => changed.includes(field))
   return [
     ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],
     ...isOtherOrder ? ['existing machines stay as they are; replace them with hivemind pool refresh NAME'] : [],
@@ -326,7 +326,7 @@ async function refreshPool ({ name, cancel }: z.output<typeof refreshInput>, con
   const holding = view.nodes.filter(({ name, contents }) => contents !== '' && machines.some(one => one.name === name))
   const notes = [
     ...holding.map(({ name, contents }) => `machine ${name} is not replaced while it holds ${contents}`),
-    ...pool.paused === '' ? [] : [`it begins when the pool is resumed: hivemind scale resume ${name}`]
+    ...isPaused(pool) ? [`it begins when the pool is resumed: hivemind scale resume ${name}`] : []
   ]
   return { name, refresh: refreshText({ refresh }, machines), notes: cancel ? [] : notes }
 }

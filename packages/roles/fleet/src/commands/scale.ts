@@ -3,14 +3,14 @@ import { setImmediate } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { usesOf } from '../budgets/budget-watch.ts'
+import { budgetUsesOf } from '../budgets/budget-watch.ts'
 import { DAYS_KEPT, LoadHistory, SLOT_MS } from '../demand/load-history.ts'
 import { storedDays } from '../demand/load-log.ts'
 import type { Fleet } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
 import { changeText, type Decision, isChange } from '../policy/change.ts'
 import { decideOn, growthIn, type Inputs } from '../policy/decision-log.ts'
-import { type PoolRow, poolProblem } from '../pool.ts'
+import { hasService, poolProblem, type PoolRow } from '../pool.ts'
 import { START_MS, usualStartMs } from '../reports/service-load.ts'
 import { type Replay, type ReplayedStep, replayTrace, type SimulatedStep, simulate } from '../simulation/simulator.ts'
 import { type SimulatedService, TICK_SECONDS } from '../simulation/workloads.ts'
@@ -159,19 +159,19 @@ async function simulateChanged (
 ): Promise<readonly SimulatedStep[]> {
   const pool = simulatedPool(context.view, name)
   if (everySeconds === undefined && startSeconds !== undefined) throw new Error('--start needs --every')
-  if (everySeconds !== undefined && (pool.service === '' || connections === undefined))
+  if (everySeconds !== undefined && (!hasService(pool) || connections === undefined))
     throw new Error('--every needs a pool with a service, and numbers of requests a second')
   if (everySeconds === undefined && (connections?.length ?? 0) > ROWS_MAX)
     throw new Error(`more than ${ROWS_MAX} numbers need --every`)
   const history = await readHistory(context, name)
   const given = connections?.map(Number) ?? history.map(record =>
-    typeof record.waits === 'object' ? record.waits.perSecond : usedIn(record))
+    typeof record.waits === 'object' ? record.waits.perSecond : connectionsIn(record))
   if (given.length === 0)
     throw new Error(`no decision about pool ${name} is recorded yet; give numbers of connections`)
   const changed = { ...pool, paused: '', connections: capacity ?? pool.connections, ...defined(changes) }
   const problem = poolProblem(changed)
   if (problem !== null) throw new Error(`there can be no such pool: ${problem}`)
-  if (pool.service === '') return simulate(changed, given)
+  if (!hasService(pool)) return simulate(changed, given)
   const service = simulatedService(pool, history, capacity)
   if (everySeconds === undefined) return simulate(changed, given, service)
   const price = holder.find(context)?.scaler.priceOf(pool) ?? pool.price
@@ -235,7 +235,7 @@ function simulatedService (
 
 function listBudgets (context: CommandContext, now: number): readonly object[] {
   const { view: { machines, ledger } } = context
-  return usesOf(context, new Set(), now).map(({ pool, budget }) => {
+  return budgetUsesOf(context, new Set(), now).map(({ pool, budget }) => {
     const { spent, committed } = spendingOf(pool, machines, ledger, now)
     const percent = Math.floor((spent * 100) / budget)
     return {
@@ -248,14 +248,14 @@ function listBudgets (context: CommandContext, now: number): readonly object[] {
   })
 }
 
-const usedIn = ({ machines }: Pick<Inputs, 'machines'>): number =>
+const connectionsIn = ({ machines }: Pick<Inputs, 'machines'>): number =>
   machines.reduce((sum, { statistic }) => typeof statistic === 'string' ? sum : sum + statistic.active, 0)
 
 function numbersOf ({ machines }: Pick<Inputs, 'machines'>): object {
   const ready = machines.filter(({ state, spare }) => state === 'ready' && spare !== true)
   const missing = ready.filter(({ statistic }) => typeof statistic === 'string').map(({ name }) => name)
   return {
-    machines: machines.length, connections: usedIn({ machines }),
+    machines: machines.length, connections: connectionsIn({ machines }),
     capacity: ready.reduce((sum, { statistic }) => typeof statistic === 'string' ? sum : sum + statistic.capacity, 0),
     reported: `${ready.length - missing.length}/${ready.length}`, missing
   }

@@ -3,7 +3,7 @@ import { type Ask, type AskContext, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import { DECISION_EVENT, type RecordedDecision, readDecision } from '../policy/decision-log.ts'
-import { followsConnections, type Pool, type PoolRow } from '../pool.ts'
+import { followsConnections, hasService, type Pool, type PoolRow } from '../pool.ts'
 import { serviceLoad } from '../reports/service-load.ts'
 import type { FleetView } from '../view.ts'
 
@@ -26,7 +26,7 @@ export function findPool (view: FleetView, name: string): PoolRow {
 /** The pool of a simulation, which begins without machines and has no spares. */
 export function simulatedPool (view: FleetView, name: string): PoolRow {
   const pool = findPool(view, name)
-  if (pool.service === '' && !followsConnections(pool))
+  if (!hasService(pool) && !followsConnections(pool))
     throw new Error(`pool ${name} follows neither connections nor a service, so there is nothing to simulate`)
   return { ...pool, spares: 0 }
 }

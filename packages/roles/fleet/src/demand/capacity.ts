@@ -46,14 +46,14 @@ export interface Capacity { readonly perSecond: number, readonly origin: 'measur
 
 export const isDoubted = ({ doubtedAt }: LearnedCapacity, now: number): boolean =>
   doubtedAt !== null && now - doubtedAt < DOUBT_MS
-const limitOf = ({ limit }: LearnedCapacity, now: number): number =>
+const workLimitOf = ({ limit }: LearnedCapacity, now: number): number =>
   limit === null || now - limit.at >= VALID_DAYS * DAY_MS ? Infinity : limit.work
 const recentOf = ({ carried }: LearnedCapacity, now: number): LearnedCapacity['carried'] =>
   carried.filter(({ day }) => day > dayOf(now) - VALID_DAYS && day <= dayOf(now))
 
 /** @returns null while it is not known */
 export function capacityOf (learned: LearnedCapacity, { baselineMs, calibrated }: Mix, now: number): Capacity | null {
-  const measured = limitOf(learned, now) / baselineMs
+  const measured = workLimitOf(learned, now) / baselineMs
   const perSecond = Math.min(measured, calibrated ?? Infinity)
   if (perSecond === Infinity || isDoubted(learned, now)) return null
   return { perSecond, origin: perSecond === measured ? 'measured' : 'calibrated' }
@@ -67,7 +67,7 @@ export function learnSlow (learned: LearnedCapacity, perSecond: number, mix: Mix
   const work = perSecond * mix.baselineMs
   const carried = Math.max(0, ...recentOf(learned, now).map(({ work }) => work))
   if (work <= carried * OF_CARRIED || perSecond < (mix.calibrated ?? 0) * OF_CALIBRATED) return doubt(learned, now)
-  return isDoubted(learned, now) || work >= limitOf(learned, now) ? learned : { ...learned, limit: { work, at: now } }
+  return isDoubted(learned, now) || work >= workLimitOf(learned, now) ? learned : { ...learned, limit: { work, at: now } }
 }
 
 /** Learn from a minute in which the service was not slow. The limit is at least the `work` that each machine did. */

@@ -5,7 +5,7 @@
  * is found by its label, or given up.
  */
 import type { MachineState } from '@hivemind/contracts'
-import { type MachineDefinition, PROVISION_MS } from '../pool.ts'
+import { type MachineDefinition, PROVISION_MS, wasCreated } from '../pool.ts'
 
 export interface OrderError { readonly message: string, readonly at: number }
 
@@ -108,16 +108,18 @@ function requestStep ({ since }: Machine, { instance, orderError }: Observation,
 }
 
 function deletionStep (machine: Machine, seen: Observation, now: number): Step {
-  const { state, since, instance: known, forced = false } = machine
+  const { state, since, forced = false } = machine
   const { instance, node, report } = seen
   const joined = node === 'reachable'
   if (!forced && report !== null && report.active > 0)
     return enter('draining', `${report.active} connections are open`)
+  // A missing report does not show that nobody is connected.
   if (!forced && joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
   // Only a machine whose instance is in the log counts for the budgets.
-  if (typeof instance === 'string' && known === '') return enter(state, 'the provider has created it late', instance)
+  if (typeof instance === 'string' && !wasCreated(machine))
+    return enter(state, 'the provider has created it late', instance)
   if (typeof instance === 'string') return seen.holdsData ? { type: 'wait' } : { type: 'delete', instance }
-  if (instance === undefined || (known === '' && now < since + FORGET_MS)) return { type: 'wait' }
+  if (instance === undefined || (!wasCreated(machine) && now < since + FORGET_MS)) return { type: 'wait' }
   // A node that is still reachable may be another machine with the same name, so it is not removed.
   if (joined) return { type: 'wait' }
   return { type: node === null ? 'remove' : 'remove-node' }

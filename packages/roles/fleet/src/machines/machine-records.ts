@@ -1,7 +1,7 @@
 /** What the role writes about its machines: their states, and their costs when they are gone. */
 
 import type { ResourceRow, WriteOptions } from '@hivemind/role'
-import { MACHINES, type MachineDefinition, type MachineRow } from '../pool.ts'
+import { type MachineDefinition, type MachineRow, MACHINES, wasCreated } from '../pool.ts'
 import { countMachine, type Ledger, ledger } from '../spending.ts'
 import { type FleetContext, SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 
@@ -69,9 +69,9 @@ export async function removeNode (machine: MachineRow, now: number, context: Fle
 export async function removeMachine (
   machine: MachineRow, now: number, context: FleetContext, grounds: WriteOptions = { cause: machine.row.changedIndex }
 ): Promise<void> {
-  const { name, row, price, instance } = machine
+  const { name, row, price } = machine
   const present = context.view.machines.map(({ name }) => name)
-  if (price > 0 && instance !== '')
+  if (price > 0 && wasCreated(machine))
     await changeLedger(known => countMachine(known, machine, present, now), context, { cause: row.changedIndex })
   await context.resources.remove(row, grounds)
   context.log('info', `machine ${name} is gone`)

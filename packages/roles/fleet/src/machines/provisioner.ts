@@ -56,7 +56,7 @@ export class Provisioner {
   /** Why the provider takes no requests for now; null if it does. */
   get refusal (): string | null { return this.#access.refusal }
 
-  startFailureOf (pool: PoolRow): string | null { return this.#startFailures.get(versionOf(pool)) ?? null }
+  startFailureOf (pool: PoolRow): string | null { return this.#startFailures.get(backoffKeyOf(pool)) ?? null }
 
   /** @throws the first error, when each machine has had its turn */
   async advance (machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
@@ -102,6 +102,7 @@ export class Provisioner {
       case 'request': return await this.#request(machine, provider, context)
       case 'delete':
         if (!await this.#dataGuard.allows(machine.name, context, now)) return
+        // The provider cannot tell a former holder of the role from the present one, so the cluster is asked first.
         await context.confirm()
         if (await this.#access.delete(provider, step.instance))
           context.log('info', `the provider has deleted machine ${machine.name}`)
@@ -120,8 +121,8 @@ export class Provisioner {
     await enterState(machine, { state: 'failed', reason }, this.#now(), context)
     const pool = context.view.pools.find(({ name }) => name === machine.pool)
     if (pool === undefined) return true
-    this.#backoff.refusedLate(versionOf(pool), offer, this.#now())
-    this.#startFailures.set(versionOf(pool), `machine ${machine.name} did not start: ${reason}`)
+    this.#backoff.refusedLate(backoffKeyOf(pool), offer, this.#now())
+    this.#startFailures.set(backoffKeyOf(pool), `machine ${machine.name} did not start: ${reason}`)
     return true
   }
 
@@ -153,13 +154,13 @@ export class Provisioner {
     const pool = context.view.pools.find(({ name }) => name === poolName)
     if (pool === undefined || state === before) return
     if (state === 'ready') {
-      this.#backoff.ready(versionOf(pool))
-      this.#startFailures.delete(versionOf(pool))
+      this.#backoff.ready(backoffKeyOf(pool))
+      this.#startFailures.delete(backoffKeyOf(pool))
     }
     if (state === 'failed' && before !== 'ready')
-      this.#startFailures.set(versionOf(pool), `machine ${name} did not start: ${reason}`)
+      this.#startFailures.set(backoffKeyOf(pool), `machine ${name} did not start: ${reason}`)
     if (state !== 'failed' || !STARTING.has(before)) return
-    const delayMs = this.#backoff.failed(versionOf(pool), ordered, this.#now())
+    const delayMs = this.#backoff.failed(backoffKeyOf(pool), ordered, this.#now())
     context.log('warn', `machine ${name} did not start; pool ${poolName} waits for ${delayMs / 60_000} minutes`)
   }
 
@@ -177,7 +178,7 @@ export class Provisioner {
       return await removeMachine(machine, this.#now(), context, { reason: 'its price has risen before it was ordered' })
     }
     const offer = this.#access.isPaused ? null
-      : this.#backoff.begin(versionOf(pool), this.#offersOf(pool, machine, context), 2 * bootMsOf(pool), this.#now())
+      : this.#backoff.begin(backoffKeyOf(pool), this.#offersOf(pool, machine, context), 2 * bootMsOf(pool), this.#now())
     if (offer === null) return
     const bootKey = newBootKey()
     const userData = await userDataOf(machine, context, bootKey)
@@ -212,10 +213,10 @@ export class Provisioner {
     try {
       const created = await this.#access.call(async () => await provider.create(order))
       if (created === null) {
-        this.#backoff.cancel(versionOf(pool))
+        this.#backoff.cancel(backoffKeyOf(pool))
         return { state: 'wanted', reason: 'the provider takes no requests for now' }
       }
-      this.#backoff.accepted(versionOf(pool), order)
+      this.#backoff.accepted(backoffKeyOf(pool), order)
       if (created.action !== undefined)
         this.#firstBoot.follow(order.machine, created.action, { size: order.size, region: order.region })
       const reason = created.reason ?? `the provider has created it: ${order.size} in ${order.region}`
@@ -223,7 +224,7 @@ export class Provisioner {
     } catch (error) {
       if (!(error instanceof ProviderError) || (!error.refused && error.status === null)) throw error
       // Providers have no common way to say that a size is sold out, so any error leads to the next offer.
-      this.#backoff.refused(versionOf(pool), order, this.#now())
+      this.#backoff.refused(backoffKeyOf(pool), order, this.#now())
       const message = `${error.message} (${order.size} in ${order.region})`.slice(0, 450)
       log('warn', `${order.machine}: ${message}`)
       if (error.refused) return { state: 'wanted', reason: `${REFUSED}${message}` }
@@ -234,7 +235,7 @@ export class Provisioner {
 }
 
 const hasBudget = (pool: PoolRow, { config }: FleetContext): boolean => pool.budget > 0 || config.budget > 0
-const versionOf = ({ name, changedIndex }: PoolRow): string => `${name}@${changedIndex}`
+const backoffKeyOf = ({ name, changedIndex }: PoolRow): string => `${name}@${changedIndex}`
 
 /** Machines at the provider with the label of the cluster that no resource describes. The role leaves them alone. */
 export const orphansOf = (instances: readonly Instance[], machines: readonly MachineRow[]): readonly Instance[] =>

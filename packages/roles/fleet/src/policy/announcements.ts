@@ -11,7 +11,7 @@ import { nextStart, PROVISION_MS } from '../pool.ts'
 export type Announced = Readonly<Pick<Announcement, 'machines' | 'name'>>
 
 /** How long the machines of a pool take from their order until they are ready: the slowest of the present ones. */
-export function startMsOf (
+export function slowestStartMs (
   machines: ReadonlyArray<{ readonly state: string, readonly since: number, readonly ordered: number }>
 ): number {
   const times = machines

@@ -8,7 +8,7 @@ export const CPU_PERCENT = 70
  */
 const SETTLE_MS = 60_000
 /** A pool shrinks if the load of the other machines stays below this part of the limit. */
-const SPARE = 0.7
+const SHRINK_AT = 0.7
 
 export interface CpuLoad { readonly name: string, readonly percent: number | undefined }
 
@@ -23,7 +23,7 @@ export function proposeByCpu (
   const why = `CPU load ${Math.round(sum / loads.length)} %`
   const more = Math.ceil(sum / limit) - loads.length
   if (more <= 0) {
-    const hasSurplus = loads.length > 1 && sum / (loads.length - 1) <= limit * SPARE
+    const hasSurplus = loads.length > 1 && sum / (loads.length - 1) <= limit * SHRINK_AT
     return hasSurplus ? { more: -1, why: `${why}, which fewer machines carry` } : { more: 0, why }
   }
   const high = `${why}, above ${limit} %`

@@ -6,10 +6,10 @@
 import { MACHINE, MACHINE_STATES, POOL } from '@hivemind/contracts'
 import type { WriteOptions } from '@hivemind/role'
 import * as z from 'zod'
-import { type PoolRow, weightOf } from '../pool.ts'
+import { isPaused, type PoolRow, weightOf } from '../pool.ts'
 import type { FleetView } from '../view.ts'
 import { changeText, type Decision, isChange } from './change.ts'
-import { isStaying, limitOf, livingIn, type Policy, type ScaledMachine, type Statistic } from './load-policy.ts'
+import { isStaying, machineLimitOf, livingIn, type Policy, type ScaledMachine, type Statistic } from './load-policy.ts'
 import { decidePool } from './pool-policy.ts'
 import { demand, type Growth, type Waits } from './wait-policy.ts'
 
@@ -96,10 +96,10 @@ export function causeOfDecision (
   const living = livingIn({ machines, now, statistics: new Map(machines.map(one => [one.name, one.statistic])) })
   const staying = living.filter(isStaying)
   const least = Math.max(policy.minimum, policy.announced?.machines ?? 0)
-  const isShort = staying.filter(({ spare }) => spare !== true).length < Math.min(least, limitOf(policy, living))
+  const isShort = staying.filter(({ spare }) => spare !== true).length < Math.min(least, machineLimitOf(policy, living))
   if (isShort || change.spare || change.demote !== undefined)
     return { reason, cause: Math.max(pool.changedIndex ?? 0, lastLoss(pool.name, view)) || undefined }
-  const isSet = Boolean(policy.paused) || policy.scaleBy === 'none' || staying.length > limitOf(policy, living) ||
+  const isSet = isPaused(policy) || policy.scaleBy === 'none' || staying.length > machineLimitOf(policy, living) ||
     (change.replaces ?? change.retire ?? change.failure) !== undefined ||
     machines.some(({ name, spare }) => spare === true && change.drain.includes(name)) ||
     machines.some(({ name, replaces }) => replaces !== undefined && change.promote?.includes(name))

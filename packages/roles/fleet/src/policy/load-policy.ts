@@ -7,7 +7,7 @@
  * minimum.
  */
 import type { MachineState } from '@hivemind/contracts'
-import { bootMsOf, type MachineDefinition, type Pool, weightOf } from '../pool.ts'
+import { bootMsOf, isPaused, type MachineDefinition, type Pool, weightOf } from '../pool.ts'
 import type { Announced } from './announcements.ts'
 import { type Decision, NO_CHANGE } from './change.ts'
 import { proposeByCpu } from './cpu-policy.ts'
@@ -85,7 +85,7 @@ const sumFree = (loads: readonly Load[]): number => loads.reduce((sum, load) => 
  * The most machines that the maximum and the budget allow. Those that exist may stay while the budget covers their own
  * prices, even if new ones cost more.
  */
-export function limitOf (
+export function machineLimitOf (
   { maximum, price, budget }: Pick<Policy, 'maximum' | 'price' | 'budget'>, living: readonly ScaledMachine[] = []
 ): number {
   if (budget === 0 || price === 0) return maximum
@@ -134,9 +134,9 @@ const leastAdvanced = (machines: readonly ScaledMachine[]): readonly ScaledMachi
   machines.filter(machine => machine.state === state && !machine.holdsData).sort((a, b) => b.since - a.since))
 
 function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState): Decision {
-  if (policy.paused !== undefined && policy.paused !== '') return nothing(`paused: ${policy.paused}`)
+  if (isPaused(policy)) return nothing(`paused: ${policy.paused}`)
   const living = livingIn({ machines, statistics, now })
-  const limit = limitOf(policy, living)
+  const limit = machineLimitOf(policy, living)
   const present = { all: machines.length, living: living.length }
   const draining = living.filter(canBeKept)
   const arriving = living.filter(isArriving)
@@ -149,7 +149,7 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
   const { least, why } = leastOf(policy, staying)
   const missing = Math.min(least, limit) - staying
   if (missing > 0) return growOrKeep(policy, present, missing, draining.map(({ name }) => ({ name })), why)
-  const unsure = typeof waits === 'string' ? waits : incomplete(ready, statistics)
+  const unsure = typeof waits === 'string' ? waits : whyIncomplete(ready, statistics)
   if (unsure !== null) return nothing(unsure)
   const loads = loadsOf(ready)
   if (staying > limit) {
@@ -160,7 +160,7 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
     ]
     return drain(dispensable.slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
   }
-  const large = unpaidIn(policy, [...arriving, ...ready], loads)
+  const large = unaffordableMachine(policy, [...arriving, ...ready], loads)
   if (large !== undefined) {
     const change = { ...NO_CHANGE, drain: [large.name], retire: true } as const
     return { change, reasons: [`the budget does not pay for the large machine ${large.name}`] }
@@ -168,17 +168,17 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
   const snapshot: PoolSnapshot = {
     present, least, draining: loadsOf(draining), room: limit - staying, loads, now,
     refused: arriving.filter(machine => machine.refused === true && !isOverdue(machine, now)).length,
-    expected: weightOf(arriving.filter(machine => !isOverdue(machine, now))), isIdle: isIdle(policy, machines, now)
+    expected: weightOf(arriving.filter(machine => !isOverdue(machine, now))), isStable: isStable(policy, machines, now)
   }
   const proposal = proposalOf(policy, waits, snapshot)
   return proposal === null ? followConnections(policy, snapshot) : follow(policy, proposal, snapshot)
 }
 
 /**
- * A large machine to drain for the budget. `limitOf` assumes the pool's own size, so large machines can exceed a
+ * A large machine to drain for the budget. `machineLimitOf` assumes the pool's own size, so large machines can exceed a
  * lowered budget although their number is allowed.
  */
-function unpaidIn (
+function unaffordableMachine (
   { budget }: Policy, staying: readonly ScaledMachine[], loads: readonly Load[]
 ): ScaledMachine | undefined {
   if (budget === 0 || staying.reduce((sum, { price = 0 }) => sum + price, 0) <= budget) return undefined
@@ -202,12 +202,12 @@ interface PoolSnapshot {
   readonly refused: number
   /** How many more machines may stay. */
   readonly room: number
-  readonly isIdle: boolean
+  readonly isStable: boolean
   readonly now: number
 }
 
 function followConnections (
-  policy: Policy, { present, least, loads, draining, expected, refused, room, isIdle }: PoolSnapshot
+  policy: Policy, { present, least, loads, draining, expected, refused, room, isStable }: PoolSnapshot
 ): Decision {
   const { outside = 0 } = policy
   if (outside === null) return nothing('no current report from a node outside the pool')
@@ -221,11 +221,11 @@ function followConnections (
     return growBy(policy, present, Math.ceil(lacking / policy.connections) - refused, namesOf(keep), why)
   }
   // Room outside only delays growth: a drain that relied on it would send clients to the voters.
-  const surplus = isIdle ? surplusOf(loads, ready - policy.freeHigh) : []
-  const spared = surplus.slice(0, Math.max(0, loads.length - least))
+  const surplus = isStable ? surplusOf(loads, ready - policy.freeHigh) : []
+  const unneeded = surplus.slice(0, Math.max(0, loads.length - least))
   const unready = coming === 0 ? '' : `, ${coming} of them on machines that are not ready`
-  if (spared.length === 0) return nothing(`${free} free connections${unready}`)
-  return drain(spared, `${ready} free connections, and ${policy.freeHigh} are enough`)
+  if (unneeded.length === 0) return nothing(`${free} free connections${unready}`)
+  return drain(unneeded, `${ready} free connections, and ${policy.freeHigh} are enough`)
 }
 
 /** @returns null for a pool that follows connections */
@@ -243,13 +243,13 @@ function proposalOf (
 function follow (
   policy: Policy,
   { more, why, surplus = Infinity }: Proposal,
-  { present, least, loads, draining, room, isIdle }: PoolSnapshot
+  { present, least, loads, draining, room, isStable }: PoolSnapshot
 ): Decision {
   const kept = draining.slice(0, room).map(({ machine }) => machine)
   if (more > 0) return inSizes(policy, growOrKeep(policy, present, more, kept, why))
-  const dispensable = isIdle ? byWeight(loads).filter(({ machine }) => weightOf([machine]) <= surplus) : []
-  const spared = dispensable.slice(0, Math.max(0, Math.min(-more, loads.length - least)))
-  return spared.length === 0 ? nothing(why) : drain(spared, why)
+  const dispensable = isStable ? byWeight(loads).filter(({ machine }) => weightOf([machine]) <= surplus) : []
+  const unneeded = dispensable.slice(0, Math.max(0, Math.min(-more, loads.length - least)))
+  return unneeded.length === 0 ? nothing(why) : drain(unneeded, why)
 }
 
 /**
@@ -275,12 +275,12 @@ export const isOverdue = (machine: ScaledMachine, now: number): boolean =>
   machine.state !== 'wanted' && now - machine.since >= bootMsOf(machine)
 
 /** Whether nothing has changed for a while. Machines that may never arrive do not keep a pool from shrinking. */
-const isIdle = ({ idleSeconds }: Policy, machines: readonly ScaledMachine[], now: number): boolean =>
+const isStable = ({ idleSeconds }: Policy, machines: readonly ScaledMachine[], now: number): boolean =>
   machines.filter(({ state }) => state !== 'wanted').every(machine =>
     now - machine.since >= idleSeconds * 1_000 && (!ARRIVING.has(machine.state) || isOverdue(machine, now)))
 
 /** Why the statistics do not suffice for a decision, or null. */
-function incomplete (ready: readonly ScaledMachine[], statistics: ReadonlyMap<string, Statistic>): string | null {
+function whyIncomplete (ready: readonly ScaledMachine[], statistics: ReadonlyMap<string, Statistic>): string | null {
   const named = (wanted: Statistic, some = ready): readonly string[] =>
     some.filter(({ name }) => (statistics.get(name) ?? 'unknown') === wanted).map(({ name }) => name)
   const unknown = named('unknown')
@@ -297,9 +297,9 @@ function worthKeeping (draining: readonly Load[], wanted: number): readonly Load
 }
 
 /** Machines without which enough stays free, even if their users connect to the others again. */
-function surplusOf (loads: readonly Load[], spare: number): readonly Load[] {
+function surplusOf (loads: readonly Load[], excess: number): readonly Load[] {
   const surplus: Load[] = []
-  let left = spare
+  let left = excess
   for (const load of byUse(loads)) {
     left -= load.capacity
     if (left < 0) break

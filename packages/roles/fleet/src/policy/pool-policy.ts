@@ -10,16 +10,17 @@
 import { type Decision, isChange, NO_CHANGE } from './change.ts'
 import { growBy } from './growth.ts'
 import {
-  decide, isArriving, isStaying, limitOf, livingIn, type Policy, type PoolState, presentIn, type ScaledMachine
+  decide, isArriving, isStaying, machineLimitOf, livingIn, type Policy, type PoolState, presentIn, type ScaledMachine
 } from './load-policy.ts'
 import { refreshStep, replacementIn } from './refresh.ts'
+import { isPaused } from '../pool.ts'
 
 export function decidePool (pool: PoolState): Decision {
   // During a refresh, the successor of a machine adds no capacity, and may exceed the maximum. So it is not counted.
   const replacement = replacementIn(pool)
   const others = { ...pool, machines: pool.machines.filter(machine => machine !== replacement?.successor) }
   const forLoad = decideWithSpares(others)
-  if (isChange(forLoad.change) || (pool.policy.paused ?? '') !== '') return forLoad
+  if (isChange(forLoad.change) || isPaused(pool.policy)) return forLoad
   const step = refreshStep(pool, replacement)
   if (step !== null && isChange(step.change)) return step
   const kept = keptForData(others)
@@ -44,11 +45,11 @@ function decideWithSpares (pool: PoolState): Decision {
   const workers = machines.filter(machine => !isSpare(machine))
   const forWorkers = (changes: Partial<Policy> = {}): Decision =>
     decide({ ...policy, ...changes }, statistics, workers, now, waits)
-  if ((policy.paused ?? '') !== '' || (workers.length === machines.length && !policy.spares)) return forWorkers()
+  if (isPaused(policy) || (workers.length === machines.length && !policy.spares)) return forWorkers()
   const usable = machines.filter(machine => isSpare(machine) && machine.state === 'ready' &&
     machine.reachable !== false && statistics.get(machine.name) !== 'silent')
   // A spare is paid for already, so the budget does not limit its promotion.
-  const first = exchange(workers, usable) ??
+  const first = swapWithSpares(workers, usable) ??
     promotion(forWorkers({ affordable: Infinity, budget: 0, choices: undefined }), usable) ?? drainSurplus(pool, usable)
   if (first !== null) return first
   const decision = withinLimits(forWorkers({ choices: undefined }), pool) ?? forWorkers()
@@ -59,7 +60,7 @@ function decideWithSpares (pool: PoolState): Decision {
  * Swap unreachable and starting workers with spares, without waiting for reports. The worker becomes a spare itself, so
  * nothing has to be ordered if its node was only away for a moment.
  */
-function exchange (workers: readonly ScaledMachine[], usable: readonly ScaledMachine[]): Decision | null {
+function swapWithSpares (workers: readonly ScaledMachine[], usable: readonly ScaledMachine[]): Decision | null {
   const lost = workers.filter(({ state, reachable }) => state === 'ready' && reachable === false)
   const absent = [...lost, ...workers.filter(isArriving)].slice(0, usable.length)
   if (absent.length === 0) return null
@@ -77,7 +78,7 @@ function promotion ({ change, reasons }: Decision, usable: readonly ScaledMachin
 function drainSurplus (pool: PoolState, usable: readonly ScaledMachine[]): Decision | null {
   const living = livingIn(pool)
   const spares = living.filter(isSpare).length
-  const room = limitOf(pool.policy, living) - (living.filter(isStaying).length - spares)
+  const room = machineLimitOf(pool.policy, living) - (living.filter(isStaying).length - spares)
   const allowed = Math.max(0, Math.min(pool.policy.spares ?? 0, room))
   // A spare that was a worker until it became unreachable may still have users, so the least used spare goes first.
   const activeOn = ({ name }: ScaledMachine): number => {

@@ -51,7 +51,7 @@ export interface Proposal {
   readonly surplus?: number
 }
 
-/** The time that a balancer's report covers. */
+/** The time that a balancer's report covers: `WINDOW_SECONDS` in `monitoring/wait-reports.ts` of the role `nginx`. */
 export const REPORTED_MS = 6_000
 /** A new machine has helped if the median is lower, or more requests are answered, by so much. */
 const HELPED = 0.05
@@ -60,7 +60,7 @@ const JUDGED_MS = 600_000
 /** A slow pool grows by this share of its machines, because the effect of fewer could not be measured. */
 const STEP = 0.25
 /** A pool shrinks if its load for each machine stays below this part of the one at which it was slow. */
-export const SPARE = 0.7
+export const SHRINK_AT_OF_SLOW_LOAD = 0.7
 
 export type Target = Pick<WaitPolicy, 'waitMultiplier' | 'ceilingMs'>
 
@@ -93,7 +93,7 @@ export function proposeByWaits (policy: WaitPolicy, waits: Waits, supply: Supply
   const why = isSlow(waits, policy) ? `${measured}, above ${limit}` : measured
   const proposal = isSlow(waits, policy) ? grow(policy, waits, supply, why, now) : shrink(waits, supply.ready, why)
   if (demand === undefined) return proposal
-  const need = leastFor(demand)
+  const need = minimumFor(demand)
   const more = need.machines - supply.ready - supply.arriving
   return more > Math.max(0, proposal.more) ? { more, why: `${why}; ${need.why}` } : proposal
 }
@@ -122,9 +122,9 @@ function shrink ({ growth, perSecond, demand, outage }: Waits, ready: number, wh
   const each = growth === null ? Infinity : growth.perSecond / growth.machines
   // Another order of the operations rounds differently, and recorded decisions would not replay.
   let machines = ready
-  while (machines > 1 && perSecond / (machines - 1) <= each * SPARE) machines--
+  while (machines > 1 && perSecond / (machines - 1) <= each * SHRINK_AT_OF_SLOW_LOAD) machines--
   const need = demand !== undefined
-    ? mostFor(demand) : { machines, why: `${perSecond} requests a second need fewer than ${ready} machines` }
+    ? maximumFor(demand) : { machines, why: `${perSecond} requests a second need fewer than ${ready} machines` }
   return ready > need.machines
     ? { more: -1, surplus: ready - need.machines, why: `${why}; ${need.why}` }
     : { more: 0, why }
@@ -173,6 +173,6 @@ function needOf ({ capacity, origin, outside, forecast }: Demand, load: number, 
 }
 
 /** The machines that the present demand needs. A pool with fewer grows. */
-const leastFor = (known: Demand): Need => needOf(known, known.perSecond, GROW_AT)
+const minimumFor = (known: Demand): Need => needOf(known, known.perSecond, GROW_AT)
 /** The machines that the recent peak justifies. A pool with more shrinks. */
-const mostFor = (known: Demand): Need => needOf(known, known.peak, SHRINK_AT)
+const maximumFor = (known: Demand): Need => needOf(known, known.peak, SHRINK_AT)

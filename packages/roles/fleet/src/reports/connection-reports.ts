@@ -4,7 +4,7 @@
  */
 
 import { freeOf, type Statistic } from '../policy/load-policy.ts'
-import { followsConnections } from '../pool.ts'
+import { followsConnections, hasService } from '../pool.ts'
 import type { FleetView, Report } from '../view.ts'
 
 /** Connections of a node, and when the report arrived. */
@@ -83,7 +83,7 @@ export class Presence {
   /** The reports of all nodes, with those of such machines. */
   addTo ({ pools, poolNames, machines, nodes, balancers, reports }: Seen, now: number): readonly Report[] {
     this.#pools = new Set([
-      ...pools.filter(pool => pool.service === '' && !followsConnections(pool)).map(({ name }) => name),
+      ...pools.filter(pool => !hasService(pool) && !followsConnections(pool)).map(({ name }) => name),
       ...machines.map(({ pool }) => pool).filter(pool => this.#pools.has(pool) && !poolNames.includes(pool))
     ])
     const names = new Set(machines.filter(({ pool }) => this.#pools.has(pool)).map(({ name }) => name))

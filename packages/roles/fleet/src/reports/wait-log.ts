@@ -7,7 +7,7 @@ import { isLeaving } from '@hivemind/contracts'
 import type { LoadLog } from '../demand/load-log.ts'
 import { growthIn, type RecordedDecision } from '../policy/decision-log.ts'
 import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
-import { type MachineRow, type PoolRow, weightOf } from '../pool.ts'
+import { hasService, type MachineRow, type PoolRow, weightOf } from '../pool.ts'
 import type { Balancer, FleetView, Report } from '../view.ts'
 import { ReportLog } from './connection-reports.ts'
 import { OutageWatch } from './outage-watch.ts'
@@ -31,7 +31,7 @@ export class WaitLog {
     const reports = balancers.flatMap(({ node, version }) =>
       version === null ? [] : [{ node, version, active: 0, capacity: 0 }])
     this.#reports.update({ reports, nodes }, now)
-    for (const pool of pools.filter(({ service }) => service !== '')) {
+    for (const pool of pools.filter(hasService)) {
       const load = this.#loadOf(pool, balancers, now)
       if (typeof load === 'string') continue
       if (!isSlow(load.times, pool)) this.#slowSince.delete(pool.name)
@@ -58,7 +58,7 @@ export class WaitLog {
 
   /** The load of the service of a pool; why it is not known, as text; undefined for a pool without a service. */
   waits (pool: PoolRow, view: FleetView, now: number): Waits | string | undefined {
-    if (pool.service === '') return undefined
+    if (!hasService(pool)) return undefined
     const load = this.#loadOf(pool, view.balancers, now)
     if (typeof load === 'string') return load
     const { demand } = this.#loads.of(pool, view).meter

@@ -1,7 +1,7 @@
 /** Announced machines are there in time, and no longer than necessary. */
 import type { Announcement } from '@hivemind/contracts'
 import t from 'tap'
-import { announcedAt, startMsOf } from '../../src/policy/announcements.ts'
+import { announcedAt, slowestStartMs } from '../../src/policy/announcements.ts'
 import { nextStart } from '../../src/pool.ts'
 
 const at = (text: string): number => Date.parse(`2027-01-05T${text}Z`)
@@ -24,6 +24,6 @@ t.test('a time without a zone, or a schedule that is never due, is refused', asy
 
 t.test('the slowest present machine says how long one needs to start', async t => {
   const machines = [40_000, 90_000].map(ms => ({ state: 'ready', ordered: 1_000, since: 1_000 + ms }))
-  t.equal(startMsOf(machines), 90_000)
-  t.equal(startMsOf([{ state: 'booting', ordered: 1_000, since: 2_000 }]), 900_000, 'unknown is not zero')
+  t.equal(slowestStartMs(machines), 90_000)
+  t.equal(slowestStartMs([{ state: 'booting', ordered: 1_000, since: 2_000 }]), 900_000, 'unknown is not zero')
 })

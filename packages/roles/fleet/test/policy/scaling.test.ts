@@ -6,7 +6,9 @@ import type { MachineState } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
 import type { Change } from '../../src/policy/change.ts'
-import { decide, limitOf, type Policy, type ScaledMachine, type Statistic } from '../../src/policy/load-policy.ts'
+import {
+  decide, machineLimitOf, type Policy, type ScaledMachine, type Statistic
+} from '../../src/policy/load-policy.ts'
 
 const POLICY: Policy = {
   minimum: 1, maximum: 5, connections: 10, freeLow: 5, freeHigh: 8, idleSeconds: 60, price: 0, budget: 0,
@@ -112,10 +114,10 @@ t.test('machines stay, or are kept, as far as the budget covers their own prices
   const policy = { ...POLICY, price: 900, budget: 1_300 }
   const machine = (state: MachineState, price: number): ScaledMachine => ({ name: 'm', state, since: 0, price })
   const cheap = [machine('ready', 400), machine('ready', 400)]
-  t.equal(limitOf(policy, cheap), 2)
-  t.equal(limitOf(policy, [...cheap, ...cheap]), 3)
-  t.equal(limitOf(policy, [...cheap, machine('draining', 400)]), 3)
-  t.equal(limitOf(policy, [...cheap, machine('draining', 400), machine('draining', 900)]), 2)
+  t.equal(machineLimitOf(policy, cheap), 2)
+  t.equal(machineLimitOf(policy, [...cheap, ...cheap]), 3)
+  t.equal(machineLimitOf(policy, [...cheap, machine('draining', 400)]), 3)
+  t.equal(machineLimitOf(policy, [...cheap, machine('draining', 400), machine('draining', 900)]), 2)
 })
 
 t.test('a pool shrinks only when nothing has changed for a while', async t => {
@@ -176,6 +178,6 @@ t.test('a steady load leads to a steady pool, with enough free connections if th
     for (let step = 0; step < 60; step++) pool.follow(load)
     const steady = Array.from({ length: 20 }, () => textOf(pool.follow(load))).every(change => change === 'nothing')
     const free = pool.machines.length * policy.connections - load
-    return steady && (free >= policy.freeLow || pool.machines.length === limitOf(policy))
+    return steady && (free >= policy.freeLow || pool.machines.length === machineLimitOf(policy))
   }), { seed: 34, numRuns: 500 })
 })

@@ -3,10 +3,10 @@
  * that can take requests.
  */
 import { askNginx } from '../control/client.ts'
-import { type Cluster, clustersOf, exchanges } from '../routes/clusters.ts'
+import { type Cluster, clustersOf, takesClusterRequests } from '../routes/clusters.ts'
 import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
-import { poolOf } from '../routes/target.ts'
+import { poolNameOf } from '../routes/target.ts'
 import type { ProxyContext } from '../view.ts'
 import { readKeys } from './marks.ts'
 import { type ClusterState, clusterState, PROBES_KEPT, peerOf, usablePeers } from './peers.ts'
@@ -45,7 +45,7 @@ export class OtherClusters {
   /** Read the keys. After a temporary failure, the previous keys stay in use. */
   async readSecret (routes: readonly Route[], context: Pick<ProxyContext, 'secret' | 'again'>): Promise<void> {
     try {
-      this.#keys = routes.some(exchanges) ? await readKeys(context) : []
+      this.#keys = routes.some(takesClusterRequests) ? await readKeys(context) : []
       this.problem = ''
     } catch (error) {
       const { code = '', message } = error as Error & { readonly code?: string }
@@ -72,10 +72,10 @@ export class OtherClusters {
       probes.set(name, [...this.#probes.get(name) ?? [], latest].slice(-PROBES_KEPT))
       return peerOf(instance, probes.get(name) ?? [], own)
     }
-    const routes = await Promise.all((key === undefined ? [] : all.filter(exchanges)).map(async route => ({
+    const routes = await Promise.all((key === undefined ? [] : all.filter(takesClusterRequests)).map(async route => ({
       name: route.name,
       found: await Promise.all(clustersOf(route).map(async cluster => {
-        const addresses = pools[poolOf([cluster])] ?? []
+        const addresses = pools[poolNameOf([cluster])] ?? []
         return [cluster, await Promise.all(addresses.map(one => probe(route, cluster, one)))] as const
       }))
     })))

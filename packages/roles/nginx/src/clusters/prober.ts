@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
-import { type Cluster, isPrivate, MARK } from '../routes/clusters.ts'
+import { type Cluster, isPrivate, CLUSTER_HEADER } from '../routes/clusters.ts'
 import type { Route } from '../routes/route.ts'
 import { CLUSTERS_SECRET, markOf } from './marks.ts'
 
@@ -43,7 +43,7 @@ export class Prober {
     const host = route.host === '*' ? 'hivemind.invalid' : route.host.replace('*', 'hivemind-probe')
     const path = encodeURI(route.path)
     const mark = markOf(key, { kind: 'probe', scheme: 'https', client: CLIENT, method: 'GET', host, path }, Date.now())
-    const request = { method: 'GET', path, headers: { host, [MARK]: mark, 'x-forwarded-for': CLIENT } }
+    const request = { method: 'GET', path, headers: { host, [CLUSTER_HEADER]: mark, 'x-forwarded-for': CLIENT } }
     try {
       const transport = this.#pool.transportTo(peer, cluster.secure ? { name: cluster.host } : null)
       const response = await sendRequest(transport, request, { timeoutMs: TIMEOUT_MS })

@@ -10,7 +10,7 @@ import { addressOf, type Config, httpsPortOf, portOf } from '../config.ts'
 import type { Destination } from '../http-sender.ts'
 import { isWildcard } from '../listeners/ports.ts'
 import type { WebProxy } from '../proxy.ts'
-import { calibrate, doubtAbout, type Measured, planCalibration } from '../replay/calibration.ts'
+import { calibrate, whyInconclusive, type Measured, planCalibration } from '../replay/calibration.ts'
 import { LoadGenerator } from '../replay/load-generator.ts'
 import { loadTestProblem, RouteRequests } from '../replay/outgoing.ts'
 import { Replay } from '../replay/replay.ts'
@@ -75,12 +75,12 @@ async function prepareReplay (
 ): Promise<Replay> {
   const route = await servedRoute(text, proxy, context)
   const requests = new RouteRequests(route, context.view.routes, allMethods)
-  const sender = context.dryRun ? null : new LoadGenerator(entranceOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
+  const sender = context.dryRun ? null : new LoadGenerator(localListenerOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
   return new Replay({ route: route.name, requests, sender, maxOpen })
 }
 
 /** Where clients reach the nginx of this node: with HTTPS if the host has a certificate, since HTTP may redirect. */
-function entranceOf (
+function localListenerOf (
   { https, host: pattern }: Route, name: string, { config, self, view }: Pick<ProxyContext, 'config' | 'self' | 'view'>
 ): Destination {
   const address = addressOf(config, self.name) ?? '0.0.0.0'
@@ -108,7 +108,7 @@ async function * calibrateRoute (
   } catch (error) {
     throw new Error(`the calibration has stopped: ${(error as Error).message}`)
   }
-  const doubt = dryRun ? null : doubtAbout(measured, self.name)
+  const doubt = dryRun ? null : whyInconclusive(measured, self.name)
   const capacity = Math.max(CAPACITY_MIN, measured.carried ?? 0)
   if (doubt === null) {
     await resources.change({ id: route.id }, ({ definition }) => {

@@ -3,7 +3,7 @@ import { matchText, parseMatch, ROUTE } from '@hivemind/contracts'
 import { type Ask, type Context, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
-import { nameFor } from '../routes/match.ts'
+import { routeNameOf } from '../routes/match.ts'
 import type { View } from '../view.ts'
 
 export type RouteAsks = Readonly<Record<string, Ask<Config, View>>>
@@ -34,6 +34,6 @@ function nameIn (text: string, { routes, invalid }: View): string {
   if ([...routes, ...invalid].some(({ name }) => name === text)) return text
   try {
     const match = matchText(parseMatch(text))
-    return routes.find(route => matchText(route) === match)?.name ?? nameFor(parseMatch(text))
+    return routes.find(route => matchText(route) === match)?.name ?? routeNameOf(parseMatch(text))
   } catch { return text }
 }

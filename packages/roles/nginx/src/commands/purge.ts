@@ -4,7 +4,7 @@ import { type Purge, parseMatch } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { readInput } from '../commands/lookup.ts'
-import { addPurge, overlap } from '../control/cache-purge.ts'
+import { addPurge, pathsOverlap } from '../control/cache-purge.ts'
 import type { WebProxy } from '../proxy.ts'
 import { hostsOverlap } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
@@ -31,7 +31,7 @@ export const purgeAsks = (proxy: WebProxy): RouteAsks => ({
 })
 
 const hasPath = (route: Route, host: string, path: string): boolean =>
-  route.cache !== '' && hostsOverlap(route.host, host) && overlap(route.path, path)
+  route.cache !== '' && hostsOverlap(route.host, host) && pathsOverlap(route.path, path)
 
 export const purgeCommands: Readonly<Record<string, CommandInput>> = {
   'route purge': {

@@ -2,7 +2,7 @@
 
 import { isStream, matchText } from '@hivemind/contracts'
 import { askNginx } from '../control/client.ts'
-import { learnsPaths, planOf } from '../nginx/upstreams.ts'
+import { detectsSlowPaths, balancingJsonOf } from '../nginx/upstreams.ts'
 import type { TcpRoutes } from '../proxy.ts'
 import { balancedPool, tcpWeights } from '../routes/groups.ts'
 import { findRoute } from '../routes/match.ts'
@@ -58,7 +58,8 @@ export async function explainRequest (text: string, { view, self }: ProxyContext
   if (proxied.length === 0) return { ...found, instance: null, [target?.type ?? 'files']: route.to[0] }
   const query = new URLSearchParams({ route: route.name, pool: balancedPool(route), slots: String(route.slots) })
   if (route.groups !== undefined) query.set('grouped', 'true')
-  if (learnsPaths(route)) query.set('plan', planOf(route))
+  // Lua needs the balancing settings of the route to tell whether the path counts as slow.
+  if (detectsSlowPaths(route)) query.set('plan', balancingJsonOf(route))
   query.set('path', pathname.slice(0, 1_024))
   const { chosen, side, instances } = JSON.parse((await askNginx('GET', `/choice?${query}`)).text) as Choice
   // Lua has no order of fields, and gives an empty list as an object.

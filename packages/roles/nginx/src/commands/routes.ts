@@ -15,7 +15,7 @@ import type { WebProxy } from '../proxy.ts'
 import { TURNED_OFF } from '../routes/defaults.ts'
 import { splitDirectives } from '../routes/directive.ts'
 import { instancesOf, parseWeights } from '../routes/groups.ts'
-import { keyOf, nameFor } from '../routes/match.ts'
+import { uniqueKeyOf, routeNameOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import { definitionText, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
@@ -149,11 +149,11 @@ function writes (proxy: WebProxy): RouteAsks {
       match, to, ...options.shape
     }), async ({ match: text, to, ...rest }, context) => {
       const match = readInput(() => parseMatch(text))
-      const name = nameFor(match)
+      const name = routeNameOf(match)
       const defaults = isStream(match) && !isUdp(match) ? { timeoutSeconds: TCP_IDLE_SECONDS } : {}
       const definition = revised({}, { ...match, to, ...defaults, ...fieldsFrom(rest) }, context)
       await checkRoute({ id: '', name, definition }, proxy, context)
-      const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
+      const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
       return describe(row, proxy, context)
     }, { needs: 'operator', dryRun: true, audit: ({ match }) => match }),
     'route-change': defineAsk(z.strictObject({

@@ -6,7 +6,7 @@ import { checkServers } from '../instances/server-addresses.ts'
 import { targetPool } from '../routes/groups.ts'
 import { serversOf } from '../routes/target-rule.ts'
 import {
-  hasEnded, readShadow, routeProblem, type SelectedShadow, type Shadow, targetsOf
+  hasEnded, readShadow, copyProblem, type SelectedShadow, type Shadow, targetsOf
 } from '../selection/shadows.ts'
 import type { Shadows } from '../shadow/shadows.ts'
 import type { ProxyContext, View } from '../view.ts'
@@ -57,7 +57,7 @@ function startProblem ({ name, definition, targets }: Shadow, { routes, shadows,
     return `there are ${SHADOWS_MAX} shadows, the maximum; end one with: hivemind shadow stop NAME`
   const real = (definition.isolated ? routes : [route])
     .find(one => one.groups === undefined && poolKeyOf(one) === poolKeyOf({ targets }))
-  return routeProblem(route) ??
+  return copyProblem(route) ??
     (real === undefined ? null : `to: the target gets the requests of real clients, by route ${real.name}`)
 }
 

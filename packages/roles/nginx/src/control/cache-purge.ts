@@ -40,7 +40,7 @@ export const purgePatterns = (
   [id, purges.map(({ path, number }) => ({ pattern: purgePattern(path), number }))]))
 
 /** Whether some request lies below both paths. A `*` matches any segment. */
-export function overlap (one: string, other: string): boolean {
+export function pathsOverlap (one: string, other: string): boolean {
   const [ones, others] = [one, other].map(path => path.split('/').filter(segment => segment !== ''))
   return (ones ?? []).every((segment, index) => {
     const second = others?.[index] ?? '*'

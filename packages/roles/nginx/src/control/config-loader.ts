@@ -13,7 +13,7 @@ import type { ListeningSocket } from '../listeners/sockets.ts'
 import { RefusedRoutes, testConfig } from '../nginx/config-test.ts'
 import { type ConfigText, renderConfig, type Settings } from '../nginx/config-text.ts'
 import { endOldWorkers } from '../nginx/workers.ts'
-import { closedInstead, type Route } from '../routes/route.ts'
+import { placeholderForRefused, type Route } from '../routes/route.ts'
 import { askGeneration, askNginx } from './client.ts'
 
 /** Each reload closes the idle connections of clients, so reloads are at least this far apart. */
@@ -75,7 +75,7 @@ export class ConfigLoader {
 
   /** The configuration without the routes that nginx refuses. */
   #render (routes: readonly Route[], settings: Settings): ConfigText {
-    return renderConfig(routes.flatMap(route => this.refusal(route) === null ? route : closedInstead(route)), settings)
+    return renderConfig(routes.flatMap(route => this.refusal(route) === null ? route : placeholderForRefused(route)), settings)
   }
 
   /** Find the routes that nginx refuses. */

@@ -53,7 +53,7 @@ export class UnusedPools {
 
 export class InstanceSender {
   readonly #unused = new UnusedPools()
-  #saved = readSaved()
+  #saved = readSavedInstances()
   #count = 0
   #sent = ''
   #sending: Promise<void> = Promise.resolve()
@@ -102,7 +102,7 @@ export class InstanceSender {
 }
 
 /** The instances that were sent last, also by an earlier process of the role. */
-export function readSaved (): Pools {
+export function readSavedInstances (): Pools {
   try {
     return (JSON.parse(readFileSync(FILES.instances, 'utf8')) as { readonly pools: Pools }).pools
   } catch { return {} }

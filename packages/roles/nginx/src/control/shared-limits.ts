@@ -31,7 +31,7 @@ export async function reportAdmitted ({ view, broadcast }: Context<unknown, View
 }
 
 /** The seconds in which the slowest token bucket of any route refills; 0 if no route has a rate limit. Pure. */
-export const longestBucket = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'>>): number =>
+export const longestRefillSeconds = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'>>): number =>
   routes.filter(({ rate }) => rate !== '').reduce((longest, { rate, burst }) => {
     const { count, seconds } = parseRate(rate)
     return Math.max(longest, (burst || count) * seconds / count)
@@ -41,7 +41,7 @@ export const longestBucket = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'
  * Whether an honest balancer could have sent a report. A forged one could lock clients out. Each worker may admit one
  * last request beyond the limit, so twice the limit is accepted. Pure.
  */
-export function isPossible (admitted: Report, bucketSeconds: number): boolean {
+export function isPlausibleReport (admitted: Report, bucketSeconds: number): boolean {
   const used = Object.values(admitted)
   return used.length <= CLIENTS_MAX && used.every(seconds => seconds <= 2 * (bucketSeconds + REPORTED_WITHIN_SECONDS))
 }
@@ -63,11 +63,11 @@ export class AdmittedElsewhere {
     from: Self,
     { self, view: { routes, balancers } }: Context<unknown, View>
   ): Promise<void> {
-    const bucketSeconds = this.#buckets.get(routes) ?? longestBucket(routes)
+    const bucketSeconds = this.#buckets.get(routes) ?? longestRefillSeconds(routes)
     this.#buckets.set(routes, bucketSeconds)
     if (from.id === self.id || bucketSeconds === 0 || !balancers.some(({ name }) => name === from.name)) return
     const admitted = report.parse(value)
-    if (!isPossible(admitted, bucketSeconds)) return void this.#exaggeratedMs.set(from.name, performance.now())
+    if (!isPlausibleReport(admitted, bucketSeconds)) return void this.#exaggeratedMs.set(from.name, performance.now())
     const query = new URLSearchParams({ node: from.name, balancers: String(balancers.length) })
     await askNginx('PUT', `/admitted-elsewhere?${query}`, JSON.stringify(admitted))
   }

@@ -4,7 +4,7 @@
  */
 
 import { addTimes, isStream } from '@hivemind/contracts'
-import { learnsPaths, planOf } from '../nginx/upstreams.ts'
+import { detectsSlowPaths, balancingJsonOf } from '../nginx/upstreams.ts'
 import type { Route } from '../routes/route.ts'
 import { askNginx } from './client.ts'
 
@@ -104,7 +104,7 @@ export interface SlowPaths {
  * The slow paths by the name of their route. There are none while nginx has the configuration of an earlier release.
  */
 async function readSlowPaths (routes: readonly Route[]): Promise<ReadonlyMap<string, SlowPaths>> {
-  const plans = routes.filter(route => !isStream(route) && learnsPaths(route)).map(planOf)
+  const plans = routes.filter(route => !isStream(route) && detectsSlowPaths(route)).map(balancingJsonOf)
   const { status, text } = await askNginx('PUT', '/slow-paths', `[${plans.join(',')}]`)
   return new Map(status === 200 ? Object.entries(JSON.parse(text) as Record<string, SlowPaths>) : [])
 }

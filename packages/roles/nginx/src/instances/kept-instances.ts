@@ -52,7 +52,7 @@ export class KeptInstances {
         .map(instance => before.get(pool)?.get(instance.id) ?? { instance, boot: undefined, isStandby: false })
       for (const one of absent) all.set(one.instance.id, one)
       known.set(pool, all)
-      const kept = absent.filter(one => stays(one, report, view.agents[one.instance.node], nowMs))
+      const kept = absent.filter(one => shouldKeep(one, report, view.agents[one.instance.node], nowMs))
       const replacesStandbys = isStandby && kept.some(one => !one.isStandby)
       return [pool, inOrder([...replacesStandbys ? [] : listed, ...kept.map(({ instance }) => instance)])]
     })
@@ -77,7 +77,7 @@ const inOrder = (instances: readonly Instance[]): readonly Instance[] =>
   instances.toSorted((one, other) => one.node < other.node ? -1 : 1)
 
 /** Whether to keep an instance that the view no longer lists. This also starts the timers in `known`. */
-function stays (known: KnownInstance, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
+function shouldKeep (known: KnownInstance, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
   known.keptSinceMs ??= nowMs
   const isReplaced = known.isStandby && !report.isStandby
   if (agent === undefined || isReplaced || known.isSilent || nowMs - known.keptSinceMs >= AWAY_MS) return false

@@ -13,7 +13,7 @@ import { askNginx } from '../control/client.ts'
 import { instancesOf } from '../routes/groups.ts'
 import { endpointOf, type Instance, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
-import { poolOf } from '../routes/target.ts'
+import { poolNameOf } from '../routes/target.ts'
 import type { View } from '../view.ts'
 import { isWrongAnswer, testInstance } from './test-request.ts'
 
@@ -24,7 +24,7 @@ const EJECTED_MS_MAX = 35_000
 export async function admissionOf (
   { service, node, port, waitedMs }: AdmissionInput, served: readonly Route[], view: Pick<View, 'services' | 'draining'>
 ): Promise<Admission> {
-  const pool = poolOf([{ type: 'service', service, base: null }])
+  const pool = poolNameOf([{ type: 'service', service, base: null }])
   const routes = served.filter(({ test, targets: [target] }) =>
     test !== '' && target?.type === 'service' && target.service === service)
   const isLeaving = view.draining[pool]?.some(one => one.node === node) === true

@@ -74,8 +74,8 @@ export async function testInstance (instance: Instance, route: Route): Promise<n
   try {
     return await timeRequest(instance, test, likely, transport)
   } catch (error) {
-    const isDisliked = error instanceof WrongStatus && error.status < 500
-    if (plain === undefined || !isDisliked) throw error
+    const mayRejectHeaders = error instanceof WrongStatus && error.status < 500
+    if (plain === undefined || !mayRejectHeaders) throw error
     return await timeRequest(instance, test, plain, transport).catch(() => { throw error })
   }
 }

@@ -9,7 +9,7 @@ import { askNginx } from '../control/client.ts'
 import type { InstanceTests } from '../instances/instance-tests.ts'
 import { instancesOf, targetPool } from '../routes/groups.ts'
 import type { Pools } from '../routes/instance.ts'
-import { poolOf } from '../routes/target.ts'
+import { poolNameOf } from '../routes/target.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { AnswerWindow, type ScaledService, serviceReports } from './wait-reports.ts'
 
@@ -22,7 +22,7 @@ interface WaitCounts {
 export function scaledService (
   name: string, view: Pick<View, 'routes' | 'draining'>, pools: Pools, tests: Pick<InstanceTests, 'baselineOf'>
 ): ScaledService {
-  const pool = poolOf([{ type: 'service', service: name, base: null }])
+  const pool = poolNameOf([{ type: 'service', service: name, base: null }])
   const own = view.routes.filter(route => targetPool(route) === pool)
   const routes = own.map(route => ({ name: route.name, baselineMs: tests.baselineOf(route, pools) }))
   const serving = new Map(own.flatMap(route => instancesOf(route, pools)).map(one => [one.id, one]))

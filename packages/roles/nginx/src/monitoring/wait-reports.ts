@@ -1,11 +1,11 @@
 /**
  * Builds the reports by which the role `fleet` scales a service: the response times of its routes, here called waits,
- * its rate of requests, and the open requests of each node. Pure.
+ * its rate of requests, and the open requests of each node. The fleet reads them in its `reports/wait-log.ts`. Pure.
  */
 import { type RouteReport, slowness, type WaitReport } from '@hivemind/contracts'
 import type { Instance } from '../routes/instance.ts'
 
-/** A report covers the requests of so many seconds. */
+/** A report covers the requests of so many seconds. `REPORTED_MS` of the role `fleet` must agree. */
 const WINDOW_SECONDS = 6
 /** A report has at most this many routes of a service: those that are slowest compared with their baseline. */
 const ROUTES_MAX = 20

@@ -4,7 +4,7 @@
  * Pure.
  */
 
-import { type Cluster, clustersOf, exchanges, MARK, shortHash } from '../routes/clusters.ts'
+import { type Cluster, clustersOf, takesClusterRequests, CLUSTER_HEADER, shortHash } from '../routes/clusters.ts'
 import { buffersBodies, type Line } from '../routes/directive.ts'
 import { secureConnection } from '../routes/encryption.ts'
 import { errorHeaders, errorLocation, headerLines } from '../routes/headers.ts'
@@ -43,21 +43,21 @@ export const clusterUpstreams = (routes: readonly Route[]): string =>
  *
  * @param routes - those of its host
  */
-export const visitorLines = (routes: readonly Route[]): string => !routes.some(exchanges) ? ''
+export const visitorLines = (routes: readonly Route[]): string => !routes.some(takesClusterRequests) ? ''
   : `    set_by_lua_block $hive_visit { return require('visitors').check() }
     location @hive_visitor { access_log off; content_by_lua_block { require('visitors').answer() } }
 `
 
 /** The Lua call that may try a failed request elsewhere before the error page is sent; empty without other clusters. */
 export const recoveryCall = (routes: readonly Route[]): string =>
-  routes.some(exchanges) ? "require('clusters').recover() " : ''
+  routes.some(takesClusterRequests) ? "require('clusters').recover() " : ''
 
 /** The first Lua call for a request; empty without other clusters. It sets `client`, which the rate limit uses. */
 export const visitorCheck = (route: Route): string =>
-  exchanges(route) ? "local client = require('visitors').admit()" : ''
+  takesClusterRequests(route) ? "local client = require('visitors').admit()" : ''
 
 /** The call that may send a request to another cluster, in Lua; empty for none. */
-export const clusterChoice = (route: Route): string => exchanges(route) ? "require('clusters').choose()" : ''
+export const clusterChoice = (route: Route): string => takesClusterRequests(route) ? "require('clusters').choose()" : ''
 
 /**
  * Lines that refuse visitors at a route which takes none. `lua/proxy.lua` refuses them on the way to an instance, but
@@ -69,15 +69,15 @@ export function refusalLines (route: Route): readonly Line[] {
   const hasNetworks = allow.length > 0 || directives.some(line => isOneOf(line, /^(allow|deny)$/))
   const hasContent = cache !== '' || targets.some(({ type }) => type === 'files')
   const isNeeded = clusters.length > 0 || hasContent || (hasNetworks && !targets.every(isProxied))
-  return isNeeded && !exchanges(route) ? ['if ($http_x_hivemind_cluster) { return 421; }'] : []
+  return isNeeded && !takesClusterRequests(route) ? ['if ($http_x_hivemind_cluster) { return 421; }'] : []
 }
 
 /**
  * Lines that take the client's address from the mark. Every sender is trusted, since `visitorCheck` refuses a forged
  * mark.
  */
-export const exchangeLines = (route: Route): readonly Line[] => !exchanges(route) ? [] : [
-  ['set_real_ip_from', '0.0.0.0/0'], ['set_real_ip_from', '::/0'], ['real_ip_header', MARK],
+export const exchangeLines = (route: Route): readonly Line[] => !takesClusterRequests(route) ? [] : [
+  ['set_real_ip_from', '0.0.0.0/0'], ['set_real_ip_from', '::/0'], ['real_ip_header', CLUSTER_HEADER],
   ['real_ip_recursive', 'off'], ['proxy_pass_header', 'X-Accel-Buffering'],
   // A custom error page could itself fail again and again, so it gets no recursion.
   ...route.directives.some(line => isOneOf(line, /^error_page$/)) ? [] : [['recursive_error_pages', 'on'] as const]
@@ -92,7 +92,7 @@ const CARRIED = /^(client_\w+|proxy_(read|send)_timeout|proxy_(request_)?bufferi
  * @param own - the lines with which it sends requests to its instances
  */
 export function namedLocations (route: Route, own: readonly Line[]): ReadonlyArray<readonly [string, readonly Line[]]> {
-  const clusters = exchanges(route) ? clustersOf(route) : []
+  const clusters = takesClusterRequests(route) ? clustersOf(route) : []
   const carried = own.filter(line => isOneOf(line, CARRIED))
   return clusters.length === 0 ? [] : [
     // The path of a request that comes back has been replaced already.
@@ -102,7 +102,7 @@ export function namedLocations (route: Route, own: readonly Line[]): ReadonlyArr
 }
 
 const awayLines = (route: Route, { id, secure, host }: Cluster): readonly Line[] => [
-  ...REQUEST_HEADERS, ['proxy_set_header', MARK, '$hive_mark'],
+  ...REQUEST_HEADERS, ['proxy_set_header', CLUSTER_HEADER, '$hive_mark'],
   // Lua has set the variable already, but nginx needs a `set` that declares it.
   ['set', '$hive_mark', '$hive_mark'],
   ['proxy_hide_header', 'X-Request-Id'], ['add_header', 'X-Request-Id', '$hive_id', 'always'],

@@ -61,6 +61,7 @@ function routePart (route: Route, { listen, closed, instances, weights }: TcpSer
   // Without reuseport, the datagrams of one client would be spread over the workers, each with a session of its own.
   const [protocol, option] = isUdp(route) ? [' udp', 'reuseport'] : ['', KEEP_ALIVE]
   const limits = `fail_timeout=2s${isUdp(route) ? ` max_conns=${Math.ceil(UDP_SESSIONS_MAX / instances.length)}` : ''}`
+  // nginx refuses an empty upstream, so a route without instances gets a server that is never used.
   const servers = instances.length === 0 ? ['0.0.0.1:1 down']
     : instances.map(id => `${id} ${limits}${weights === undefined ? '' : ` weight=${weights[id] ?? 1}`}`)
   // With least_conn, an instance without connections would get the next one, however small its weight.

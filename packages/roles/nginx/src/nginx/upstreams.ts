@@ -1,7 +1,7 @@
 /** How nginx connects to instances, and what its balancer (`lua/proxy.lua`) knows about a route. Pure. */
 
 import { createHash } from 'node:crypto'
-import { exchanges } from '../routes/clusters.ts'
+import { takesClusterRequests } from '../routes/clusters.ts'
 import type { Directive } from '../routes/directive.ts'
 import { encryptionOf } from '../routes/encryption.ts'
 import { balancedPool, targetPool } from '../routes/groups.ts'
@@ -63,7 +63,7 @@ export const upstreamsPart = (routes: readonly Route[]): string =>
   ANSWER + [...new Set(['hive', ...routes.map(upstreamOf)])].map(upstream).join('') + clusterUpstreams(routes)
 
 /** Whether nginx looks for slow paths. That is pointless for a bucket, where no request waits for another. */
-export const learnsPaths = ({ slowPaths, targets }: Route): boolean =>
+export const detectsSlowPaths = ({ slowPaths, targets }: Route): boolean =>
   slowPaths !== 'off' && targets.every(target => isProxied(target) && target.type !== 'bucket')
 
 /**
@@ -75,7 +75,7 @@ export const learnsPaths = ({ slowPaths, targets }: Route): boolean =>
  * whose slow paths are learned. A `direct` route cannot use the relay of `lua/interim.lua`, which speaks no TLS and
  * needs a header.
  */
-export function planOf (route: Route): string {
+export function balancingJsonOf (route: Route): string {
   const { name, groups, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
   const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
   const isDirect = encryptionOf(route) !== null || directives.some(([name]) => name === 'proxy_pass_request_headers')
@@ -86,11 +86,11 @@ export function planOf (route: Route): string {
     ...slots > 0 && { slots },
     ...sticky !== 'none' && { sticky },
     ...spread === true && { spread },
-    ...learnsPaths(route) && { learns: timeoutSeconds },
+    ...detectsSlowPaths(route) && { learns: timeoutSeconds },
     ...protocol === 'grpc' && { grpc: true },
     ...isDirect && { direct: true },
     ...!hasTimeout && { idle: STREAMING_SECONDS },
-    ...exchanges(route) && { clusters: clustersPlan(route) },
+    ...takesClusterRequests(route) && { clusters: clustersPlan(route) },
     ...headersOfRoute(directives, headerLines(route))
   })
 }
@@ -101,5 +101,5 @@ export function planOf (route: Route): string {
  */
 export function entryLine (route: Route): string {
   const variable = route.directives.flat().some(word => /request_id/i.test(word)) ? '$hive_unused_id' : '$hive_id'
-  return `set_by_lua_block ${variable} { return (require('proxy').enter('${planOf(route)}')) }`
+  return `set_by_lua_block ${variable} { return (require('proxy').enter('${balancingJsonOf(route)}')) }`
 }

@@ -12,7 +12,7 @@ export type Outgoing = Pick<RecordedRequest, 'method' | 'path' | 'headers' | 'bo
 export type Outcome = { readonly status: number, readonly ms: number } | { readonly cause: string }
 
 /** By this header, instances can tell a load test from the requests of users. */
-const MARK = { 'x-hivemind-replay': '1' }
+const REPLAY_HEADERS = { 'x-hivemind-replay': '1' }
 const CAUSES: Readonly<Record<string, string>> = { ECONNREFUSED: 'refused', ECONNRESET: 'reset', EPIPE: 'reset' }
 /** These errors mean that this node has run out of something, so they are not the instance's fault. */
 export const OWN_CAUSES: readonly string[] = ['EMFILE', 'ENFILE', 'EADDRNOTAVAIL', 'ENOBUFS', 'ENOMEM']
@@ -58,7 +58,7 @@ export class LoadGenerator {
 
   async #exchange ({ method, path, headers: recorded, body: base64 }: Outgoing): Promise<Outcome> {
     const body = base64 === undefined ? undefined : Buffer.from(base64, 'base64')
-    const headers = { ...recorded, ...MARK, ...body !== undefined && { 'content-length': body.length } }
+    const headers = { ...recorded, ...REPLAY_HEADERS, ...body !== undefined && { 'content-length': body.length } }
     const transport = { agent: this.#agent }
     const { status, totalMs, message, ended } = await sendRequest(transport, { method, path, headers, body }, {
       timeoutMs: this.#timeoutMs,
@@ -78,7 +78,7 @@ export class LoadGenerator {
 }
 
 /** Statuses and times of any number of requests. */
-export class Tally {
+export class LoadTally {
   /** The number of requests for each status, or for each cause of a failure. */
   readonly statuses: Record<string, number> = {}
   /** A histogram of response times, with the same classes as in `lua/waits.lua`. */

@@ -5,7 +5,7 @@
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import { medianOf } from '../instances/test-request.ts'
 import type { StepFigures } from './capacity-search.ts'
-import { type LoadGenerator, type Outcome, type Outgoing, OWN_CAUSES, Tally } from './load-generator.ts'
+import { type LoadGenerator, type Outcome, type Outgoing, OWN_CAUSES, LoadTally } from './load-generator.ts'
 
 /** A median of fewer requests is not reliable. */
 const REQUESTS_MIN = 30
@@ -50,7 +50,7 @@ export class LoadSteps {
    */
   async baseline (): Promise<Baseline> {
     const { stepMs, maxRate, signal, isExpected } = this.#settings
-    const [tally, times, startMs] = [new Tally(), [] as number[], performance.now()]
+    const [tally, times, startMs] = [new LoadTally(), [] as number[], performance.now()]
     const isOver = (sent: number, ms: number): boolean =>
       sent >= BASELINE_REQUESTS_MAX || ms > stepMs * (sent < REQUESTS_MIN ? LONGER_MAX : 1)
     let sent = 0
@@ -77,7 +77,7 @@ export class LoadSteps {
     const usual = rate * stepMs / 1_000
     const count = Math.max(5, Math.round(Math.min(Math.max(usual, REQUESTS_MIN), usual * LONGER_MAX)))
     const pile = OPEN_MIN + 4 * rate * slowMeanMs / 1_000
-    const [tally, lateness] = [new Tally(), new Tally()]
+    const [tally, lateness] = [new LoadTally(), new LoadTally()]
     const [startMs, before] = [performance.now(), performance.eventLoopUtilization()]
     let [sent, failed, hasPiledUp, isFull] = [0, 0, false, false]
     for (const dueMs of randomTimes(count, rate)) {

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import type { RecordedRequest, ReplayProgress } from '@hivemind/contracts'
-import { type LoadGenerator, type Outcome, Tally } from './load-generator.ts'
+import { type LoadGenerator, type Outcome, LoadTally } from './load-generator.ts'
 import type { RouteRequests } from './outgoing.ts'
 
 /** This many parts are buffered, so that the replay does not stall while the client uploads the next one. */
@@ -41,7 +41,7 @@ export class Replay {
   readonly id = randomUUID()
   readonly #options: ReplayOptions
   readonly #parts: Array<readonly RecordedRequest[]> = []
-  readonly #tally = new Tally()
+  readonly #tally = new LoadTally()
   readonly #skipped: Record<string, number> = {}
   readonly #counts = { sent: 0, failed: 0, refused: 0, changed: 0, dropped: 0 }
   #isPartAwaited = false

@@ -28,6 +28,8 @@ const SILENT_MS = 7_000
 const DRAIN_MS = 30_000
 /** The load begins when each balancer has reported this often that it has no open request at the instance. */
 const QUIET_REPORTS = 4
+/** The expiry of a reservation that its owner has ended. Unlike one that has run out, it cannot be renewed. */
+const ENDED = 0
 
 const question = z.object({ id: z.uuid(), instance: z.string().max(300), isOver: z.boolean() })
 const answer = z.object({ id: z.uuid(), open: z.number(), harm: z.string().max(500) })
@@ -73,8 +75,8 @@ export class Reservations {
     }
     const followed = this.#followed
     // A renewal may arrive after the message that ended the reservation.
-    if (followed.untilMs === 0) return null
-    followed.untilMs = isOver ? 0 : nowMs + RESERVED_SECONDS * 1_000
+    if (followed.untilMs === ENDED) return null
+    followed.untilMs = isOver ? ENDED : nowMs + RESERVED_SECONDS * 1_000
     const routes = routesUsing(instance, view.routes, this.#poolsOf(view))
     // A client of a sticky route would lose its session if it were moved, so then the instance is only watched.
     const seconds = isOver ? 0 : routes.some(({ sticky }) => sticky !== 'none') ? undefined : RESERVED_SECONDS

@@ -10,7 +10,7 @@ import type { Route } from './route.ts'
 import { parseTargetOf, type ServerTarget } from './target.ts'
 
 /** The header that authenticates a request from another cluster (`clusters/marks.ts`). */
-export const MARK = 'X-Hivemind-Cluster'
+export const CLUSTER_HEADER = 'X-Hivemind-Cluster'
 
 /** With this value in place of addresses, the route takes requests of other clusters, and sends none. */
 const RECEIVE_ONLY = 'receive-only'
@@ -54,7 +54,7 @@ export function clustersOf (route: Clusters): readonly Cluster[] {
 }
 
 /** Whether the route takes requests of other clusters now. It sends some if it also has `clustersOf`. */
-export const exchanges = ({ clusters = [], maintenance }: Clusters & Pick<Route, 'maintenance'>): boolean =>
+export const takesClusterRequests = ({ clusters = [], maintenance }: Clusters & Pick<Route, 'maintenance'>): boolean =>
   clusters.length > 0 && maintenance === ''
 
 /** Why a route cannot have other clusters; null when it can. @throws {SyntaxError} for an invalid address */

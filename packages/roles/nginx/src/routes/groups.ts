@@ -5,7 +5,7 @@
 import { OTHERS, type RouteGroup } from '@hivemind/contracts'
 import type { Instance, Pools } from './instance.ts'
 import type { Route } from './route.ts'
-import { isProxied, poolOf } from './target.ts'
+import { isProxied, poolNameOf } from './target.ts'
 
 type Grouped = Pick<Route, 'groups'>
 
@@ -13,7 +13,7 @@ type Grouped = Pick<Route, 'groups'>
 export interface Member extends Instance { readonly group: string, readonly weight: number }
 
 /** The pool with all instances that the targets of a route have. */
-export const targetPool = ({ targets }: Pick<Route, 'targets'>): string => poolOf(targets.filter(isProxied))
+export const targetPool = ({ targets }: Pick<Route, 'targets'>): string => poolNameOf(targets.filter(isProxied))
 
 /** The pool from which nginx chooses for a route. */
 export const balancedPool = (route: Route): string =>

@@ -32,3 +32,6 @@ export const socketAt = (path: string, node: string): Instance =>
   ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
 
 export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
+
+/** Whether the instance is a unix socket, which has no port. */
+export const isSocket = ({ port }: Instance): boolean => port === 0

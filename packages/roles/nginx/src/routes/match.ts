@@ -4,8 +4,8 @@ import { type Match, routeKey, routeName } from '@hivemind/contracts'
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-export const keyOf = (match: Match): string => routeKey(match, digestOf)
-export const nameFor = (match: Match): string => routeName(match, digestOf)
+export const uniqueKeyOf = (match: Match): string => routeKey(match, digestOf)
+export const routeNameOf = (match: Match): string => routeName(match, digestOf)
 
 /** The number of segments in the path. */
 export const depthOf = ({ path }: Pick<Match, 'path'>): number => path === '/' ? 0 : path.split('/').length - 1

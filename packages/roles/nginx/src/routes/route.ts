@@ -3,7 +3,7 @@
  * TCP or UDP has `tcp:PORT` or `udp:PORT` as its host. Pure.
  *
  * An invalid route is left out of the configuration. A more general route would then serve its paths without its
- * password or its list of networks, so a protected route is replaced by a closed route, which answers 503.
+ * password or its list of networks, so a protected route is replaced by a placeholder, which answers 503.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -121,7 +121,7 @@ function tcpProblem (route: Route): string | null {
     : `${field}: this is for HTTP, and this route only passes bytes; it takes --allow, --sticky, --weights and --response-timeout`
 }
 
-const CLOSED_TEXT = 'This address is not available at the moment.'
+const PLACEHOLDER_TEXT = 'This address is not available at the moment.'
 
 type Definition = Readonly<Record<string, unknown>>
 
@@ -133,13 +133,13 @@ const isProtected = (definition: Definition): boolean =>
 /**
  * @returns the route that answers 503 in place of an invalid one; none if that is public, or its match cannot be read
  */
-export function closedRoute (id: string, name: string, definition: Definition): readonly Route[] {
+export function placeholderForInvalid (id: string, name: string, definition: Definition): readonly Route[] {
   if (!isProtected(definition)) return []
   const [host, path] = [String(definition['host']), String(definition['path'] ?? '/')]
-  const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: CLOSED_TEXT } })
+  const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: PLACEHOLDER_TEXT } })
   return typeof route === 'string' || isStream(route) ? [] : [route]
 }
 
 /** The same for a route that nginx refuses. */
-export const closedInstead = ({ id, name, targets: _targets, ...definition }: Route): readonly Route[] =>
-  closedRoute(id, name, definition)
+export const placeholderForRefused = ({ id, name, targets: _targets, ...definition }: Route): readonly Route[] =>
+  placeholderForInvalid(id, name, definition)

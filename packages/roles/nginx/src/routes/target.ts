@@ -133,7 +133,7 @@ export const isProxied = (target: Target): target is ProxiedTarget =>
 export const SERVERS_PREFIX = 'servers:'
 
 /** The name of the pool that holds the instances of these targets in the shared memory of nginx. */
-export function poolOf (targets: readonly ProxiedTarget[]): string {
+export function poolNameOf (targets: readonly ProxiedTarget[]): string {
   const [first] = targets
   if (first?.type === 'service') return `service:${first.service}${first.udp ? '/udp' : ''}`
   if (first?.type === 'socket') return `unix:${first.path}`

@@ -11,7 +11,7 @@ import { type Config, httpsPortOf } from '../config.ts'
 import { askNginx } from '../control/client.ts'
 import { FILES } from '../files.ts'
 import type { TlsSettings } from '../nginx/config-text.ts'
-import { byName, type Certificate, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
+import { chooseCertificates, type Certificate, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
 import type { ProxyContext } from '../view.ts'
 
 /** After a failure, HTTPS is tried again after this time. A voter may be reachable by then, or the port free. */
@@ -97,7 +97,7 @@ export class CertificateSender {
     { view: { certificates }, config: { defaultCertificate }, secret }: Pick<ProxyContext, 'view' | 'config' | 'secret'>
   ): Promise<boolean> {
     await this.#readKeys(certificates, secret)
-    const named = byName(certificates, this.#keys, Date.now())
+    const named = chooseCertificates(certificates, this.#keys, Date.now())
     const fallback = defaultCertificate === undefined ? undefined : fingerprintFor(defaultCertificate, named)
     if (defaultCertificate !== undefined && fallback === undefined)
       this.problem ||= `there is no certificate for ${defaultCertificate}, which the setting "defaultCertificate" names`

@@ -47,7 +47,7 @@ export const fingerprintFor = (host: string, { names }: NamedCertificates): stri
 const SECONDS_MAX = 2 ** 31 - 1
 
 /** Choose a certificate for each name: a valid imported one if there is one, or else the one that expires last. */
-export function byName (
+export function chooseCertificates (
   certificates: readonly Certificate[], keys: ReadonlyMap<string, KeyPair>, nowMs: number
 ): NamedCertificates {
   const endOf = ({ expiresAt }: Certificate): number => Date.parse(expiresAt) || 0

@@ -65,7 +65,7 @@ function candidateProblem (
 const ALTERING = ['proxy_method', 'proxy_pass_request_body', 'proxy_pass_request_headers']
 
 /** Why the requests of a route cannot be copied; null when they can. */
-export function routeProblem (route: Route): string | null {
+export function copyProblem (route: Route): string | null {
   if (!canBeTapped(route)) {
     const kind = isStream(route) ? 'connections' : route.protocol === 'grpc' ? 'calls of gRPC' : 'requests'
     return `the ${kind} of route ${route.name} cannot be copied; expected a route of HTTP to a service or to servers`

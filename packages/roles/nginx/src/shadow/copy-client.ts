@@ -2,7 +2,7 @@
 
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
 import type { Encryption } from '../routes/encryption.ts'
-import { endpointOf, type Instance } from '../routes/instance.ts'
+import { endpointOf, type Instance, isSocket } from '../routes/instance.ts'
 import { type Answer, BODY_BYTES_MAX, readAnswer, TOO_LARGE } from './comparison/answers.ts'
 import type { Copy } from './copy.ts'
 
@@ -44,7 +44,7 @@ export class CopyClient {
   }
 
   async #exchange ({ instance, encryption, copy, isRead }: Delivery, signal: AbortSignal): Promise<TimedAnswer> {
-    const address = instance.port === 0 ? { socketPath: instance.address.slice('unix:'.length) } : endpointOf(instance)
+    const address = isSocket(instance) ? { socketPath: instance.address.slice('unix:'.length) } : endpointOf(instance)
     const pooled = this.#pool.transportTo(address, encryption)
     const fresh = { ...pooled, agent: undefined }
     const body = Buffer.from(copy.body, 'latin1')

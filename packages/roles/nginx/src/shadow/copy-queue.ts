@@ -8,7 +8,7 @@
 import { NO_ANSWER_FIELD } from '@hivemind/contracts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
 import type { Examiner, Reading } from './examiner.ts'
-import { excusing, type Finding } from './finding.ts'
+import { excuseRaces, type Finding } from './finding.ts'
 import type { Tally } from './tally.ts'
 
 const READS_AT_ONCE = 8
@@ -165,6 +165,6 @@ export class CopyQueue {
   }
 
   #conclude (finding: Finding, confirmed: readonly string[]): void {
-    this.#tally.add({ ...finding.mayHaveRaced ? excusing(finding, confirmed) : finding, confirmed })
+    this.#tally.add({ ...finding.mayHaveRaced ? excuseRaces(finding, confirmed) : finding, confirmed })
   }
 }

@@ -104,5 +104,5 @@ export function answerOf (
  * Whether a request lasts too long to be copied: a stream of events has no end, and a long poll would block as long
  * again.
  */
-export const lasts = ({ variables, startMs, endMs }: TappedRequest): boolean =>
+export const isLongRunning = ({ variables, startMs, endMs }: TappedRequest): boolean =>
   endMs - startMs > 10_000 || variables[variableOfHeader('content-type')]?.startsWith('text/event-stream') === true

@@ -21,7 +21,7 @@ import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } 
 import { areCloseTimes } from './comparison/shapes.ts'
 import { answerOf, editsCookies } from './copy.ts'
 import type { TimedAnswer } from './copy-client.ts'
-import { excusing, type Finding, findingOf, isBeyondRaces, isIgnoredPath } from './finding.ts'
+import { excuseRaces, type Finding, findingOf, isIndependentOfOrder, isIgnoredPath } from './finding.ts'
 import type { Tally } from './tally.ts'
 
 /** Times in two answers count as equal within this tolerance, which covers the clocks of two machines and the delay. */
@@ -134,7 +134,7 @@ export class Examiner {
     if (plain.mayHaveRaced && this.#races.add(request, outcome)) counts.lostWrites++
     if (isIgnored) return null
     const odd = this.#withoutKnownNoise(this.#withoutPairs(found, request))
-    const confirmed = [...odd.keys()].filter(field => isBeyondRaces(field, odd))
+    const confirmed = [...odd.keys()].filter(field => isIndependentOfOrder(field, odd))
     const finding = { ...plain, odd, confirmed, isSlower: isSlower(request.endMs - request.startMs, candidate.ms) }
     return this.#withoutOwnData(finding, request, original, candidate)
   }
@@ -240,7 +240,7 @@ export class Examiner {
   /** The data of a clone may differ through no fault of its release: by the order of writes, and by serial IDs. */
   #withoutOwnData (finding: Finding, { target }: TappedRequest, old: Answer, candidate: Answer): Finding {
     if (finding.odd.size === 0 || this.#tally.counts.writes === 0) return finding
-    if (this.#races.showIn(old.text ?? '', candidate.text ?? '')) return excusing(finding, [])
+    if (this.#races.showIn(old.text ?? '', candidate.text ?? '')) return excuseRaces(finding, [])
     const odd = withoutPlaces(finding.odd, (field, place) => this.#ids.serials.mayBeNew(field, place, target))
     const unpaired = [...finding.odd.keys()].filter(field => !odd.has(field)).map(field => `${field} ${UNPAIRED_ID}`)
     return { ...finding, odd, unjudged: [...finding.unjudged, ...unpaired] }

@@ -42,7 +42,7 @@ const SETTING =
   /^\(header (content-(type|security)|strict-|x-frame-|x-content-|[a-z-]+-policy)|^\(cookie .* \(attributes\)$/
 
 /** Whether no order of writes explains a difference: it is a failure, or a setting such as a security header. */
-export const isBeyondRaces = (field: string, odd: Differences): boolean => field === NO_ANSWER_FIELD ||
+export const isIndependentOfOrder = (field: string, odd: Differences): boolean => field === NO_ANSWER_FIELD ||
   (field === STATUS_FIELD && Number(odd.get(field)?.candidate) >= 500) || SETTING.test(field)
 
 /**
@@ -50,9 +50,9 @@ export const isBeyondRaces = (field: string, odd: Differences): boolean => field
  *
  * @param lasting - fields that stay odd
  */
-export function excusing (finding: Finding, lasting: readonly string[]): Finding {
+export function excuseRaces (finding: Finding, lasting: readonly string[]): Finding {
   const { odd, unjudged } = finding
-  const excused = [...odd.keys()].filter(field => !lasting.includes(field) && !isBeyondRaces(field, odd))
+  const excused = [...odd.keys()].filter(field => !lasting.includes(field) && !isIndependentOfOrder(field, odd))
   const rest = new Map([...odd].filter(([field]) => !excused.includes(field)))
   return { ...finding, odd: rest, unjudged: [...unjudged, ...excused] }
 }

@@ -11,12 +11,12 @@ import type { Endpoint } from '@hivemind/system'
 import { encryptionOf } from '../routes/encryption.ts'
 import type { Instance } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
-import { hasEnded, routeProblem, type SelectedShadow } from '../selection/shadows.ts'
+import { hasEnded, copyProblem, type SelectedShadow } from '../selection/shadows.ts'
 import { withoutCredentials } from '../taps/credentials.ts'
 import type { RequestHead, Tap, TapBatch, TappedRequest, TapQueue } from '../taps/tap-queue.ts'
 import { Candidates } from './candidates.ts'
 import { EndOrder } from './clone/end-order.ts'
-import { type Copy, copyOf, givesToken, lasts, translated, variablesFor } from './copy.ts'
+import { type Copy, copyOf, givesToken, isLongRunning, translated, variablesFor } from './copy.ts'
 import { CopyClient, type TimedAnswer } from './copy-client.ts'
 import { CopyQueue } from './copy-queue.ts'
 import { comparedHeaders, Examiner } from './examiner.ts'
@@ -78,7 +78,7 @@ export class ShadowRun {
   update (plan: ShadowPlan): void {
     this.#plan = plan
     const { shadow: { id, version, definition, targets, offered }, route, old, serving } = plan
-    if (route === undefined || routeProblem(route) !== null || hasEnded(definition, Date.now())) {
+    if (route === undefined || copyProblem(route) !== null || hasEnded(definition, Date.now())) {
       // Clients may go on writing while the route cannot be copied, so the clone may miss writes.
       if (this.#isTapping && definition.isolated && !hasEnded(definition, Date.now())) this.#tally.counts.lostWrites++
       this.#isTapping = false
@@ -121,7 +121,7 @@ export class ShadowRun {
     const { shadow: { definition }, route } = this.#plan
     if (hasEnded(definition, Date.now())) return ''
     if (route === undefined) return `there is no route ${definition.route}`
-    return routeProblem(route) ?? (definition.held ? '' : this.#candidates.problem)
+    return copyProblem(route) ?? (definition.held ? '' : this.#candidates.problem)
   }
 
   /** @throws if the route was removed while a copy was on its way; the copy then counts as dropped */
@@ -146,6 +146,7 @@ export class ShadowRun {
     this.#hasBegun ||= isReady
     counts.dropped += dropped.reads
     counts.lostWrites += dropped.writes + Number(hasGap && definition.isolated)
+    // A URL may belong to anybody, so it gets the credentials of users only if an admin has set `credentials`.
     const isTrusted = target?.type === 'service' || definition.credentials === true
     if (hasGap) this.#order.restart()
     for (const head of skipped) this.#count(head)
@@ -153,7 +154,7 @@ export class ShadowRun {
     for (const tapped of this.#order.add(requests, performance.now()).filter(request => this.#isAfterCopy(request))) {
       // Other balancers send their writes at moments that this one does not know.
       const request = hasOtherWriters ? { ...tapped, overlapsWrite: true } : tapped
-      if (request.isRead && (lasts(request) || isIgnoredPath(request, definition))) continue
+      if (request.isRead && (isLongRunning(request) || isIgnoredPath(request, definition))) continue
       const mayWait = definition.isolated && (!request.isRead || givesToken(request))
       if (this.#hasBegun || mayWait) this.#count(request)
       if (!request.isRead) {

@@ -1,7 +1,7 @@
 /** What nginx keeps in its cache, and what is purged from it. */
 import type { Purge } from '@hivemind/contracts'
 import t from 'tap'
-import { addPurge, overlap, purgePattern } from '../../src/control/cache-purge.ts'
+import { addPurge, pathsOverlap, purgePattern } from '../../src/control/cache-purge.ts'
 import { FILES } from '../../src/files.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -13,7 +13,7 @@ t.test('the last purge of a path counts, and few are remembered', async t => {
   t.same(many, [{ path: '/', number: 33 }])
   t.ok(['/img', '/img/a'].every(path => new RegExp(purgePattern('/img')).test(path)))
   t.notOk(new RegExp(purgePattern('/img')).test('/imgs'))
-  t.same([overlap('/img', '/img/a'), overlap('/', '/a'), overlap('/*/a', '/b'), overlap('/a', '/b')],
+  t.same([pathsOverlap('/img', '/img/a'), pathsOverlap('/', '/a'), pathsOverlap('/*/a', '/b'), pathsOverlap('/a', '/b')],
     [true, true, true, false])
 })
 

@@ -7,7 +7,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { type MarkedRequest, markOf } from '../../src/clusters/marks.ts'
 import { FILES } from '../../src/files.ts'
-import { MARK } from '../../src/routes/clusters.ts'
+import { CLUSTER_HEADER } from '../../src/routes/clusters.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { ADDRESS, CLIENT, KEY, TestCluster, until, unusedPort } from '../cluster.ts'
 import { route, skip } from '../nginx.ts'
@@ -62,7 +62,7 @@ t.test('without an instance a request goes to another cluster as it came, and th
       'x-request-id': answer.headers['x-request-id']
     }
   })
-  t.notOk(MARK.toLowerCase() in seen.headers)
+  t.notOk(CLUSTER_HEADER.toLowerCase() in seen.headers)
   t.has(await eu.counts('plain.test'), { requests: 2, away: 1 })
   t.has(await us.counts('plain.test'), { requests: 1, received: 1 }, 'probes are no requests')
   await eu.serve('plain')
@@ -91,7 +91,7 @@ t.test('a client can neither make up a mark nor use one for another request', { 
   const real: MarkedRequest =
     { kind: 'outage', scheme: 'https', client: '2001:db8::1', method: 'GET', host: 'plain.test', path: '/' }
   const mark = markOf(KEY, real, Date.now())
-  t.has(JSON.parse((await us.ask('plain.test', '/', { headers: { [MARK]: mark } })).text).headers,
+  t.has(JSON.parse((await us.ask('plain.test', '/', { headers: { [CLUSTER_HEADER]: mark } })).text).headers,
     { 'x-forwarded-for': '2001:db8::1', 'x-forwarded-proto': 'https' })
   const others = [{ method: 'POST' }, { host: 'busy.test' }, { path: '/other' }]
   for (const wrong of [
@@ -99,8 +99,8 @@ t.test('a client can neither make up a mark nor use one for another request', { 
     markOf('x'.repeat(32), real, Date.now()), markOf('', real, Date.now()), markOf(KEY, real, Date.now() - 400_000),
     ...others.map(other => markOf(KEY, { ...real, ...other }, Date.now()))
   ]) for (const cluster of [eu, us])
-    t.equal(await cluster.answerer('plain.test', { headers: { [MARK]: wrong } }), '421', `${cluster.name}: ${wrong}`)
-  t.equal(await us.answerer('plain.test', { headers: { x_hivemind_cluster: mark, [MARK]: '192.0.2.1' } }), '421')
+    t.equal(await cluster.answerer('plain.test', { headers: { [CLUSTER_HEADER]: wrong } }), '421', `${cluster.name}: ${wrong}`)
+  t.equal(await us.answerer('plain.test', { headers: { x_hivemind_cluster: mark, [CLUSTER_HEADER]: '192.0.2.1' } }), '421')
 })
 
 t.test('a mark with any character changed or added is refused', { skip }, async t => {
@@ -110,7 +110,7 @@ t.test('a mark with any character changed or added is refused', { skip }, async 
   const change = fc.tuple(fc.nat(mark.length - 1), fc.string({ minLength: 1, maxLength: 1 }), fc.nat(1))
   for (const [at, character, removed] of fc.sample(change, { seed: 1, numRuns: 100 })) {
     const changed = mark.slice(0, at) + character + mark.slice(at + removed)
-    if (changed.trim() !== mark) answers.add(await us.answerer('plain.test', { headers: { [MARK]: changed } }))
+    if (changed.trim() !== mark) answers.add(await us.answerer('plain.test', { headers: { [CLUSTER_HEADER]: changed } }))
   }
   t.same([...answers], ['421'])
 })
@@ -206,7 +206,7 @@ async function overload (cluster: TestCluster, name: string) {
   const add = async (): Promise<void> => {
     const marked = { kind: 'outage', scheme: 'http', client: CLIENT, method: 'GET', path: '/held' } as const
     const mark = markOf(KEY, { ...marked, host: `${name}.test` }, Date.now())
-    open.push(cluster.ask(`${name}.test`, '/held', { headers: { [MARK]: mark } }))
+    open.push(cluster.ask(`${name}.test`, '/held', { headers: { [CLUSTER_HEADER]: mark } }))
     await until(() => held.length === open.length)
   }
   await Promise.all(Array.from({ length: 60 }, add))
@@ -220,7 +220,7 @@ async function overload (cluster: TestCluster, name: string) {
       host: `${name}.test`,
       path: '/'
     } as const
-    const { text } = await cluster.ask(probe.host, '/', { headers: { [MARK]: markOf(KEY, probe, Date.now()) } })
+    const { text } = await cluster.ask(probe.host, '/', { headers: { [CLUSTER_HEADER]: markOf(KEY, probe, Date.now()) } })
     return JSON.parse(text).isOverloaded
   })
   return async (): Promise<void> => {

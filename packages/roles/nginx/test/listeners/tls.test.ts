@@ -15,7 +15,7 @@ import { measureInstance } from '../../src/instances/test-request.ts'
 import { httpsLines, tlsHttpPart } from '../../src/nginx/config-text.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { CertificateSender, createDefaultCertificate } from '../../src/secrets/https.ts'
-import { byName, type Certificate } from '../../src/selection/certificates.ts'
+import { chooseCertificates, type Certificate } from '../../src/selection/certificates.ts'
 import type { ProxyContext } from '../../src/view.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -52,7 +52,7 @@ t.test('clients are redirected to HTTPS, and ACME challenges are answered withou
   const certificate: Certificate = {
     name: 'x.test', names: ['x.test'], fingerprint: 'f', secret: 's', expiresAt, account: 'thumbprint', imported: true
   }
-  const body = JSON.stringify(byName([certificate], new Map([['s', { fingerprint: 'f', pem: 'PEM' }]]), Date.now()))
+  const body = JSON.stringify(chooseCertificates([certificate], new Map([['s', { fingerprint: 'f', pem: 'PEM' }]]), Date.now()))
   for (const listen of [['unix:tls.sock'], []]) {
     const nginx = new Nginx()
     t.teardown(async () => await nginx.stop())
@@ -133,7 +133,7 @@ t.test('of several certificates for a name, a valid imported one counts, then th
   })
   const chosen = (...all: readonly Certificate[]): string | undefined => {
     const keys = new Map(all.map(({ secret, fingerprint }) => [secret, { fingerprint, pem: '' }]))
-    return byName(all, keys, now).names['x.test']?.[0]
+    return chooseCertificates(all, keys, now).names['x.test']?.[0]
   }
   const [short, long] = [certificate('short', '2030-02-01'), certificate('long', '2030-03-01')]
   t.equal(chosen(long, short), 'long')

@@ -1,7 +1,7 @@
 /** Requests to buckets, as nginx signs and sends them. */
 import t from 'tap'
 import { FILES } from '../../src/files.ts'
-import { isProxied, poolOf } from '../../src/routes/target.ts'
+import { isProxied, poolNameOf } from '../../src/routes/target.ts'
 import { parseBucketKeys } from '../../src/secrets/bucket-keys.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -44,7 +44,7 @@ t.test('objects of private buckets are asked for with a signature', { skip }, as
     const host = headers['x-forwarded-host'] ?? headers.host
     answer.end(`${method} ${url} ${host} ${headers.authorization?.slice(0, 40) ?? 'unsigned'}`)
   })
-  await nginx.putInstances({ [poolOf(routes[0]?.targets.filter(isProxied) ?? [])]: [store] })
+  await nginx.putInstances({ [poolNameOf(routes[0]?.targets.filter(isProxied) ?? [])]: [store] })
   const path = '/a%20b+c/%C3%A9%252e?list-type=2'
   t.equal((await nginx.ask('x.test', path)).text, 'GET /shop/a%20b%2Bc/%C3%A9%252e?list-type=2 store.test:81 unsigned')
   const keys = JSON.stringify({ 'store.test:81': { accessKeyId: 'KEY', secretAccessKey: 'x', region: 'r' } })

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { FILES } from '../../src/files.ts'
-import { isProxied, poolOf } from '../../src/routes/target.ts'
+import { isProxied, poolNameOf } from '../../src/routes/target.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 const nginx = new Nginx()
@@ -28,7 +28,7 @@ t.test('requests reach files and instances as their route says', { skip }, async
   const status = async (host: string, path: string, method = 'GET'): Promise<number> =>
     (await nginx.ask(host, path, { method })).status
   const pools = {
-    'service:api': [one], [poolOf(bucket.targets.filter(isProxied))]: [store]
+    'service:api': [one], [poolNameOf(bucket.targets.filter(isProxied))]: [store]
   }
   t.match(await text('x.test', '/api'), /^two/, 'instances of the file')
   t.equal(await nginx.putInstances(pools), 200)

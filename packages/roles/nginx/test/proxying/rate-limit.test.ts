@@ -3,7 +3,7 @@
 import { clientVariable, parseRate } from '@hivemind/contracts'
 import t from 'tap'
 import { parseUntil } from '../../src/commands/lift-limits.ts'
-import { AdmittedElsewhere, isPossible, longestBucket } from '../../src/control/shared-limits.ts'
+import { AdmittedElsewhere, isPlausibleReport, longestRefillSeconds } from '../../src/control/shared-limits.ts'
 import { FILES } from '../../src/files.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -75,11 +75,11 @@ t.test('requests over the limit get 429 with the time of a retry', { skip }, asy
 })
 
 t.test('a report is false if no limit admits so much', async t => {
-  const seconds = longestBucket([{ rate: '', burst: 0 }, { rate: '100/s', burst: 0 }, { rate: '10/m', burst: 5 }])
+  const seconds = longestRefillSeconds([{ rate: '', burst: 0 }, { rate: '100/s', burst: 0 }, { rate: '10/m', burst: 5 }])
   t.equal(seconds, 30)
-  t.ok(isPossible({ a: 30, b: 0.1 }, seconds))
-  t.notOk(isPossible({ a: 65 }, seconds))
-  t.notOk(isPossible(Object.fromEntries(Array.from({ length: 401 }, (_, at) => [at, 1])), seconds))
+  t.ok(isPlausibleReport({ a: 30, b: 0.1 }, seconds))
+  t.notOk(isPlausibleReport({ a: 65 }, seconds))
+  t.notOk(isPlausibleReport(Object.fromEntries(Array.from({ length: 401 }, (_, at) => [at, 1])), seconds))
 })
 
 t.test('only the reports of balancers are read', async t => {

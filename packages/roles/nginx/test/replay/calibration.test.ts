@@ -7,7 +7,7 @@ import type { StepVerdict } from '@hivemind/contracts'
 import t from 'tap'
 import { NO_COUNTS, type RequestCounts, sumOfCounts } from '../../src/control/statistics.ts'
 import { FILES } from '../../src/files.ts'
-import { doubtAbout } from '../../src/replay/calibration.ts'
+import { whyInconclusive } from '../../src/replay/calibration.ts'
 import { type StepFigures, searchCapacity, verdictOf } from '../../src/replay/capacity-search.ts'
 import { LoadGenerator } from '../../src/replay/load-generator.ts'
 import { LoadSteps } from '../../src/replay/load-steps.ts'
@@ -43,35 +43,35 @@ t.test('a single failed step does not end the search', async t => {
 
 t.test('a result is kept only if the instance was the limit', async t => {
   t.equal(
-    doubtAbout(
+    whyInconclusive(
       search(rate => (rate > 100 ? 'errors' : 'carried')),
       'a'
     ),
     null
   )
   t.equal(
-    doubtAbout(
+    whyInconclusive(
       search(rate => (rate > 150 ? 'sender' : rate > 100 ? 'slow' : 'carried')),
       'a'
     ),
     null
   )
   t.match(
-    doubtAbout(
+    whyInconclusive(
       search(rate => (rate > 80 ? 'sender' : 'carried')),
       'a'
     ),
     /sender on a, and not the instance.* least 80 /
   )
   t.match(
-    doubtAbout(
+    whyInconclusive(
       search(() => 'carried', 50),
       'a'
     ),
     /--max-rate, and not the instance.* least 50 /
   )
   t.match(
-    doubtAbout(
+    whyInconclusive(
       search(() => 'errors'),
       'a'
     ),

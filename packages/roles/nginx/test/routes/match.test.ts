@@ -2,7 +2,7 @@
 import { parseMatch } from '@hivemind/contracts'
 import t from 'tap'
 
-import { bySpecificity, findRoute, keyOf, nameFor } from '../../src/routes/match.ts'
+import { bySpecificity, findRoute, uniqueKeyOf, routeNameOf } from '../../src/routes/match.ts'
 
 t.test('a match is parsed as people write it', async t => {
   t.same(parseMatch('shop.example.com/api/'), { host: 'shop.example.com', path: '/api' })
@@ -24,10 +24,10 @@ t.test('different matches have different keys and names', async t => {
     'a.b/', 'a.b/x', 'a.b/x/y', 'a.b/x_y', 'a.b/x-y', '*.a.b/', '*/', '*/x', 'a.b/*', 'a.b/+', 'a.b/++', 'a.b/~',
     'any.a.b/'
   ].map(parseMatch)
-  t.equal(new Set(matches.map(keyOf)).size, matches.length)
-  t.equal(new Set(matches.map(nameFor)).size, matches.length)
-  for (const match of matches) t.match(keyOf(match), /^route-[A-Za-z0-9._:@/+-]{1,190}$/)
-  t.equal(nameFor(parseMatch('my-shop.example.com/api')), 'my-shop.example.com_api')
+  t.equal(new Set(matches.map(uniqueKeyOf)).size, matches.length)
+  t.equal(new Set(matches.map(routeNameOf)).size, matches.length)
+  for (const match of matches) t.match(uniqueKeyOf(match), /^route-[A-Za-z0-9._:@/+-]{1,190}$/)
+  t.equal(routeNameOf(parseMatch('my-shop.example.com/api')), 'my-shop.example.com_api')
 })
 
 t.test('more specific paths come first', async t => {

@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { parseMatch } from '@hivemind/contracts'
 import t from 'tap'
 import { socketAt } from '../../src/routes/instance.ts'
-import { keyOf } from '../../src/routes/match.ts'
+import { uniqueKeyOf } from '../../src/routes/match.ts'
 import { writeUserFiles } from '../../src/secrets/user-files.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -69,7 +69,7 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
     t.equal((await seen('app.test', '/%C3%BCber/uns'))['url'], '/about/uns')
     const forms = ['app.test/über', 'app.test/%C3%BCber', 'app.test/u\u0308ber/'].map(parseMatch)
     t.same(new Set(forms.map(({ path }) => path)), new Set(['/über']))
-    t.match(keyOf({ host: 'app.test', path: '/über' }), /^route-sha256:\w+$/)
+    t.match(uniqueKeyOf({ host: 'app.test', path: '/über' }), /^route-sha256:\w+$/)
     for (const text of ['a.test/%2F', 'a.test/%C3', 'a.test/a%20b']) t.throws(() => parseMatch(text), SyntaxError, text)
   })
 

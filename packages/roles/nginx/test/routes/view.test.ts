@@ -6,7 +6,7 @@ import { keepUnknown, UnusedPools } from '../../src/control/instance-sender.ts'
 import { ServerAddresses } from '../../src/instances/server-addresses.ts'
 import { findRefused, RefusedRoutes } from '../../src/nginx/config-test.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
-import { closedInstead, type Route, readRoute } from '../../src/routes/route.ts'
+import { placeholderForRefused, type Route, readRoute } from '../../src/routes/route.ts'
 import { TARGET_RULE } from '../../src/routes/target-rule.ts'
 import { selectView } from '../../src/view.ts'
 
@@ -98,7 +98,7 @@ t.test('a protected route that is left out is closed, so that no other route ser
   const { closed } = selectView(stateWith(rows), settings)
   t.same(closed.map(({ path, maintenance }) => [path, maintenance !== '']), [['/0', true], ['/1', true], ['/2', true]])
   const refused = (fields: object) =>
-    closedInstead(readRoute(route('r', { host: 'a.test', to: ['service:api'], ...fields })) as Route).length
+    placeholderForRefused(readRoute(route('r', { host: 'a.test', to: ['service:api'], ...fields })) as Route).length
   t.same([refused({ allow: ['::1'] }), refused({ directives: ['deny all'] }), refused({})], [1, 1, 0])
 })
 

@@ -1,7 +1,7 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
-import { readShadow, routeProblem } from '../../src/selection/shadows.ts'
+import { readShadow, copyProblem } from '../../src/selection/shadows.ts'
 import { EndOrder } from '../../src/shadow/clone/end-order.ts'
 import { lookGenerated, OwnIds } from '../../src/shadow/clone/own-ids.ts'
 import {
@@ -303,7 +303,7 @@ t.test('targets and routes that cannot have copies are refused with the reason',
   for (const to of ['unix:/run/a.sock', 'files:/srv', 'tcp://a.example:1', 'bucket:https://a.example', 'service:a/b'])
     t.match(read({ to: [to] }), /^to: expected/, to)
   t.match(read({ to: ['http://a.example'], isolated: true }), /only with --credentials/)
-  t.match(routeProblem(route('a', '/', 'service:a', { protocol: 'grpc' })), /calls of gRPC/)
-  t.match(routeProblem(route('tcp:2000', '/', 'service:a')), /connections/)
-  t.match(routeProblem(route('a', '/', 'service:a', { directives: ['proxy_method POST'] })), /proxy_method/)
+  t.match(copyProblem(route('a', '/', 'service:a', { protocol: 'grpc' })), /calls of gRPC/)
+  t.match(copyProblem(route('tcp:2000', '/', 'service:a')), /connections/)
+  t.match(copyProblem(route('a', '/', 'service:a', { directives: ['proxy_method POST'] })), /proxy_method/)
 })
