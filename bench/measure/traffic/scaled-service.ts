@@ -3,8 +3,7 @@
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { local } from '../../../packages/roles/fleet/src/local/local.ts'
-import { MachineDirectory } from '../../../packages/roles/fleet/src/local/machine-directory.ts'
+import { local, MachineDirectory } from '../../../packages/roles/fleet/src/local/local.ts'
 import { HttpClients } from '../../../packages/tools/lab/src/clients/http-clients.ts'
 import { expectOk, Fleet, run, until } from '../../../test/support/fleet.ts'
 import { freePort } from '../../../test/support/ports.ts'

@@ -1,4 +1,4 @@
-/** Writes the resources of certificates, and their secrets. */
+/** Writes the resources of certificates. Their secrets are only read and removed here. */
 import { CERTIFICATE, type CertificateDefinition } from '@hivemind/contracts'
 import type { Context, ResourceRow, WriteOptions } from '@hivemind/role'
 import { type Certificate, certificateNameFor, keySecret, NEW, orderSecret } from './certificate.ts'

@@ -1,12 +1,15 @@
 /**
  * Checks settings beyond their schema: the zone of the driver, and on a name server its address and its key files.
+ *
+ * A key file has the format of `tsig-keygen` and BIND (`key "name" { algorithm hmac-sha256; secret "…"; };`), or that
+ * of knot and nsd (`key:` with `id:` or `name:`).
  */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import type { ConfigCheck } from '@hivemind/role'
+import { type ConfigCheck, decodeText } from '@hivemind/role'
 import { type Config, listenAddressOf } from './config.ts'
-import { readKey } from './key-file.ts'
-import type { Key } from './tsig.ts'
+import { type Key, keyFrom } from './tsig.ts'
+import { readFile } from 'node:fs/promises'
 
 /** @returns null. @throws {Error} what is wrong with the settings */
 export async function checkConfig (
@@ -58,5 +61,44 @@ export interface Keys { readonly transfer: Key | null, readonly update: Key | nu
 export async function readKeys ({ transfer, driver }: Config): Promise<Keys> {
   return {
     transfer: await readKey(transfer.keyFile), update: driver.kind === 'update' ? await readKey(driver.keyFile) : null
+  }
+}
+
+/** A quoted text, a comment, a bracket or a word. A secret may contain `//`. */
+const TOKEN = /"([^"]*)"|\/\*[\s\S]*?\*\/|(?:\/\/|#).*|[{};]|[^\s{};"]+/g
+/** Which field follows a word. */
+const FIELDS: ReadonlyMap<string, 'name' | 'algorithm' | 'secret'> = new Map([
+  ['key', 'name'], ['id:', 'name'], ['name:', 'name'],
+  ['algorithm', 'algorithm'], ['algorithm:', 'algorithm'], ['secret', 'secret'], ['secret:', 'secret']
+])
+
+/** @throws {Error} what is wrong with the text */
+export function parseKey (text: string): Key {
+  const words = [...text.matchAll(TOKEN)].filter(([word]) => !/^(?:\/\*|\/\/|#)/.test(word))
+    .map(([word, quoted]) => quoted ?? word)
+  const found = { name: [] as string[], algorithm: [] as string[], secret: [] as string[] }
+  for (let index = 0; index < words.length; index++) {
+    const field = FIELDS.get((words[index] as string).toLowerCase())
+    if (field !== undefined) found[field].push(words[++index] ?? '')
+  }
+  for (const [field, { length }] of Object.entries(found)) {
+    if (length !== 1)
+      throw new Error(`expected one key in the format of tsig-keygen, found ${length === 0 ? 'no' : length} ${field}`)
+  }
+  const [name = '', algorithm = '', secret = ''] = Object.values(found).flat()
+  return keyFrom(name, algorithm, secret)
+}
+
+/** @param path - empty for no key. @throws {Error} when the file cannot be read or has no valid key */
+export async function readKey (path: string): Promise<Key | null> {
+  if (path === '') return null
+  const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) => {
+    const reason = error.code === 'ENOENT' ? 'it does not exist' : error.message
+    throw new Error(`cannot read the key file ${path}: ${reason}`)
+  })
+  try {
+    return parseKey(decodeText(bytes))
+  } catch (error) {
+    throw new Error(`${path}: ${(error as Error).message}`)
   }
 }

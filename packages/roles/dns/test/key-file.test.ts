@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { parseKey, readKey } from '../src/key-file.ts'
+import { parseKey, readKey } from '../src/config-check.ts'
 
 const BIND = 'key "hive" {\n\talgorithm hmac-sha256;\n\tsecret "c2Vj//JldA==";\n};\n'
 const KNOT = `# hmac-sha256:hive:c2Vj//JldA==

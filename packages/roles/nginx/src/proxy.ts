@@ -6,6 +6,7 @@
  * (`poolsOf`).
  */
 import { hasLegacyManifest } from './compat.ts'
+import { targetPool } from './routes/groups.ts'
 
 /** What a node does with a TCP route. */
 export interface TcpRoutes {
@@ -195,7 +196,7 @@ export class WebProxy {
   status (view: View): ProxyStatus {
     const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
     const poolsFor = (route: Route): Pools =>
-      isStream(route) ? { [poolNameOf(route.targets.filter(isProxied))]: this.#tcpInstances(route, pools, view) } : pools
+      isStream(route) ? { [targetPool(route)]: this.#tcpInstances(route, pools, view) } : pools
     return {
       routes: this.#servedRoutes(view)
         .map(route => this.#monitor.statusOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))

@@ -79,7 +79,9 @@ export class ChallengeReports {
   }
 }
 
-async function lacksAny ({ address, isPrimary }: ExternalServer, records: readonly ChallengeRecord[]): Promise<boolean> {
+async function lacksAny (
+  { address, isPrimary }: ExternalServer, records: readonly ChallengeRecord[]
+): Promise<boolean> {
   const resolver = new Resolver(QUERY)
   resolver.setServers([address])
   const lacks = await Promise.all(records.map(async ({ name, value }) => {

@@ -135,7 +135,8 @@ function reasonOf (
   const what = `${host.name} ${addresses.join(' ')} port ${service.port}`
   if (!host.reachable) return `${what}: left out, the node is unreachable`
   if (addresses.length === 0) return `${what}: left out, the node has no known address`
-  if (isOutranked) return `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and others work`
+  if (isOutranked)
+    return `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and others work`
   if (service.health === 'passing') return `${what}: passing`
   return `${what}: left out, ${service.health}${publicReason(service)}`
 }

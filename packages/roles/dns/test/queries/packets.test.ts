@@ -1,7 +1,7 @@
 /** Encoding and parsing of messages: size limits, truncation, malformed and random packets. */
 import fc from 'fast-check'
 import t from 'tap'
-import { parseKey } from '../../src/key-file.ts'
+import { parseKey } from '../../src/config-check.ts'
 import { TYPE } from '../../src/wire/constants.ts'
 import { keyOf, labelsOf, type Name, nameText, parseName } from '../../src/wire/name.ts'
 import { parseRdata, rdataText } from '../../src/wire/rdata.ts'

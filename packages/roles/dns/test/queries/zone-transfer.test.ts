@@ -1,7 +1,7 @@
 /** Zone transfers to secondaries: AXFR, IXFR, permissions and signatures. */
 import { createHmac } from 'node:crypto'
 import t from 'tap'
-import { parseKey } from '../../src/key-file.ts'
+import { parseKey } from '../../src/config-check.ts'
 import { transferPackets } from '../../src/queries/zone-transfer.ts'
 import { encodeNotify } from '../../src/serving/notify-sender.ts'
 import { ResponseVerifier, Signer, verify } from '../../src/tsig.ts'

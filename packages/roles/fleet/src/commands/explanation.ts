@@ -96,7 +96,9 @@ function loadNumbers (pool: Pool, waits: Waits, { meter, inputs: { at } }: Measu
     ...forecasts.length > 0 ? forecasts : [number('measured', 'forecast', null, '', 'too few minutes of load')],
     number(demand?.origin === 'calibrated' ? 'set' : 'measured', 'capacity', demand?.capacity ?? null, RATE,
       demand === undefined ? unknown : `of one machine, ${source}`),
-    ...demand === undefined ? [number('default', 'shrink at', SHRINK_AT_OF_SLOW_LOAD * 100, '%', 'of the load at which it grew')] : [
+    ...demand === undefined ? [
+      number('default', 'shrink at', SHRINK_AT_OF_SLOW_LOAD * 100, '%', 'of the load at which it grew')
+    ] : [
       number('default', 'grow at', GROW_AT * 100, '%', 'of the capacity'),
       number('default', 'shrink at', SHRINK_AT * 100, '%', 'of the capacity')
     ],

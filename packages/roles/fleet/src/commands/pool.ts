@@ -209,7 +209,8 @@ async function changePool (
   const changeOf = (present: ResourceRow): Pool => {
     before = POOLS.schema.safeParse(present.definition).data ?? present.definition
     const { provider } = input
-    const order = provider === undefined || provider === before['provider'] ? {} : orderDefaultsOf(provider, input, context)
+    const order =
+      provider === undefined || provider === before['provider'] ? {} : orderDefaultsOf(provider, input, context)
     return checkPool(name, { ...before, ...order, ...changes }, context)
   }
   const unchecked = await review(changeOf(row), environment, context, POOLS.schema.safeParse(row.definition).data)
@@ -236,7 +237,8 @@ async function review (
   pool: Pool, environment: FleetEnvironment, context: CommandContext, before?: Pool
 ): Promise<readonly string[]> {
   const { budget: total } = context.config
-  const isPriced = pool.budget + total > 0 && PRICE_FIELDS.some(field => !isDeepStrictEqual(pool[field], before?.[field]))
+  const isPriced =
+    pool.budget + total > 0 && PRICE_FIELDS.some(field => !isDeepStrictEqual(pool[field], before?.[field]))
   const [notes, price] = await Promise.all([
     checkOrder(pool, environment, context, before),
     isPriced ? askPrice(pool, environment, context) : null

@@ -67,7 +67,9 @@ export function learnSlow (learned: LearnedCapacity, perSecond: number, mix: Mix
   const work = perSecond * mix.baselineMs
   const carried = Math.max(0, ...recentOf(learned, now).map(({ work }) => work))
   if (work <= carried * OF_CARRIED || perSecond < (mix.calibrated ?? 0) * OF_CALIBRATED) return doubt(learned, now)
-  return isDoubted(learned, now) || work >= workLimitOf(learned, now) ? learned : { ...learned, limit: { work, at: now } }
+  return isDoubted(learned, now) || work >= workLimitOf(learned, now)
+    ? learned
+    : { ...learned, limit: { work, at: now } }
 }
 
 /** Learn from a minute in which the service was not slow. The limit is at least the `work` that each machine did. */

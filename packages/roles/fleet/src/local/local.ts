@@ -7,15 +7,15 @@
  * provider by mistake changes nothing on the node that holds the role.
  */
 import { randomInt } from 'node:crypto'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { chooseIsolation, type IsolationSetting } from './isolation.ts'
 import { joinIn } from './join-command.ts'
-import { MachineDirectory, type MachineRecord } from './machine-directory.ts'
 import { killProcesses, startMachine } from './machine-processes.ts'
 import { type Bridge, loopbackAddresses, makeBridge, networkOf, planBridge, removeBridge } from './network.ts'
+import * as z from 'zod'
 
 export interface LocalOptions extends Faults {
   /** Where the machines are. All nodes that may hold the role are on this computer, and use the same. */
@@ -119,4 +119,44 @@ function countCall (directory: string): number {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   replaceFileSync(file, String(calls), { durable: false })
   return calls
+}
+
+/** A machine is recorded before it is started, until nothing is left of it. */
+const machineRecord = z.object({
+  cluster: z.string(), machine: z.string(), address: z.string(),
+  /** The bridge that connects it, if it has namespaces of its own. */
+  bridge: z.string().optional()
+})
+type MachineRecord = z.output<typeof machineRecord>
+
+/** The names that the role gives to machines. */
+const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/
+const SUFFIX = '.machine.json'
+
+/** The records are files, so that the machines are found again after a restart of the role, and on another node. */
+export class MachineDirectory {
+  readonly #directory: string
+
+  constructor (directory: string) { this.#directory = directory }
+
+  /** The data directory of its agent. */
+  homeOf (machine: string): string { return join(this.#directory, machine) }
+
+  read (): readonly MachineRecord[] {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    return readdirSync(this.#directory).filter(name => name.endsWith(SUFFIX)).map(name =>
+      machineRecord.parse(JSON.parse(readFileSync(join(this.#directory, name), 'utf8'))))
+  }
+
+  add (record: MachineRecord): void {
+    if (!NAME.test(record.machine)) throw new Error(`"${record.machine}" is no name of a machine`)
+    replaceFileSync(this.#fileOf(record.machine), JSON.stringify(record))
+  }
+
+  remove (machine: string): void {
+    rmSync(this.homeOf(machine), { recursive: true, force: true })
+    rmSync(this.#fileOf(machine), { force: true })
+  }
+
+  #fileOf (machine: string): string { return `${this.homeOf(machine)}${SUFFIX}` }
 }

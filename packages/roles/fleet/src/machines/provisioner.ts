@@ -102,7 +102,7 @@ export class Provisioner {
       case 'request': return await this.#request(machine, provider, context)
       case 'delete':
         if (!await this.#dataGuard.allows(machine.name, context, now)) return
-        // The provider cannot tell a former holder of the role from the present one, so the cluster is asked first.
+        // The provider cannot tell a former holder of the role from the present one, so the lease is checked first.
         await context.confirm()
         if (await this.#access.delete(provider, step.instance))
           context.log('info', `the provider has deleted machine ${machine.name}`)

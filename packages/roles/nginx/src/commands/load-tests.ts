@@ -75,7 +75,8 @@ async function prepareReplay (
 ): Promise<Replay> {
   const route = await servedRoute(text, proxy, context)
   const requests = new RouteRequests(route, context.view.routes, allMethods)
-  const sender = context.dryRun ? null : new LoadGenerator(localListenerOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
+  const sender =
+    context.dryRun ? null : new LoadGenerator(localListenerOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
   return new Replay({ route: route.name, requests, sender, maxOpen })
 }
 

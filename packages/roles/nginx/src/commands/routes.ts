@@ -1,8 +1,7 @@
-/** `hivemind route`: commands that read and change routes. */
-
+/** `hivemind route`: commands that read and change routes, and purge their caches. */
 import { isDeepStrictEqual } from 'node:util'
-import { isStream, isUdp, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS } from '@hivemind/contracts'
-import { type AskContext, type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
+import { isStream, isUdp, parseMatch, type Purge, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS } from '@hivemind/contracts'
+import { type AskContext, type CommandInput, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { readKeys } from '../clusters/marks.ts'
 import { formatProblem, supportsAdminTargets } from '../compat.ts'
@@ -15,17 +14,17 @@ import type { WebProxy } from '../proxy.ts'
 import { TURNED_OFF } from '../routes/defaults.ts'
 import { splitDirectives } from '../routes/directive.ts'
 import { instancesOf, parseWeights } from '../routes/groups.ts'
-import { uniqueKeyOf, routeNameOf } from '../routes/match.ts'
+import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
-import { definitionText, readRoute, settings } from '../routes/route.ts'
+import { definitionText, readRoute, type Route, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
 import { readUsers } from '../secrets/user-files.ts'
 import type { View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
-import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
-import { purgeAsks, purgeCommands } from './purge.ts'
+import { findRow, readInput, type RouteAsks, routeOption as route } from './lookup.ts'
 import { explainConnection, explainRequest } from './route-test.ts'
+import { addPurge, pathsOverlap } from '../control/cache-purge.ts'
 
 const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api; tcp:PORT; udp:PORT.')
 
@@ -204,6 +203,30 @@ function reads (proxy: WebProxy): RouteAsks {
   }
 }
 
+/** `route purge` invalidates a path, and everything below it, in the caches of all balancers. */
+const purgeAsks = (proxy: WebProxy): RouteAsks => ({
+  'route-purge': defineAsk(z.strictObject({
+    match: z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/img, with all below it.')
+  }), async ({ match: text }, context) => {
+    const { host, path } = readInput(() => parseMatch(text.replace(/(?<=\/)\*$/, '')))
+    const routes = context.view.routes.filter(route => hasPath(route, host, path))
+    if (routes.length === 0) throw notFound(`no route with a cache has ${host}${path}; nothing was purged`)
+    for (const { id } of routes) await context.resources.change({ id }, ({ definition }) =>
+      ({ definition: { ...definition, purges: addPurge((definition['purges'] ?? []) as Purge[], path) } }))
+    const purged = { purged: `${host}${path}`, routes: routes.map(({ name }) => name) }
+    if (context.dryRun) return { ...purged, balancers: [], missing: [] }
+    const answered = await proxy.purges.askAll(context)
+    const missing = context.view.balancers.filter(({ name }) => !answered.has(name)).map(({ name }) => name)
+    return {
+      ...purged, balancers: [...answered].sort(),
+      missing: missing.map(node => ({ node, state: 'did not answer; it purges when it is back' }))
+    }
+  }, { needs: 'operator', dryRun: true, audit: ({ match }) => match })
+})
+
+const hasPath = (route: Route, host: string, path: string): boolean =>
+  route.cache !== '' && hostsOverlap(route.host, host) && pathsOverlap(route.path, path)
+
 const EXAMPLE = 'shop.example.com/api'
 const row = ['name', 'match', 'to', 'problem']
 /** Options whose names differ from their fields. `--timeout` cannot be used, because every command has it. */
@@ -214,7 +237,11 @@ const SPELLING = {
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   ...liftCommands,
-  ...purgeCommands,
+  'route purge': {
+    about: 'Purge a path and all below it from the caches of all balancers.', arguments: ['match'],
+    columns: ['purged', 'routes', 'balancers'], problems: 'missing',
+    examples: ['hivemind route purge shop.example.com/img', 'hivemind route purge shop.example.com']
+  },
   'route add': {
     about: 'Send requests for a host and path to a service, to servers, to a bucket, to files, or elsewhere.',
     details: 'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +

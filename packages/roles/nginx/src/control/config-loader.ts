@@ -75,7 +75,8 @@ export class ConfigLoader {
 
   /** The configuration without the routes that nginx refuses. */
   #render (routes: readonly Route[], settings: Settings): ConfigText {
-    return renderConfig(routes.flatMap(route => this.refusal(route) === null ? route : placeholderForRefused(route)), settings)
+    const accepted = routes.flatMap(route => this.refusal(route) === null ? route : placeholderForRefused(route))
+    return renderConfig(accepted, settings)
   }
 
   /** Find the routes that nginx refuses. */

@@ -72,7 +72,8 @@ export class Ports {
   /**
    * A floating address can only be bound while the node has it, so nginx binds the wildcard for it, if that is free.
    *
-   * @param isChecked - whether the node must reach the port by loopback while another one has the address
+   * @param isChecked - whether to listen on loopback too, so that the `--check` of the floating address passes on this
+   *   node while another one has the address
    */
   async open (port: number, isChecked = false): Promise<Listener | PortProblem> {
     const endpointsOn = (hosts: readonly string[]): readonly Endpoint[] => hosts.map(host => ({ host, port }))

@@ -17,7 +17,7 @@ const SETTLE_MS = 200
 const STEADY_REPORT_MS = 10_000
 /** How often nginx is asked while it has no requests, and nothing happens at its routes. */
 const IDLE_MS = 3_000
-/** The limits of the feed's topic, less room for what the agent adds. */
+/** Each KiB of a topic allows 1,024 bytes and 8 facts. Using only 800 and 7 leaves room for what the agent adds. */
 const [BYTES_MAX, FACTS_MAX] = [ROUTE_GROUPS.kiB * 800, ROUTE_GROUPS.kiB * 7]
 const TEXT_MAX = 300
 

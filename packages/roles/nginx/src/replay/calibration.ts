@@ -114,7 +114,9 @@ async function * measure (load: LoadSteps, { multiplier, maxRate }: Input): Asyn
 }
 
 /** Why a result is not kept; null when it is the capacity of the instance. Pure. */
-export function whyInconclusive ({ carried, limit }: Pick<Measured, 'carried' | 'limit'>, sender: string): string | null {
+export function whyInconclusive (
+  { carried, limit }: Pick<Measured, 'carried' | 'limit'>, sender: string
+): string | null {
   const atLeast = carried === null ? '' : `, which carries at least ${carried} requests a second`
   if (limit === 'sender') {
     return `The limit was the sender on ${sender}, and not the instance${atLeast}. Send with --on from a node that ` +

@@ -13,7 +13,8 @@ t.test('the last purge of a path counts, and few are remembered', async t => {
   t.same(many, [{ path: '/', number: 33 }])
   t.ok(['/img', '/img/a'].every(path => new RegExp(purgePattern('/img')).test(path)))
   t.notOk(new RegExp(purgePattern('/img')).test('/imgs'))
-  t.same([pathsOverlap('/img', '/img/a'), pathsOverlap('/', '/a'), pathsOverlap('/*/a', '/b'), pathsOverlap('/a', '/b')],
+  t.same(
+    [pathsOverlap('/img', '/img/a'), pathsOverlap('/', '/a'), pathsOverlap('/*/a', '/b'), pathsOverlap('/a', '/b')],
     [true, true, true, false])
 })
 

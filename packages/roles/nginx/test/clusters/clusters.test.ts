@@ -99,8 +99,10 @@ t.test('a client can neither make up a mark nor use one for another request', { 
     markOf('x'.repeat(32), real, Date.now()), markOf('', real, Date.now()), markOf(KEY, real, Date.now() - 400_000),
     ...others.map(other => markOf(KEY, { ...real, ...other }, Date.now()))
   ]) for (const cluster of [eu, us])
-    t.equal(await cluster.answerer('plain.test', { headers: { [CLUSTER_HEADER]: wrong } }), '421', `${cluster.name}: ${wrong}`)
-  t.equal(await us.answerer('plain.test', { headers: { x_hivemind_cluster: mark, [CLUSTER_HEADER]: '192.0.2.1' } }), '421')
+    t.equal(await cluster.answerer('plain.test', { headers: { [CLUSTER_HEADER]: wrong } }), '421',
+      `${cluster.name}: ${wrong}`)
+  t.equal(await us.answerer('plain.test', { headers: { x_hivemind_cluster: mark, [CLUSTER_HEADER]: '192.0.2.1' } }),
+    '421')
 })
 
 t.test('a mark with any character changed or added is refused', { skip }, async t => {
@@ -110,7 +112,8 @@ t.test('a mark with any character changed or added is refused', { skip }, async 
   const change = fc.tuple(fc.nat(mark.length - 1), fc.string({ minLength: 1, maxLength: 1 }), fc.nat(1))
   for (const [at, character, removed] of fc.sample(change, { seed: 1, numRuns: 100 })) {
     const changed = mark.slice(0, at) + character + mark.slice(at + removed)
-    if (changed.trim() !== mark) answers.add(await us.answerer('plain.test', { headers: { [CLUSTER_HEADER]: changed } }))
+    if (changed.trim() !== mark)
+      answers.add(await us.answerer('plain.test', { headers: { [CLUSTER_HEADER]: changed } }))
   }
   t.same([...answers], ['421'])
 })
@@ -220,7 +223,8 @@ async function overload (cluster: TestCluster, name: string) {
       host: `${name}.test`,
       path: '/'
     } as const
-    const { text } = await cluster.ask(probe.host, '/', { headers: { [CLUSTER_HEADER]: markOf(KEY, probe, Date.now()) } })
+    const { text } =
+      await cluster.ask(probe.host, '/', { headers: { [CLUSTER_HEADER]: markOf(KEY, probe, Date.now()) } })
     return JSON.parse(text).isOverloaded
   })
   return async (): Promise<void> => {

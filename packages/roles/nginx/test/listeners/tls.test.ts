@@ -52,7 +52,8 @@ t.test('clients are redirected to HTTPS, and ACME challenges are answered withou
   const certificate: Certificate = {
     name: 'x.test', names: ['x.test'], fingerprint: 'f', secret: 's', expiresAt, account: 'thumbprint', imported: true
   }
-  const body = JSON.stringify(chooseCertificates([certificate], new Map([['s', { fingerprint: 'f', pem: 'PEM' }]]), Date.now()))
+  const keys = new Map([['s', { fingerprint: 'f', pem: 'PEM' }]])
+  const body = JSON.stringify(chooseCertificates([certificate], keys, Date.now()))
   for (const listen of [['unix:tls.sock'], []]) {
     const nginx = new Nginx()
     t.teardown(async () => await nginx.stop())

@@ -75,7 +75,8 @@ t.test('requests over the limit get 429 with the time of a retry', { skip }, asy
 })
 
 t.test('a report is false if no limit admits so much', async t => {
-  const seconds = longestRefillSeconds([{ rate: '', burst: 0 }, { rate: '100/s', burst: 0 }, { rate: '10/m', burst: 5 }])
+  const seconds =
+    longestRefillSeconds([{ rate: '', burst: 0 }, { rate: '100/s', burst: 0 }, { rate: '10/m', burst: 5 }])
   t.equal(seconds, 30)
   t.ok(isPlausibleReport({ a: 30, b: 0.1 }, seconds))
   t.notOk(isPlausibleReport({ a: 65 }, seconds))

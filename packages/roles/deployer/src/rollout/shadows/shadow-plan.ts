@@ -6,12 +6,12 @@
  * 2. `shadowing`: the clone gets the buffered requests, and then copies of new ones.
  * 3. `clearing`: the release has its verdict, and the clone is deleted.
  */
-import type { ShadowOrder } from '@hivemind/contracts'
+import { GUEST_KINDS, type ShadowOrder, stoppedReplica } from '@hivemind/contracts'
 import { type App, type RolloutRecord, type ShadowResult, shortReason } from '../../kinds.ts'
 import type { Application } from '../../state/applications.ts'
 import { cloneName } from '../../state/names.ts'
 import { type Clock, LIMITS_MS } from '../model/clock.ts'
-import { operationsOf, type Planned } from '../model/operations.ts'
+import { change, type Operation, operationsOf, type Planned, remove } from '../model/operations.ts'
 import { RolloutState } from '../model/rollout-state.ts'
 import { type NetworkDefinition, planNetworks } from '../resources/provisions.ts'
 import { planServices, type ServicePlan } from '../services/service-plan.ts'
@@ -19,8 +19,9 @@ import { type Clone, cloneOf, promotedScale } from './clone.ts'
 import {type Comparison,
   changeShadow, comparisonsOf, createShadow, endShadows, isJudged, isSlower, shadowedRoutes
 } from './comparisons.ts'
-import { planCopies } from './copies.ts'
-import { planCloneRemoval, type RemovalPlan } from './removal.ts'
+import { copyIn, planCopies } from './copies.ts'
+import { listOf, type Replica } from '../../state/snapshot.ts'
+import { isDown, isSilent } from '../services/lifecycle.ts'
 
 export interface ShadowPlan extends Planned {
   /** The next phase, if it is due. */
@@ -193,4 +194,51 @@ function afterClearing (
   const isPromoted = app.shadow?.promote === true && app.rollout?.shadow?.verdict === 'same' && isFastEnough
   if (isPromoted) return { next: { phase: 'starting', scale: promotedScale(app) } }
   return { next: { phase: 'done', outcome: 'shadowed' } }
+}
+
+const REMOVAL_REASON = 'the shadow has ended'
+
+interface RemovalPlan extends Planned {
+  /** Whether nothing is left of the clone, except for a guest that is kept for its output. */
+  readonly isDone: boolean
+}
+
+/**
+ * Delete a clone whose shadow has ended: first its replicas, and then its volumes and networks.
+ *
+ * If a replica has made the clone fail, its stopped guest is kept so that people can read its output. That guest is
+ * detached from the volumes and networks, which can then be deleted.
+ */
+function planCloneRemoval (clone: string, rollout: RolloutState): RemovalPlan {
+  const { snapshot } = rollout
+  const replicas = snapshot.replicasOf(clone).filter(one => !(isKeptForOutput(one, rollout) && isDetached(one)))
+  if (replicas.length > 0) return { isDone: false, operations: replicas.flatMap(one => tearDown(one, rollout)) }
+  const rows = [
+    ...snapshot.ownedBy(clone, GUEST_KINDS.guest).filter(row => copyIn(row) !== undefined),
+    ...snapshot.ownedBy(clone, GUEST_KINDS.network).filter(({ name }) => !snapshot.isNetworkUsed(name))
+  ]
+  return { isDone: rows.length === 0, operations: rows.map(row => remove(row, REMOVAL_REASON)) }
+}
+
+/** The next step for one replica: kill it, wait until it is down, and then remove or detach it. */
+function tearDown (replica: Replica, rollout: RolloutState): readonly Operation[] {
+  const { row, isStarted } = replica
+  // A clone answers no real client and its data is thrown away, so it is killed without a grace period.
+  if (isStarted)
+    return [change(row, { definition: { ...stoppedReplica(row.definition), force: true } }, REMOVAL_REASON)]
+  // There is no need to wait for a silent node, which deletes the guest when it returns.
+  if (!isDown(replica) && !isSilent(replica, rollout)) return []
+  return [isKeptForOutput(replica, rollout) ? detach(replica) : remove(row, REMOVAL_REASON)]
+}
+
+/** The output is given up if the guest would hold up the removal of the application, or the drain of its node. */
+const isKeptForOutput = ({ row, node }: Replica, { record, isRemoving, snapshot }: RolloutState): boolean =>
+  row.name === record?.shadow?.replica && !isRemoving && node !== undefined && !snapshot.isLeaving(node)
+
+const isDetached = ({ isStarted, row: { definition } }: Replica): boolean =>
+  !isStarted && listOf(definition['networks']).length === 0 && listOf(definition['volumes']).length === 0
+
+function detach ({ row }: Replica): Operation {
+  const definition = { ...row.definition, networks: [], volumes: [], services: [] }
+  return change(row, { definition, keys: [] }, 'only its output stays')
 }
