@@ -144,7 +144,7 @@ export class Agent {
     try {
       directory.markStarted()
       for (const note of storage.notes) log.warn({ dataDir: directory.path }, note)
-      const switches = new DebugSwitches({ log, dataDirectory: directory.path, tracePath })
+      const switches = new DebugSwitches(log, directory.path, tracePath)
       const addresses = await chooseAddresses(settings, [])
       const node = bootstrap(directory, settings, storage, addresses.advertise, tracePath !== null)
       const startupTimes = { loaded, opened, applied: sinceStartMs() }

@@ -64,6 +64,10 @@ export const UNSUPPORTED_CALLS: Readonly<Record<string, string>> = {
   [ASK_WITH_TERMS]: 'knows neither --reason nor --dry-run', [ASK_WITH_SCOPE]: 'does not know the permission deployer'
 }
 
+/** Whether a balancer runs code from before the ask for admission. It then cannot object to a rolling update. */
+export const lacksAdmission = (error: unknown): boolean =>
+  error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK'
+
 /** Logged for a cron job that release 0.1.0 ran on other days. */
 export const CHANGED_DAYS_WARNING =
   'a day field begins with "*", so the day of the month and the day of the week must both match; ' +

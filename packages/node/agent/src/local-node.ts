@@ -71,7 +71,7 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     hostFacts: (id, deadlineMs) => hostFacts(parts, id, Math.min(deadlineMs, HOST_FACTS_TIMEOUT_MS)),
     request: (request, deadlineMs) => runtime.request(request, deadlineMs),
     readLog: (from, limit, where) => readLog(parts, from, limit, where), firstIndex: () => wal.first(),
-    ...copiesOf(parts),
+    ...exportAndBackup(parts),
     readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
     findEvents: (type, from, limit) => db.eventsByType(type, from, limit), objects: runtime.indexes.objects,
     async waitForApplied (index, deadlineMs) {
@@ -91,8 +91,8 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
   return node
 }
 
-function copiesOf (parts: LocalNodeParts): Pick<LocalNode, 'exportState' | 'backup'> {
-  const { runtime, storage: { wal } } = parts
+function exportAndBackup (parts: LocalNodeParts): Pick<LocalNode, 'exportState' | 'backup'> {
+  const { runtime, directory, storage: { wal } } = parts
   return {
     async exportState (deadlineMs) {
       const state = await durableState(runtime, deadlineMs)
@@ -100,13 +100,11 @@ function copiesOf (parts: LocalNodeParts): Pick<LocalNode, 'exportState' | 'back
     },
     async backup (deadlineMs) {
       const { self: id, name } = runtime.view()
-      return createBackup({ wal, state: await durableState(runtime, deadlineMs), from: { id, name }, ...codeOf(parts) })
+      const state = await durableState(runtime, deadlineMs)
+      return createBackup({ wal, state, from: { id, name }, code: new ArchiveStore(directory.file(CODE_DIRECTORY)) })
     }
   }
 }
-
-const codeOf = ({ directory }: LocalNodeParts): { readonly code: ArchiveStore } =>
-  ({ code: new ArchiveStore(directory.file(CODE_DIRECTORY)) })
 
 async function hostFacts ({ runtime, feed }: LocalNodeParts, id: NodeId, waitMs: number): Promise<FactsView | null> {
   runtime.feed({ type: 'look', member: id }) // Replicas ignore this, because they have all facts.

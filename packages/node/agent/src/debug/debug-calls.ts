@@ -7,18 +7,13 @@
 import type { DebugChange, DebugReport, DebugSettings } from '@hivemind/api'
 import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemind/base'
 import { checkVoterOnly } from '@hivemind/control'
-import type { Kernel } from '@hivemind/kernel'
 import { authorAt, callerIn } from '../audit/actors.ts'
 import type { AuditLog } from '../audit/audit-log.ts'
-import type { PeerCalls } from '../calls/peer-calls.ts'
-import type { Runtime } from '../runtime/runtime.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import type { DebugSwitches } from './debug-switches.ts'
 
-interface DebugCallsOptions {
-  readonly kernel: Readonly<Kernel>
-  readonly runtime: Pick<Runtime, 'feed'>
+interface DebugCallsOptions extends Pick<AgentContext, 'kernel' | 'runtime' | 'calls'> {
   readonly switches: DebugSwitches
-  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
   readonly audit: Pick<AuditLog, 'record'>
   readonly createReport: () => Promise<DebugReport>
 }
@@ -47,7 +42,7 @@ export function connectDebug (options: DebugCallsOptions): AskDebug {
   switches.onTracing = on => options.runtime.feed({ type: 'tracing', on })
   const settings = (): DebugSettings => switches.settings(kernel.name, kernel.mode === 'raft')
   let report: Promise<DebugReport> | null = null // Callers share the one in progress, since it reads megabytes.
-  const here: DebugRequests = {
+  const handlers: DebugRequests = {
     'debug-show': async () => settings(),
     'debug-set': async (input, from) => { await change(options, input, from); return settings() },
     'debug-report': async () => {
@@ -55,14 +50,14 @@ export function connectDebug (options: DebugCallsOptions): AskDebug {
       return await report
     }
   }
-  for (const name of Object.keys(here) as Array<keyof DebugRequests>) {
+  for (const name of Object.keys(handlers) as Array<keyof DebugRequests>) {
     calls.handle(name, async function * (input, from) {
-      const text = JSON.stringify(await here[name](input as never, from))
+      const text = JSON.stringify(await handlers[name](input as never, from))
       for (let at = 0; at < text.length; at += PIECE) yield text.slice(at, at + PIECE)
     })
   }
   return async (to, name, input, deadlineMs) => (to === kernel.self
-    ? await here[name](input as never, to)
+    ? await handlers[name](input as never, to)
     : await askPeer(options, to, name, input, deadlineMs)) as never
 }
 

@@ -10,13 +10,6 @@ import type { NodeProblem } from '../monitoring/finding.ts'
 import type { Logger } from '../os/logging.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 
-interface DebugSwitchesOptions {
-  readonly log: Pick<Logger, 'level' | 'warn'>
-  readonly dataDirectory: string
-  /** The file of `agent run --trace`; null without it. */
-  readonly tracePath: string | null
-}
-
 /** How long a change lasts. The times are by the wall clock, because they are shown to people. */
 interface Period { readonly since: number, readonly until: number | null, readonly timer?: NodeJS.Timeout }
 
@@ -26,7 +19,7 @@ const TRACE_FILE = 'trace.ndjson'
 const FREE_BYTES_MIN = 256 * 1024 * 1024
 
 export class DebugSwitches {
-  readonly #log: DebugSwitchesOptions['log']
+  readonly #log: Logger
   readonly #configured: string
   readonly #path: string
   #level: Period | null = null
@@ -35,8 +28,11 @@ export class DebugSwitches {
   /** Tells the kernel whether to trace. */
   onTracing: (on: boolean) => void = () => {}
 
-  /** @throws {HivemindError} HIVE_AGENT_TRACE */
-  constructor ({ log, dataDirectory, tracePath }: DebugSwitchesOptions) {
+  /**
+   * @param tracePath - the file of `agent run --trace`; null without it
+   * @throws {HivemindError} HIVE_AGENT_TRACE
+   */
+  constructor (log: Logger, dataDirectory: string, tracePath: string | null) {
     this.#log = log
     this.#configured = log.level
     this.#path = tracePath ?? join(dataDirectory, TRACE_FILE)

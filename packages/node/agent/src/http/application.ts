@@ -65,7 +65,7 @@ export async function openApplication (
   }
   const app = application(log, audit)
   logAccess(app, log)
-  const uses = new TokenUses({ node, tellVoter: async call => await delegation(call, NO_VOTER) })
+  const uses = new TokenUses(node, async call => await delegation(call, NO_VOTER))
   const authentication = {
     uses, transportOf, token: tcp?.token ?? null, control: () => node.control(), now: () => node.now(),
     isMonitor: (address: string | undefined) => https.isMonitor(address)

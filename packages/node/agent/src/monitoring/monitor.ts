@@ -82,7 +82,7 @@ export class Monitor {
   constructor (options: MonitorOptions) {
     this.#options = options
     this.records = new VoterRecords(options)
-    this.#dropped = new DroppedEntries(options)
+    this.#dropped = new DroppedEntries(options, options.wal)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     options.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
     options.calls.handle('metrics', async function * () {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { NodeId } from '@hivemind/base'
 import { dissentingMember, isDegraded, type Kernel, returnedNodes } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
-import type { Logger } from '../os/logging.ts'
+import type { AgentContext } from '../runtime/runtime.ts'
 import type { Finding } from './finding.ts'
 
 /** In an archive: the entries that the cluster's log lacks, and their number, once the logs have been compared. */
@@ -75,22 +75,19 @@ export function splitFindings (kernel: Kernel): readonly Finding[] {
   }]
 }
 
-interface DroppedEntriesOptions {
-  readonly kernel: Kernel
-  readonly wal: Wal
-  readonly dataDirectory: string
-  readonly log: Pick<Logger, 'warn'>
-}
-
 /** The archives of this node that have entries which the cluster's log lacks. They change only between two starts. */
 export class DroppedEntries {
-  readonly #options: DroppedEntriesOptions
+  readonly #agent: AgentContext
+  readonly #wal: Wal
   #archives: Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> | null = null
 
-  constructor (options: DroppedEntriesOptions) { this.#options = options }
+  constructor (agent: AgentContext, wal: Wal) {
+    this.#agent = agent
+    this.#wal = wal
+  }
 
   async findings (): Promise<readonly Finding[]> {
-    const { kernel } = this.#options
+    const { kernel } = this.#agent
     if (kernel.phase !== 'member' || (this.#archives === null && isDegraded(kernel))) return []
     this.#archives ??= this.#compare()
     const found = (await this.#archives).filter(({ file }) => existsSync(file))
@@ -103,7 +100,7 @@ export class DroppedEntries {
   }
 
   async #compare (): Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> {
-    const { kernel, wal, dataDirectory, log } = this.#options
+    const { kernel, dataDirectory, log } = this.#agent
     const root = join(dataDirectory, 'archive')
     const found = []
     for (const archive of existsSync(root) ? readdirSync(root).map(name => join(root, name)) : []) {
@@ -111,7 +108,7 @@ export class DroppedEntries {
       try {
         if (!existsSync(compared)) {
           const { saveDroppedEntries } = await import('./dropped-entries.ts')
-          const count = await saveDroppedEntries(archive, kernel.self, wal, kernel.control)
+          const count = await saveDroppedEntries(archive, kernel.self, this.#wal, kernel.control)
           if (count > 0) log.warn({ count, file }, "this node gave up entries that the cluster's log lacks")
         }
         found.push({ file, count: Number(readFileSync(compared, 'utf8')) })

@@ -9,7 +9,6 @@ import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
-import { applyJoinTags } from '../membership/join-tags.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
 import { explainErrors } from './code/manifest-changes.ts'
@@ -17,9 +16,10 @@ import type { CodeUsage, RoleCode } from './code/role-code.ts'
 import { hasRecords } from './footprint/cleanup-records.ts'
 import { hasPrograms } from './footprint/program-file.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
+import { applyJoinTags } from './join-tags.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
-import type { HandlerOptions } from './reach/handlers.ts'
+import type { RoleReachOptions } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import type { RoleReports } from './role-reports.ts'
 import type { Roles, RolesOptions } from './roles.ts'
@@ -69,7 +69,7 @@ export class RoleLoader {
   /** Whether roles of an earlier agent process have left programs here, or must still clean up. */
   readonly #hasFootprint: boolean
   readonly #stopping = new AbortController()
-  readonly #ownFacts: HandlerOptions['ownFacts']
+  readonly #ownFacts: RoleReachOptions['ownFacts']
   readonly #subscribe: (listener: () => void) => void
 
   constructor (

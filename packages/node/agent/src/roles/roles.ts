@@ -14,7 +14,7 @@ import { RoleFootprint } from './footprint/role-footprint.ts'
 import { RoleInspection } from './inspection/role-inspection.ts'
 import { ResourceChecks, StandbyProcesses } from './inspection/standby-process.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
-import type { NodeServices } from './process/node-services.ts'
+import { type NodeServices, roleDirectory } from './process/node-services.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import { broadcastRequests } from './requests/broadcast-delivery.ts'
 import { membershipRequests, needsRequests } from './requests/membership.ts'
@@ -62,13 +62,13 @@ export class Roles {
   constructor (node: RolesOptions) {
     this.#node = node
     const { self, control, degraded, request, log, dataDirectory } = node
-    this.code = new RoleCode({ self: self.id, control, calls: node.calls, dataDirectory, log })
+    this.code = new RoleCode(node)
     this.#sources = new RoleSources(dataDirectory, this.#main, this.code)
     this.inspection = new RoleInspection({
       ...node, main: this.#main, sources: this.#sources, presentSettings: () => this.#presentSettings()
     })
     this.#tasks = new TaskRunner({
-      self, control, degraded, request, log, directory: join(dataDirectory, 'roles', '.outcomes'),
+      self, control, degraded, request, log, directory: this.#directory('.outcomes'),
       actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(node, control(), task)
     })
     this.#secrets = new RoleSecrets(node)
@@ -86,11 +86,8 @@ export class Roles {
       control, topics: node.topics, requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
     })
-    this.#checks = new ResourceChecks({ control, present: role => this.#supervisors.get(role), standby: this.#standby })
-    this.#footprint = new RoleFootprint({
-      ...node, node: self.name, directoryOf: role => this.#directory(role),
-      supervisorOptions: role => this.#supervisorOptions(role)
-    })
+    this.#checks = new ResourceChecks(node, this.#supervisors, this.#standby)
+    this.#footprint = new RoleFootprint(node, role => this.#supervisorOptions(role))
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(node.broadcasts), ...this.#footprint.handlers,
       ...membershipRequests({ ...node, localStatus: role => this.localStatus(role) }), ...silenceRequests(node),
@@ -200,7 +197,7 @@ export class Roles {
     }))
   }
 
-  #directory (role: string): string { return join(this.#node.dataDirectory, 'roles', role) }
+  #directory (role: string): string { return roleDirectory(this.#node, role) }
 
   #supervisorOptions (role: string) {
     const { self, log, audit, request, topics, broadcasts, quietMs } = this.#node

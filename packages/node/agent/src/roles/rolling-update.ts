@@ -7,20 +7,18 @@
  * connections counts as still starting, and gets requests meanwhile if it has kept its address. An instance that a
  * balancer ejected during its restart delays the update by up to 35 seconds.
  */
-import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
+import { LIMITS, type NodeId } from '@hivemind/base'
 import { type Control, type EntryBodies, holdersOf, type Role } from '@hivemind/control'
-import type { Answer, Request } from '@hivemind/kernel'
 import { ADMISSION, type Admission, type AdmissionInput, oneLine } from '@hivemind/role/protocol'
 import { draftOf } from '../calls/drafts.ts'
+import { lacksAdmission } from '../compat.ts'
 import { RunningTime } from '../os/time.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
+import type { NodeServices } from './process/node-services.ts'
 import type { AnswerPart, RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 
-interface RollingUpdateOptions extends AdmissionOptions {
-  readonly self: { readonly id: NodeId, readonly name: string }
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
-}
+type RollingUpdateOptions = AdmissionOptions & Pick<NodeServices, 'self' | 'request'>
 
 /** The local process of a role, and the revision that it runs. */
 export interface SupervisedRole { readonly revision: number, localStatus (): LocalRoleStatus }
@@ -144,8 +142,7 @@ async function askNode (
     for await (const { part = {} } of parts) return ADMISSION.answer.parse('answer' in part ? part.answer : null)
     return { state: 'silent', reason: 'no answer' }
   } catch (error) {
-    // The code of an earlier release has no such ask, and cannot object.
-    if (error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK') return { state: 'admitted', reason: '' }
+    if (lacksAdmission(error)) return { state: 'admitted', reason: '' }
     return { state: 'silent', reason: `no answer: ${(error as Error).message}` }
   }
 }

@@ -5,10 +5,10 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
-import type { Control } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import { fetchFromAny } from '@hivemind/system/transfer'
-import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
+import type { CallHandler } from '../../calls/peer-calls.ts'
+import type { NodeServices } from '../process/node-services.ts'
 import type { ArchiveStore } from './archive-store.ts'
 
 /** Transfers that a node sends at once. Others ask the next node. */
@@ -19,15 +19,7 @@ const OTHERS_ASKED_MAX = 8
 const TRANSFER_MS = 600_000
 const PROGRESS_MS = 500
 
-interface CodeTransferOptions {
-  readonly self: NodeId
-  readonly store: ArchiveStore
-  readonly control: () => Pick<Control, 'voters' | 'members'>
-  readonly calls: Pick<PeerCalls, 'call'>
-  /** Make room for an archive. @throws {HivemindError} HIVE_ROLE_CODE */
-  readonly reserve: (sha256: string, bytes: number) => void
-  readonly stopped: AbortSignal
-}
+export type CodeServices = Pick<NodeServices, 'self' | 'dataDirectory' | 'control' | 'calls' | 'log'>
 
 /** The progress of one voter in fetching an archive. */
 export interface Copy { readonly member: NodeId, received: number, problem: string }
@@ -36,12 +28,16 @@ export const codeError = (message: string): HivemindError => new HivemindError(r
 export const shortHash = (sha256: string): string => sha256.slice(0, 12)
 
 export class CodeTransfer {
-  readonly #options: CodeTransferOptions
+  readonly #node: CodeServices
+  readonly #store: ArchiveStore
+  readonly #stopped: AbortSignal
   readonly #fetching = new Map<string, Promise<void>>()
   #sent = 0
 
-  constructor (options: CodeTransferOptions) {
-    this.#options = options
+  constructor (node: CodeServices, store: ArchiveStore, stopped: AbortSignal) {
+    this.#node = node
+    this.#store = store
+    this.#stopped = stopped
   }
 
   /**
@@ -51,7 +47,7 @@ export class CodeTransfer {
    * @throws {HivemindError} HIVE_ROLE_CODE when no node can send it
    */
   async fetch (sha256: string, first?: NodeId): Promise<void> {
-    if (this.#options.store.bytesOf(sha256) > 0) return
+    if (this.#store.bytesOf(sha256) > 0) return
     const fetching = this.#fetching.get(sha256) ?? this.#fetchFromAny(sha256, first)
     this.#fetching.set(sha256, fetching)
     await fetching.finally(() => this.#fetching.delete(sha256))
@@ -61,8 +57,8 @@ export class CodeTransfer {
     await fetchFromAny(this.#sources(first), {
       fetchFrom: async member => await this.#fetchFrom(member, sha256),
       describeFailure: (member, error) => {
-        if (this.#options.stopped.aborted) throw error
-        const { name = member } = this.#options.control().members.get(member) ?? {}
+        if (this.#stopped.aborted) throw error
+        const { name = member } = this.#node.control().members.get(member) ?? {}
         return `${name}: ${error.message}`
       },
       giveUp: failures =>
@@ -72,26 +68,25 @@ export class CodeTransfer {
 
   /** Voters have every archive that is needed. Random order spreads the load. */
   #sources (first?: NodeId): readonly NodeId[] {
-    const { voters, members } = this.#options.control()
+    const { voters, members } = this.#node.control()
     const others = shuffled([...members.keys()].filter(id => !voters.includes(id))).slice(0, OTHERS_ASKED_MAX)
     const all = new Set([...first === undefined ? [] : [first], ...shuffled(voters), ...others])
-    all.delete(this.#options.self)
+    all.delete(this.#node.self.id)
     return [...all]
   }
 
   async #fetchFrom (member: NodeId, sha256: string): Promise<void> {
-    const { store, calls, stopped } = this.#options
-    const signal = AbortSignal.any([stopped, AbortSignal.timeout(TRANSFER_MS)])
-    const from = store.received(sha256)
-    let [at, total] = [from, 0]
-    for await (const value of calls.call(member, 'role-code-read', { sha256, from }, signal, true)) {
+    const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
+    const from = this.#store.received(sha256)
+    let [offset, total] = [from, 0]
+    for await (const value of this.#node.calls.call(member, 'role-code-read', { sha256, from }, signal, true)) {
       const { bytes = 0, data = '' } = value as { readonly bytes?: number, readonly data?: string }
       if (total === 0) total = bytes
-      else at = store.append(sha256, at, Buffer.from(data, 'base64'))
-      if (total > LIMITS.codeArchiveBytesMax || at > total) throw codeError(`it sent ${at} of ${total} bytes`)
+      else offset = this.#store.append(sha256, offset, Buffer.from(data, 'base64'))
+      if (total > LIMITS.codeArchiveBytesMax || offset > total) throw codeError(`it sent ${offset} of ${total} bytes`)
     }
-    if (at < total) throw codeError(`it sent ${at} of ${total} bytes`)
-    if (await store.complete(sha256)) return
+    if (offset < total) throw codeError(`it sent ${offset} of ${total} bytes`)
+    if (await this.#store.complete(sha256)) return
     // The first part may be another node's mistake.
     if (from > 0) return await this.#fetchFrom(member, sha256)
     throw codeError('it sent other bytes than the hash says')
@@ -99,37 +94,40 @@ export class CodeTransfer {
 
   /** Answer `role-code-read`: the size of an archive, and its bytes. */
   async * send (...[input]: Parameters<CallHandler>): ReturnType<CallHandler> {
-    const { store } = this.#options
     const { sha256, from } = requestOf(input)
-    const total = store.bytesOf(sha256)
+    const total = this.#store.bytesOf(sha256)
     if (total === 0) throw codeError('it does not have it')
     if (this.#sent >= SENT_MAX) throw codeError('it is busy')
     this.#sent++
     try {
       yield { bytes: total }
-      for (let at = from; at < total; at += LIMITS.stateChunkBytes)
-        yield { data: store.read(sha256, at, LIMITS.stateChunkBytes).toString('base64') }
+      for (let offset = from; offset < total; offset += LIMITS.stateChunkBytes)
+        yield { data: this.#store.read(sha256, offset, LIMITS.stateChunkBytes).toString('base64') }
     } finally { this.#sent-- }
   }
 
-  /** Answer `role-code-keep`: fetch an archive from the caller, or from another node, and report the progress. */
-  async * keep (...[input, member]: Parameters<CallHandler>): ReturnType<CallHandler> {
-    const { store, reserve } = this.#options
+  /**
+   * Answer `role-code-keep`: fetch an archive from the caller, or from another node, and report the progress.
+   *
+   * @param reserve - makes room for the archive, or throws HIVE_ROLE_CODE
+   */
+  async * keep (
+    input: unknown, member: NodeId, reserve: (sha256: string, bytes: number) => void
+  ): ReturnType<CallHandler> {
     const { sha256, bytes } = requestOf(input)
-    if (store.bytesOf(sha256) === 0) reserve(sha256, bytes)
+    if (this.#store.bytesOf(sha256) === 0) reserve(sha256, bytes)
     const fetched = this.fetch(sha256, member).then(() => true)
-    while (!await Promise.race([fetched, delay(PROGRESS_MS, false)])) yield { received: store.received(sha256) }
-    yield { received: store.bytesOf(sha256) }
+    while (!await Promise.race([fetched, delay(PROGRESS_MS, false)])) yield { received: this.#store.received(sha256) }
+    yield { received: this.#store.bytesOf(sha256) }
   }
 
   /** Have a node keep a copy. `copy` follows the progress. Never rejects. */
   async sendTo (copy: Copy, sha256: string): Promise<void> {
-    const { store, calls, stopped } = this.#options
-    const bytes = store.bytesOf(sha256)
+    const bytes = this.#store.bytesOf(sha256)
     copy.problem = ''
     try {
-      const signal = AbortSignal.any([stopped, AbortSignal.timeout(TRANSFER_MS)])
-      for await (const value of calls.call(copy.member, 'role-code-keep', { sha256, bytes }, signal))
+      const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
+      for await (const value of this.#node.calls.call(copy.member, 'role-code-keep', { sha256, bytes }, signal))
         copy.received = (value as { readonly received: number }).received
     } catch (error) { copy.problem = (error as Error).message }
   }

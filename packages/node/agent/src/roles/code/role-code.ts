@@ -8,22 +8,11 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { LIMITS, type NodeId } from '@hivemind/base'
-import {
-  archivesOf, type Control, neededArchives, processesOf, type Role, type RoleSource, runsOn
-} from '@hivemind/control'
-import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
-import type { Logger } from '../../os/logging.ts'
+import { archivesOf, neededArchives, processesOf, type Role, type RoleSource, runsOn } from '@hivemind/control'
+import type { CallHandler } from '../../calls/peer-calls.ts'
 import { CODE_DIRECTORY } from '../../processes/account.ts'
 import { ArchiveStore } from './archive-store.ts'
-import { CodeTransfer, type Copy, codeError, shortHash } from './code-transfer.ts'
-
-export interface RoleCodeOptions {
-  readonly self: NodeId
-  readonly dataDirectory: string
-  readonly control: () => Pick<Control, 'roles' | 'voters' | 'members' | 'resources' | 'children'>
-  readonly calls: Pick<PeerCalls, 'call'>
-  readonly log: Pick<Logger, 'info' | 'warn'>
-}
+import { type CodeServices, CodeTransfer, type Copy, codeError, shortHash } from './code-transfer.ts'
 
 /** The copies of an archive that the voters have. */
 export interface CodeCopies { readonly bytes: number, readonly copies: readonly Copy[], readonly enough: boolean }
@@ -37,7 +26,7 @@ const CHECK_MS = 60_000
 const RETRY_MS = 5_000
 
 export class RoleCode {
-  readonly #options: RoleCodeOptions
+  readonly #node: CodeServices
   readonly #store: ArchiveStore
   readonly #transfer: CodeTransfer
   readonly #stopping = new AbortController()
@@ -48,21 +37,18 @@ export class RoleCode {
   #needed = ''
   #checkAt = 0
 
-  constructor (options: RoleCodeOptions) {
-    this.#options = options
-    const { self, control, calls, dataDirectory } = options
-    this.#store = new ArchiveStore(join(dataDirectory, CODE_DIRECTORY))
-    this.#transfer = new CodeTransfer({
-      self, control, calls, store: this.#store, stopped: this.#stopping.signal,
-      reserve: (sha256, bytes) => this.#reserve(sha256, bytes)
-    })
+  constructor (node: CodeServices) {
+    this.#node = node
+    this.#store = new ArchiveStore(join(node.dataDirectory, CODE_DIRECTORY))
+    this.#transfer = new CodeTransfer(node, this.#store, this.#stopping.signal)
   }
 
   stop (): void { this.#stopping.abort() }
 
   /** Answer the calls of other agents. */
   readonly send: CallHandler = (...call) => this.#transfer.send(...call)
-  readonly keep: CallHandler = (...call) => this.#transfer.keep(...call)
+  readonly keep: CallHandler = (input, from) =>
+    this.#transfer.keep(input, from, (sha256, bytes) => this.#reserve(sha256, bytes))
 
   usage (sha256: string): CodeUsage {
     return { bytes: this.#store.bytesOf(sha256), storedBytes: sumOf(this.#store.list()) }
@@ -91,14 +77,14 @@ export class RoleCode {
       await Promise.race([this.#transfer.fetch(sha256).catch(() => {}), delay(timeoutMs, undefined, { ref: false })])
     const bytes = this.#store.bytesOf(sha256)
     if (bytes === 0) throw codeError(`this node does not have the archive ${shortHash(sha256)}; send it first`)
-    const { voters } = this.#options.control()
+    const { voters } = this.#node.control()
     const held = this.#copies.get(sha256) ?? new Map<NodeId, { readonly copy: Copy, readonly done: Promise<void> }>()
     this.#copies.set(sha256, held)
     for (const member of voters) {
       const before = held.get(member)
       if (before !== undefined && before.copy.problem === '') continue
-      const copy: Copy = { member, received: member === this.#options.self ? bytes : 0, problem: '' }
-      const done = member === this.#options.self ? Promise.resolve() : this.#transfer.sendTo(copy, sha256)
+      const copy: Copy = { member, received: member === this.#node.self.id ? bytes : 0, problem: '' }
+      const done = member === this.#node.self.id ? Promise.resolve() : this.#transfer.sendTo(copy, sha256)
       held.set(member, { copy, done })
     }
     const copies = voters.flatMap(member => held.get(member)?.copy ?? [])
@@ -119,14 +105,14 @@ export class RoleCode {
       throw codeError(`the archive ${shortHash(at)} cannot be unpacked: ${error.message}`)
     })
     if (path !== null) return path
-    this.#options.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
+    this.#node.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
     await this.#transfer.fetch(at)
     return await this.#store.unpacked(at) ?? this.#store.codeOf(at)
   }
 
   /** Fetch what is missing, and delete what has not been needed for a while. */
   reconcile (): void {
-    const { self, control } = this.#options
+    const { self: { id: self }, control } = this.#node
     const state = control()
     const isNeeded = (role: Role): boolean => state.voters.includes(self) || runsOn(state, role, self)
     const needed = [...state.roles.values()].filter(isNeeded).flatMap(archivesOf)
@@ -141,7 +127,7 @@ export class RoleCode {
   }
 
   async #fetch (sha256: string): Promise<void> {
-    const { log } = this.#options
+    const { log } = this.#node
     try {
       await this.#transfer.fetch(sha256)
       log.info({ archive: sha256 }, 'fetched the code of a role')
@@ -158,17 +144,17 @@ export class RoleCode {
       this.#unneededSince.set(sha256, since)
       if (now - since < UNNEEDED_MS) continue
       this.#store.remove(sha256)
-      this.#options.log.info({ archive: sha256 }, 'deleted the code of a role, since nothing needs it any more')
+      this.#node.log.info({ archive: sha256 }, 'deleted the code of a role, since nothing needs it any more')
     }
   }
 
   /** Archives that neither a role nor a process of this node needs. */
   #unneeded (): readonly string[] {
-    const control = this.#options.control()
+    const control = this.#node.control()
     const stored = this.#store.list().map(({ sha256 }) => sha256)
     if (stored.length === 0) return []
     const needed = neededArchives(control)
-    const commands = JSON.stringify(processesOf(control, this.#options.self).map(({ definition }) => definition))
+    const commands = JSON.stringify(processesOf(control, this.#node.self.id).map(({ definition }) => definition))
     return stored.filter(sha256 => !needed.has(sha256) && !commands.includes(sha256))
   }
 

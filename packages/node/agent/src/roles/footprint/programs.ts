@@ -8,24 +8,13 @@ import type { Role } from '@hivemind/control'
 import {
   type ProcessStatus, type ProgramRequest, programRequest, type ReleaseReason, roleErrorOf
 } from '@hivemind/role/protocol'
-import type { Logger } from '../../os/logging.ts'
 import { accountFor } from '../../processes/account.ts'
 import { readOutputLog } from '../../processes/output-log.ts'
 import { ProcessSupervisor } from '../../processes/process-supervisor.ts'
 import { findLeftover, homeOf, leftoverHomes, removeHome } from '../../processes/saved-state.ts'
+import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
 import { loadProgram, type ProgramState, programId, saveProgram, supervisedProcess } from './program-file.ts'
-
-export interface ProgramsOptions {
-  /** Name of this node. */
-  readonly node: string
-  readonly dataDirectory: string
-  /** Directory of a role. */
-  readonly directoryOf: (role: string) => string
-  readonly log: Pick<Logger, 'info' | 'warn'>
-  /** Called when the state of a program changed. */
-  readonly changed: () => void
-}
 
 export interface ProgramOutput { readonly name: string, readonly lines: string[] }
 
@@ -45,17 +34,20 @@ const OFFLINE: ProcessStatus = { state: 'OFFLINE', pid: null, ports: {}, exits: 
 const processError = (message: string): HivemindError => new HivemindError(roleErrorOf('HIVE_ROLE_PROCESS', message))
 
 export class Programs {
-  readonly #options: ProgramsOptions
+  readonly #node: NodeServices
+  readonly #changed: () => void
   readonly #programs = new Map<string, Program>()
   readonly #waiting = new Set<() => void>()
   readonly #timer: NodeJS.Timeout
 
-  constructor (options: ProgramsOptions) {
-    this.#options = options
+  /** @param changed - called when the state of a program has changed */
+  constructor (node: NodeServices, changed: () => void) {
+    this.#node = node
+    this.#changed = changed
     this.#timer = setInterval(() => {
       for (const { supervisor } of this.#programs.values()) supervisor.tick()
     }, TICK_MS).unref()
-    for (const home of leftoverHomes(options.dataDirectory)) {
+    for (const home of leftoverHomes(node.dataDirectory)) {
       const state = loadProgram(home)
       if (state === null) continue
       if (findLeftover(home) === null) removeHome(home) // Its role starts it again when it is ready for that.
@@ -147,11 +139,11 @@ export class Programs {
   }
 
   #add (state: ProgramState): void {
-    const { node, dataDirectory, directoryOf, log } = this.#options
+    const { self: { name: node }, dataDirectory, log } = this.#node
     const id = programId(state)
     saveProgram(this.#homeOf(id), state)
     const supervisor = new ProcessSupervisor({
-      node, home: this.#homeOf(id), workingDirectory: directoryOf(state.role), log, ticksEveryMs: TICK_MS,
+      node, home: this.#homeOf(id), workingDirectory: roleDirectory(this.#node, state.role), log, ticksEveryMs: TICK_MS,
       changed: () => this.#handleChange(id),
       account: async (user, directory, program) => await accountFor(user, {
         what: 'a process', dataDirectory, directory, reads: isAbsolute(program) ? [program] : []
@@ -160,7 +152,7 @@ export class Programs {
     this.#programs.set(id, { state, supervisor, lastExit: '' })
   }
 
-  #homeOf (id: string): string { return join(homeOf(this.#options.dataDirectory), id) }
+  #homeOf (id: string): string { return join(homeOf(this.#node.dataDirectory), id) }
 
   /** Change its desired state. Only a higher version starts or restarts it. */
   #set (program: Program, state: ProgramState): void {
@@ -178,7 +170,7 @@ export class Programs {
       program.lastExit = output === '' ? problem : `${problem}; its last output: ${output.slice(0, 500)}`
     }
     for (const look of this.#waiting) look()
-    this.#options.changed()
+    this.#changed()
   }
 
   #require (id: string): Program {

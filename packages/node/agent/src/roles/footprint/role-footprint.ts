@@ -8,7 +8,7 @@ import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import { bootMs, isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
 import { ObservationFeed } from '../../facts/observations.ts'
-import type { NodeServices } from '../process/node-services.ts'
+import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateUpdates } from '../process/state-updates.ts'
@@ -16,7 +16,7 @@ import type { RoleRequestHandler } from '../requests/role-requests.ts'
 import { RoleMessages, type RoleSupervisorOptions } from '../supervision/role-messages.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
 import { CleanupRecords, type WorkedRole } from './cleanup-records.ts'
-import { type ProgramOutput, Programs, type ProgramsOptions } from './programs.ts'
+import { type ProgramOutput, Programs } from './programs.ts'
 import { RoleFacts } from './role-facts.ts'
 
 const CATCH_UP_MS = 5_000
@@ -24,13 +24,10 @@ const CATCH_UP_AGAIN_MS = 1_000
 /** A program that does not stop in time is killed so long before the lease ends. */
 const KILL_MS = 300
 
-interface FootprintOptions extends NodeServices, Pick<ProgramsOptions, 'node' | 'directoryOf'> {
-  /** The options of a role's supervisor, which a process that only cleans up needs as well. */
-  readonly supervisorOptions: (role: string) => RoleSupervisorOptions
-}
-
 export class RoleFootprint {
-  readonly #options: FootprintOptions
+  readonly #node: NodeServices
+  /** The options of a role's supervisor, which a process that only cleans up needs as well. */
+  readonly #supervisorOptions: (role: string) => RoleSupervisorOptions
   readonly #programs: Programs
   readonly #facts: RoleFacts
   readonly #cleanups: CleanupRecords
@@ -45,21 +42,22 @@ export class RoleFootprint {
   /** Answers to requests of roles. */
   readonly handlers: { readonly process: RoleRequestHandler, readonly serve: RoleRequestHandler }
 
-  constructor (options: FootprintOptions) {
-    this.#options = options
-    const { directoryOf, publish, log } = options
+  constructor (node: NodeServices, supervisorOptions: (role: string) => RoleSupervisorOptions) {
+    this.#node = node
+    this.#supervisorOptions = supervisorOptions
+    const { publish, log } = node
     this.#facts = new RoleFacts({
-      file: directoryOf('.served'), publish, log, isOnline: (role, name) => this.#programs.isOnline(role, name)
+      file: roleDirectory(node, '.served'), publish, log, isOnline: (role, name) => this.#programs.isOnline(role, name)
     })
-    this.#programs = new Programs({ ...options, changed: () => this.#facts.update() })
-    this.#cleanups = new CleanupRecords(options.dataDirectory)
-    this.#observations = new ObservationFeed(options.publishFacts)
+    this.#programs = new Programs(node, () => this.#facts.update())
+    this.#cleanups = new CleanupRecords(node.dataDirectory)
+    this.#observations = new ObservationFeed(node.publishFacts)
     void this.#catchUp()
     this.handlers = { process: this.#programs.answer, serve: this.#facts.serve }
   }
 
   async #catchUp (): Promise<void> {
-    while (!await this.#options.catchUp(CATCH_UP_MS)) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
+    while (!await this.#node.catchUp(CATCH_UP_MS)) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
     this.#isCurrent = true
   }
 
@@ -116,13 +114,13 @@ export class RoleFootprint {
    * @param releasedFor - the reason for which that process last ran `release`
    */
   async remove (role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
-    const { supervisorOptions, control, log } = this.#options
+    const { control, log } = this.#node
     await this.#programs.release(role, reason, this.#leftMs(role)) // Cleaning up may take longer than the lease.
     const worked = this.#cleanups.get(role)
     const isClean = releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')
     const problem = worked === null || isClean
       ? null
-      : await cleanUp(supervisorOptions(role), worked, reason, control()).catch(String)
+      : await cleanUp(this.#supervisorOptions(role), worked, reason, control()).catch(String)
     this.#leaseEnds.delete(role)
     if (problem === null) return this.#cleanups.forget(role)
     this.#cleanups.fail(role, problem)

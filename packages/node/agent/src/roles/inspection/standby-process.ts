@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
-import type { Control, Role } from '@hivemind/control'
+import type { Role } from '@hivemind/control'
 import {
   CHECK_RESOURCE, type FromRole, type ResourceRow, type ResourceVerdict, type ResourceWrite, roleErrorOf
 } from '@hivemind/role/protocol'
@@ -136,14 +136,8 @@ const BUSY_MS = 5
 /** With more resources, a process that only checks does not compare a new one with them. */
 const COMPARED_MAX = 10_000
 
-type Ask = (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number) => Promise<unknown>
-
-interface ResourceChecksOptions {
-  readonly control: () => Readonly<Control>
-  /** The role's process on this node; undefined when the role does not run here. */
-  readonly present: (role: string) => { readonly ask: Ask } | undefined
-  readonly standby: Pick<StandbyProcesses, 'of'>
-}
+/** The roles that run on this node, by name. */
+type RunningRoles = ReadonlyMap<string, Pick<StandbyProcess, 'ask'>>
 
 /** A role that only watches a kind must not get to write it with the rights of a caller. */
 const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
@@ -155,17 +149,23 @@ const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
  * checks only its form.
  */
 export class ResourceChecks {
-  readonly #options: ResourceChecksOptions
+  readonly #node: NodeServices
+  readonly #running: RunningRoles
+  readonly #standby: StandbyProcesses
   /** Roles, with their revision, whose code checks no resources. */
   readonly #withoutCheck = new Set<string>()
 
-  constructor (options: ResourceChecksOptions) { this.#options = options }
+  constructor (node: NodeServices, running: RunningRoles, standby: StandbyProcesses) {
+    this.#node = node
+    this.#running = running
+    this.#standby = standby
+  }
 
   /** @returns why a role could not use it, or the definition to write */
   async check (resource: ResourceRow, isAdmin: boolean): Promise<string | ResourceRow['definition']> {
-    const write = { isAdmin, before: this.#options.control().resources.get(resource.id)?.definition }
+    const write = { isAdmin, before: this.#node.control().resources.get(resource.id)?.definition }
     let { definition } = resource
-    for (const role of this.#options.control().roles.values()) {
+    for (const role of this.#node.control().roles.values()) {
       const key = `${role.id}@${role.revision}`
       if (!role.watches.resources.includes(resource.kind) || this.#withoutCheck.has(key)) continue
       const verdict = await this.#ask(role, { ...resource, definition, write }).catch(() => null)
@@ -177,10 +177,10 @@ export class ResourceChecks {
   }
 
   async #ask (role: Role, resource: ResourceRow & { readonly write: ResourceWrite }): Promise<ResourceVerdict | false> {
-    const { control, present, standby } = this.#options
+    const { control } = this.#node
     const end = performance.now() + CHECK_MS
     for (;;) {
-      const asked = present(role.id) ?? standby.of(role, control().resources.size <= COMPARED_MAX)
+      const asked = this.#running.get(role.id) ?? this.#standby.of(role, control().resources.size <= COMPARED_MAX)
       try {
         return await asked.ask(CHECK_RESOURCE, resource, true, CHECK_MS) as ResourceVerdict | false
       } catch (error) {

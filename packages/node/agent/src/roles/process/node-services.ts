@@ -2,6 +2,7 @@
  * `NodeServices`: everything that the code in roles/ uses of the rest of the agent. roles/loader.ts implements it with
  * the kernel and the runtime, and tests implement it without a cluster.
  */
+import { join } from 'node:path'
 import type { NodeId, WallMs } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
@@ -34,7 +35,10 @@ export interface NodeServices {
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
   /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
   readonly catchUp: (timeoutMs: number) => Promise<boolean>
-  /** A lower bound on the time since a member last confirmed a lease; null if the leader does not tell. */
+  /**
+   * A lower bound on the time since a member last confirmed a lease. Only the leader knows it, after the end of the
+   * member's grant; null if the leader does not tell.
+   */
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
 
@@ -56,3 +60,7 @@ export interface NodeServices {
     readonly recoveryKeys: () => readonly string[]
   }
 }
+
+/** The working directory of a role. Names that begin with a dot are the agent's own records about roles. */
+export const roleDirectory = ({ dataDirectory }: NodeServices, name: string): string =>
+  join(dataDirectory, 'roles', name)

@@ -3,7 +3,7 @@
  * The permission that another node claims for its caller counts only if that node is a voter.
  */
 import { type ErrorDetails, HivemindError, type NodeId, readScope } from '@hivemind/base'
-import { type Control, checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
+import { checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
 import {
   type Asker, type AskTerms, demandsRoot, END_STREAM, LIST_COMMANDS, type LogPosition, NEXT_VALUES, PERMISSIONS,
@@ -16,6 +16,7 @@ import { ASK_WITH_SCOPE, ASK_WITH_TERMS, impliedPermission, withoutNewCommands }
 import { parseFacts } from '../../facts/observations.ts'
 import type { ProgramOutput } from '../footprint/programs.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
+import type { NodeServices } from '../process/node-services.ts'
 import { StreamedAnswer, WrittenAnswer } from '../process/pending-calls.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
 
@@ -35,30 +36,28 @@ interface LocalRoles {
   programOutput (role: string): readonly ProgramOutput[]
 }
 
-export interface HandlerOptions {
+export interface RoleReachOptions extends Pick<NodeServices, 'control' | 'audit' | 'calls'> {
   readonly roles: () => Promise<LocalRoles>
   /** Facts that this node publishes on a topic; null for none. */
   readonly ownFacts: (topic: string) => Pick<Contents, 'at' | 'facts'> | null
   readonly self: NodeId
-  readonly audit: AskGuard['audit']
-  readonly control: () => Readonly<Control>
 }
 
 const LIST_MS = 5_000
 
-const askHandler = ({ roles, self, control, audit }: HandlerOptions): CallHandler => answerAsks(
+const askHandler = ({ roles, self, control, audit }: RoleReachOptions): CallHandler => answerAsks(
   async ({ role, ask, input, deadlineMs, ...terms }) =>
     await (await roles()).ask(role, ask, input, terms.readsOnly, deadlineMs, terms),
   self, // What a role on this node writes for its own callers is checked by the leader.
   {
-    ofRole: (from, role) => checkRemoteAsker(control(), from, role),
-    ofRights: from => checkVoterOnly(control(), from, 'ask for that without a token'),
+    checkWrite: (from, role) => checkRemoteAsker(control(), from, role),
+    checkTrust: from => checkVoterOnly(control(), from, 'ask for that without a token'),
     nameOf: node => control().members.get(node)?.name ?? node, audit
   }
 )
 
 export const roleCallHandlers = (
-  options: HandlerOptions
+  options: RoleReachOptions
 ): Readonly<Record<string, CallHandler>> => ({
   'role-ask': askHandler(options),
   [ASK_WITH_TERMS]: askHandler(options),
@@ -154,9 +153,9 @@ const ASK = /^[a-z][a-z0-9-]{0,62}$/
 
 export interface AskGuard {
   /** Why another node may not have a role change anything here; null when it may. */
-  readonly ofRole: (from: NodeId, role: string) => ErrorDetails | null
+  readonly checkWrite: (from: NodeId, role: string) => ErrorDetails | null
   /** Why a node may not speak for operators and admins; null when it may. */
-  readonly ofRights: (from: NodeId) => ErrorDetails | null
+  readonly checkTrust: (from: NodeId) => ErrorDetails | null
   readonly nameOf: (node: NodeId) => string
   readonly audit: Pick<AuditLog, 'record'>
 }
@@ -167,8 +166,8 @@ const answerAsks = (
 ): CallHandler => async function * (given, from, signal) {
   const request = readAsk(given)
   const isOwn = from === self
-  const denied = isOwn || request.readsOnly ? null : guard.ofRole(from, request.role)
-  const untrusted = guard.ofRights(from)
+  const denied = isOwn || request.readsOnly ? null : guard.checkWrite(from, request.role)
+  const untrusted = guard.checkTrust(from)
   // Root on another node is not root here, and only a voter is trusted to state the permission of its caller.
   const { permission, scope } = request.asker
   const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }

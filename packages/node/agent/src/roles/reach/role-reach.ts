@@ -9,13 +9,9 @@ import { errorFactory, HivemindError, invariant, type NodeId, sharedErrors } fro
 import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
-import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
+import type { CallHandler } from '../../calls/peer-calls.ts'
 import { UNSUPPORTED_CALLS } from '../../compat.ts'
-import { type AnswerPart, type HandlerOptions, roleCallHandlers } from './handlers.ts'
-
-interface RoleReachOptions extends HandlerOptions {
-  readonly calls: Pick<PeerCalls, 'call'>
-}
+import { type AnswerPart, type RoleReachOptions, roleCallHandlers } from './handlers.ts'
 
 /** A part of an answer, or why there is none, and the node that it comes from. */
 export type FromNode<Part> = { readonly node: NodeId } & (

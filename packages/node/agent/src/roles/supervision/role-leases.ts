@@ -18,14 +18,9 @@ const RENEW_MS = 1_000
 const MARGIN_MS = 300
 const CONFIRM_TIMEOUT_MS = 2_000
 
-interface RoleLeasesOptions extends Pick<NodeServices, 'endedGrants' | 'catchUp'> {
+interface RoleLeasesOptions extends Pick<NodeServices, 'endedGrants' | 'catchUp' | 'silentMs'> {
   readonly self: NodeId
   readonly control: () => Pick<Control, 'roles' | 'grants' | 'members'>
-  /**
-   * How long ago a member confirmed a lease, at least. Only the leader knows it, after the end of the member's grant;
-   * null when it does not tell.
-   */
-  readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   /** The latest fence under which the role's process has ended on a member, as it published; 0 for none. */
   readonly releasedFence: (member: NodeId, role: string) => number
   /** The fence under which this node worked when its agent last ran; 0 for none. */

@@ -13,14 +13,7 @@ import type { Answer, Request } from '@hivemind/kernel'
 import { replaceFileSync } from '@hivemind/system'
 import { draftOf } from '../calls/drafts.ts'
 import type { Logger } from '../os/logging.ts'
-
-interface JoinTagsOptions {
-  readonly self: { readonly id: NodeId, readonly name: string }
-  readonly dataDirectory: string
-  readonly control: () => Pick<Control, 'members'>
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
-  readonly log: Pick<Logger, 'info' | 'warn'>
-}
+import type { NodeServices } from './process/node-services.ts'
 
 const FILE = 'join-tags.json'
 const POLL_MS = 100
@@ -33,8 +26,8 @@ const WRITE_MS = 10_000
  *
  * @param signal - aborted when the agent stops; the next start continues
  */
-export async function applyJoinTags (options: JoinTagsOptions, signal: AbortSignal): Promise<void> {
-  const { self, dataDirectory, control, log } = options
+export async function applyJoinTags (node: NodeServices, signal: AbortSignal): Promise<void> {
+  const { self, dataDirectory, control, log } = node
   const path = join(dataDirectory, FILE)
   const tags = pendingTags(dataDirectory, path)
   for (let writeAt = 0; tags !== null && !signal.aborted; await sleep(POLL_MS, undefined, { signal }).catch(() => {})) {
@@ -42,7 +35,7 @@ export async function applyJoinTags (options: JoinTagsOptions, signal: AbortSign
     if (member === undefined) continue
     if (Object.entries(tags).every(([key, value]) => member.tags?.[key] === value)) break
     if (performance.now() < writeAt) continue
-    const problem = await writeTags(options, tags)
+    const problem = await writeTags(node, tags)
     if (problem?.retry === 'no') {
       log.warn({ tags, code: problem.code }, `the tags of the join token cannot be set: ${problem.message}`)
       break
@@ -63,7 +56,7 @@ function pendingTags (dataDirectory: string, path: string): Tags | null {
 }
 
 async function writeTags (
-  { self, request }: JoinTagsOptions, tags: Tags
+  { self, request }: NodeServices, tags: Tags
 ): Promise<{ readonly code: string, readonly message: string, readonly retry: 'yes' | 'no' } | null> {
   const body = { member: self.id, put: tags, drop: [] }
   const draft = draftOf('member-tagged', body, { actor: `node:${self.name}`, reason: 'tags of its join token' })
