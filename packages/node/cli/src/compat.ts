@@ -1,5 +1,5 @@
 /** What the commands do only for agents and command lines of earlier releases. */
-import type { Client } from '@hivemind/api'
+import type { Client, Status } from '@hivemind/api'
 import { HivemindError, isOlder } from '@hivemind/base'
 
 const hasCode = (error: unknown, ...codes: readonly string[]): error is HivemindError =>
@@ -32,6 +32,15 @@ export const explainOldAgent = (
   if (!hasCode(error, 'HIVE_API_NO_ROUTE')) throw error
   throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })
 }
+
+/** An agent before 0.1.2 has no console, and refuses to check the access to one of the console's routes. */
+export async function explainMissingConsole (error: unknown): Promise<never> {
+  const isOld = lacksField(error) || lacksRoute(error)
+  throw isOld ? (await import('@hivemind/command/console')).noConsole() : error
+}
+
+/** Whether the agent can list problems, which release 0.1.1 cannot. */
+export const knowsProblems = ({ problems }: Status): boolean => problems !== undefined
 
 /** Agents of 0.1.1 cannot try an update. It then goes on untried, unless the user has asked for a dry run. */
 export function skipTrial (error: unknown, dryRun: boolean): null {

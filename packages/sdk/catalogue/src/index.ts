@@ -7,6 +7,7 @@
 import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'
 
+export { OLD_WORDS } from './compat.ts'
 export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
 export type { Property, Served, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }
@@ -27,10 +28,3 @@ export function enableCommandOf (role: string): string | undefined {
     SHIPPED_ROLES.find(({ name }) => name === role)
   return enabled === undefined ? undefined : `hivemind role enable ${enabled.name}`
 }
-
-/**
- * The first words of commands that shipped roles had in release 0.1.1. No team can have used them earlier, so they need
- * not yield to a team's commands. This list never grows.
- */
-export const OLD_WORDS: ReadonlySet<string> =
-  new Set(['address', 'certificate', 'fleet', 'image', 'network', 'package', 'route', 'scale', 'user', 'vm'])

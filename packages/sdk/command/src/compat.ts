@@ -1,5 +1,9 @@
 /** What commands do only for agents of earlier releases. */
 import type { CallerAccess, RoleNode } from '@hivemind/api'
+import type { HivemindError } from '@hivemind/base'
+
+/** An agent of 0.1.0 has no route that asks the holders of a role for their state. */
+export const cannotAskHolders = ({ code }: HivemindError): boolean => code === 'HIVE_API_NO_ROUTE'
 
 /** An agent of 0.1.0 reports on its roles only to local callers, so its silence says nothing about a role. */
 export const answersOnlyLocally = ({ problem = '' }: RoleNode): boolean => problem.endsWith('on its own node')

@@ -1,18 +1,16 @@
 /** Makes a command of `hivemind` from one of a role, with the options that commands of its kind have in the core. */
-
-import type { RoleCommands, RoleReply } from '@hivemind/api'
-import { EXIT, type ExitCode } from '@hivemind/base'
+import type { RoleAnswerRow, RoleCommands, RoleReply } from '@hivemind/api'
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
 import { type AnyCommand, type Context, type Operand, type OptionTable, usageError } from '@hivemind/command'
 import type { CommandOverride } from '@hivemind/command/clients'
 import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
 import {
-  answerResult, answerTextOf, fromLogNote, onOption, refusedIn, runPipe, runTerminal, type SendOptions, sendCommand,
-  showAnswer
+  answerResult, answerTextOf, fromLogNote, isRow, onOption, outputLine, refusedIn, requestIn, runPipe, runTerminal,
+  type SendOptions, sendCommand, showAnswer
 } from '@hivemind/command/roles'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
-import { withExplanation } from './explanation.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
@@ -101,4 +99,43 @@ async function runCommand (
   const reply = await request()
   const code = await showAnswer(context, explain ? withExplanation(context, explain, reply) : reply, how, text)
   return reply.type === 'reply' && refusedIn(command, reply.reply.item.answer).length > 0 ? EXIT.partial : code
+}
+
+const EXPLAINED_MAX = 3
+
+type ExplainQuery = NonNullable<RoleCommands['commands'][number]['explain']>
+
+/**
+ * Says why a command has failed, with lines that another role has, such as the last output of a guest. They are asked
+ * for with the rights of the caller, so the first role needs no access to them.
+ */
+const withExplanation = (context: Context, query: ExplainQuery, reply: RoleReply): RoleReply =>
+  reply.type === 'stream' && context.output.form === 'table'
+    ? { type: 'stream', rows: explained(context, query, reply.rows) }
+    : reply
+
+async function * explained (
+  context: Context, query: ExplainQuery, rows: AsyncIterable<RoleAnswerRow>
+): AsyncGenerator<RoleAnswerRow, void, void> {
+  const failed: Array<Readonly<Record<string, unknown>>> = []
+  for await (const row of rows) {
+    const { value, problem } = row
+    if (isRow(value) && value['explain'] !== undefined && failed.length < EXPLAINED_MAX) failed.push(value)
+    if (problem !== undefined) for (const one of failed.splice(0)) await showLastLines(context, query, one)
+    yield row
+  }
+}
+
+async function showLastLines (
+  { client, io }: Context, query: ExplainQuery, { name = 'it', explain }: Readonly<Record<string, unknown>>
+): Promise<void> {
+  try {
+    const reply = await (await client()).askRole({ ...query, ...requestIn(explain), reads: true, signal: io.stop })
+    const lines: string[] = []
+    for await (const { value } of reply.type === 'stream' ? reply.rows : [])
+      if (value !== undefined) lines.push(`  ${outputLine(value)}\n`)
+    if (lines.length > 0) io.stderr.write(`The last lines of ${outputLine(name)}:\n${lines.join('')}`)
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error // The failure of the command itself says more.
+  }
 }

@@ -1,16 +1,16 @@
 /**
- * Packs the directory of a role with its production dependencies. The same files give the same archive.
+ * Selects the files of a role's directory and packs them with its production dependencies. The same files give the same
+ * archive.
  *
  * Loaded when a role is enabled from a directory, since it needs libraries.
  */
 import { hash } from 'node:crypto'
-import { existsSync, realpathSync, statSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { type Dirent, existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { join, posix, relative } from 'node:path'
 import { formatSize, HivemindError, LIMITS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import { type ArchiveEntry, writeArchive } from '../archive.ts'
-import { type PackedPackage, productionDependencies } from './dependencies.ts'
-import { selectFiles, selectInstalled } from './file-selection.ts'
+import { manifestIn, type PackedPackage, productionDependencies } from './dependencies.ts'
 
 export interface PackedRole {
   readonly sha256: string
@@ -94,4 +94,48 @@ function tooLarge (files: readonly FoundFile[], found: string): HivemindError {
     `the role ${found}; the largest are ${largest.map(([name, bytes]) => `${name} (${formatSize(bytes)})`).join(', ')}`, {
       hint: 'Leave out what the role does not need, with "files" in package.json or .npmignore; or use --in-place.'
     }))
+}
+
+interface Selection {
+  /** Paths below the directory. */
+  readonly files: readonly string[]
+  readonly leftOut: readonly string[]
+}
+
+const SECRET = /^(\.env(\..+)?|\.npmrc|\.netrc|.+\.key|id_(rsa|dsa|ecdsa|ed25519))$/
+const FOR_DEVELOPMENT = /^(\.git|\.hg|\.svn|\.idea|\.vscode|\.DS_Store|.+\.swp|npm-debug\.log)$/
+
+/** The files of a role, or of a package of its workspace: what `npm pack` would take, but no secrets. */
+async function selectFiles (directory: string): Promise<Selection> {
+  const manifest = manifestIn(directory)
+  if (manifest === null) return selectAll(directory)
+  // @ts-expect-error: it has no types
+  const { default: packlist } = await import('npm-packlist') as { default: (tree: object) => Promise<string[]> }
+  const files = await packlist({ path: directory, package: manifest, isProjectRoot: true, edgesOut: new Map() })
+  const isSecret = (path: string): boolean => path.split('/').some(name => SECRET.test(name))
+  return { files: files.filter(path => !isSecret(path)), leftOut: files.filter(isSecret) }
+}
+
+/** A directory without a package.json has no rules of its own. */
+function selectAll (directory: string): Selection {
+  const isLeftOut = ({ name }: Dirent): boolean => SECRET.test(name) || FOR_DEVELOPMENT.test(name)
+  return walk(directory, entry => isLeftOut(entry) || !(entry.isFile() || entry.isDirectory()))
+}
+
+/** All files of an installed package. Its dependencies have their own places. */
+const selectInstalled = (directory: string): readonly string[] =>
+  walk(directory, ({ name, parentPath }) => name === 'node_modules' && parentPath === directory).files
+
+function walk (directory: string, isLeftOut: (entry: Dirent) => boolean): Selection {
+  const [files, leftOut]: [string[], string[]] = [[], []]
+  const folders = [directory]
+  for (const folder of folders) {
+    for (const entry of readdirSync(folder, { withFileTypes: true })) {
+      const path = join(folder, entry.name)
+      if (isLeftOut(entry)) leftOut.push(relative(directory, path))
+      else if (entry.isDirectory()) folders.push(path)
+      else if (entry.isFile()) files.push(relative(directory, path))
+    }
+  }
+  return { files, leftOut }
 }

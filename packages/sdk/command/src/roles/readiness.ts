@@ -2,7 +2,7 @@
 import type { Client, Role, RoleNode } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { answersOnlyLocally, revisionOn } from '../compat.ts'
+import { answersOnlyLocally, cannotAskHolders, revisionOn } from '../compat.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 
 const POLL_MS = 150
@@ -88,7 +88,7 @@ export async function readRoleNodes (
     return { role, nodes: (await client.call('role-nodes', { params: { name } })).items }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    if (error.code === 'HIVE_API_NO_ROUTE') return { role, nodes: null }
+    if (cannotAskHolders(error)) return { role, nodes: null }
     // The role has no holder yet, or too many to ask them all. In the second case, one holder stands for all.
     const on = role.holding.find(({ reachable }) => reachable)?.name
     if (on === undefined || error.code === 'HIVE_ROLE_ELSEWHERE') return { role, nodes: [] }

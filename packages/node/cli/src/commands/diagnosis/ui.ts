@@ -11,7 +11,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { EXIT } from '@hivemind/base'
 import { type Context, credentialsFor, defineCommand, temporaryDirectory, usageError } from '@hivemind/command'
-import { lacksField, lacksRoute } from '../../compat.ts'
+import { explainMissingConsole } from '../../compat.ts'
 
 const PORT_MAX = 65_535
 
@@ -47,12 +47,6 @@ export const ui = defineCommand({
     return EXIT.ok
   }
 })
-
-/** An agent before 0.1.2 has no console, and refuses to check the access to one of the console's routes. */
-async function explainMissingConsole (error: unknown): Promise<never> {
-  const isOld = lacksField(error) || lacksRoute(error)
-  throw isOld ? (await import('@hivemind/command/console')).noConsole() : error
-}
 
 /** Other accounts can read the arguments of a program, so the browser gets a private file that leads to the link. */
 function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {

@@ -11,6 +11,7 @@ import {
   showWritten, yesOption
 } from '@hivemind/command/output'
 import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
+import { knowsProblems } from '../../../compat.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption } from '../../../roles/source.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
@@ -273,8 +274,7 @@ export const roleDoctor = defineCommand({
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const status = await client.status()
-    // An agent of 0.1.1 knows no problems.
-    const problems = status.problems === undefined ? [] : (await client.call('problem-list')).items
+    const problems = knowsProblems(status) ? (await client.call('problem-list')).items : []
     const items = [
       ...roleChecks(role, await describeCode(context, name), status, await holderOf(context, role)),
       ...problems.filter(problem => problem.role === name).map(problemCheck)
