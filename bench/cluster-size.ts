@@ -2,9 +2,10 @@
  * A cluster of the supported size at one real voter. Limits: all members have a write within 1 s (p99), and within 30 s
  * after the voter is killed and started again; the voter needs at most 1 GB, and there is no election.
  *
- * The members are light (bench/measure/membership/light-member.ts): real identities, joins, connections, feeds and pulls of the log, but
- * no disk, no state and no connections to each other. `--members N` (default: the supported size), `--voters 1` (with
- * more, members connect to all and follow the first), `--seconds 15` of writes, five a second. `--json`.
+ * The members are light (bench/measure/membership/light-member.ts): real identities, joins, connections, feeds and
+ * pulls of the log, but no disk, no state and no connections to each other. `--members N` (default: the supported
+ * size), `--voters 1` (with more, members connect to all and follow the first), `--seconds 15` of writes, five a
+ * second. `--json`.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -9,8 +9,8 @@ import { parseArgs } from 'node:util'
 import { startHivemind } from './measure/clusters.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { startEtcd } from './measure/etcd.ts'
-import { cpuMs, parsePeer, residentBytes, wakeUpsOf } from './measure/processes.ts'
 import { startSerf } from './measure/membership/serf.ts'
+import { cpuMs, parsePeer, residentBytes, wakeUpsOf } from './measure/processes.ts'
 
 const CPU_PERCENT_MAX = 2
 const MB_MAX = 130

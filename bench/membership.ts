@@ -12,9 +12,9 @@
 import { parseArgs } from 'node:util'
 import { startHivemindGroup } from './measure/membership/hivemind-group.ts'
 import { type GroupResult, measureGroup, SCENARIOS, type Scenario } from './measure/membership/membership-scenarios.ts'
+import { startSerfGroup } from './measure/membership/serf-group.ts'
 import { hasPeer } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
-import { startSerfGroup } from './measure/membership/serf-group.ts'
 
 const KILLED_P50_MS_MAX = 1_000
 

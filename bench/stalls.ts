@@ -17,8 +17,8 @@ import { parseArgs } from 'node:util'
 import { type Cluster, startHivemind, startInSession } from './measure/clusters.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { startEtcd } from './measure/etcd.ts'
-import { STALLS_MODULE } from './measure/profiling/event-loop-stalls.ts'
 import { hasPeer } from './measure/processes.ts'
+import { STALLS_MODULE } from './measure/profiling/event-loop-stalls.ts'
 import { Writer } from './measure/writer.ts'
 
 const { values } = parseArgs({

@@ -8,8 +8,8 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { Fleet } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
-import { hasPeer, type TimedCommand, timeCommands } from './measure/processes.ts'
 import { startSerf } from './measure/membership/serf.ts'
+import { hasPeer, type TimedCommand, timeCommands } from './measure/processes.ts'
 
 /** On an otherwise idle host. */
 const LIMIT_MS = 100

@@ -17,11 +17,11 @@ import { parseArgs } from 'node:util'
 import { Cleanup } from '../test/support/cleanup.ts'
 import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { loadAverageText } from './measure/comparison.ts'
+import { buildImage, composeText, installSwarm, startHivemind, startSwarm } from './measure/orchestrators.ts'
+import { requireProgram } from './measure/processes.ts'
 import {
   type Footprint, managementCpuMs, measureFootprints, startedPrograms, sum
 } from './measure/profiling/footprint.ts'
-import { buildImage, composeText, installSwarm, startHivemind, startSwarm } from './measure/orchestrators.ts'
-import { requireProgram } from './measure/processes.ts'
 
 const SIDES = { swarm: startSwarm, hivemind: startHivemind }
 type Side = keyof typeof SIDES

@@ -6,11 +6,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { catalogueFiles, clientFiles, readShippedRoles } from './docs/code/catalogue.ts'
 import { checkDocuments } from './docs/checks.ts'
+import { catalogueFiles, clientFiles, readShippedRoles } from './docs/code/catalogue.ts'
 import { commandTable } from './docs/code/command-table.ts'
-import { generatedPages, readDocuments } from './docs/documents.ts'
 import { routeTables } from './docs/code/route-tables.ts'
+import { generatedPages, readDocuments } from './docs/documents.ts'
 
 const root = join(import.meta.dirname, '..')
 const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false } } })

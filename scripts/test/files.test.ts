@@ -6,9 +6,16 @@ import { findTests, missingPaths, usesAgents } from '../testing/files.ts'
 import { isLong, LONG_IN_PACKAGES, LONGEST, longestFirst, QUICK_SCENARIOS } from '../testing/suites.ts'
 
 const paths = [
-  'packages/core/raft/test/a.test.ts', 'packages/core/raft/test/deep/b.test.ts', 'packages/core/raft/test/fixtures/harness.ts',
-  'packages/core/net/test/c.test.ts', 'packages/core/net/src/d.test.ts', 'packages/core/net/test/dist/e.test.ts',
-  'scripts/test/f.test.ts', 'scripts/test/g.world.test.ts', 'test/h.test.ts', 'test/fleet.ts'
+  'packages/core/raft/test/a.test.ts',
+  'packages/core/raft/test/deep/b.test.ts',
+  'packages/core/raft/test/fixtures/harness.ts',
+  'packages/core/net/test/c.test.ts',
+  'packages/core/net/src/d.test.ts',
+  'packages/core/net/test/dist/e.test.ts',
+  'scripts/test/f.test.ts',
+  'scripts/test/g.world.test.ts',
+  'test/h.test.ts',
+  'test/fleet.ts'
 ]
 
 t.test('all test files are found', async t => {

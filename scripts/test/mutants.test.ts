@@ -4,10 +4,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { MUTANTS } from '../mutants/planted/all-mutants.ts'
 import { BUG_CLASSES, type BugClass } from '../mutants/bug-classes.ts'
 import { applyMutant, type Mutant, mismatch, pathOf } from '../mutants/mutant.ts'
 import { PAGE, readPage, undetected, updatePage } from '../mutants/page.ts'
+import { MUTANTS } from '../mutants/planted/all-mutants.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

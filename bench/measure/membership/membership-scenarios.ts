@@ -1,8 +1,8 @@
 /** Membership scenarios: kill, leave, join and event. Each measures the time until all members know of it. */
 import { loadavg } from 'node:os'
 import type { Delivery } from '../event-tracker.ts'
-import { EVENT_TIMEOUT_MS, type MemberGroup, otherMembers, waitForAll } from './member-group.ts'
 import { cpuMs, residentBytes } from '../processes.ts'
+import { EVENT_TIMEOUT_MS, type MemberGroup, otherMembers, waitForAll } from './member-group.ts'
 
 export const SCENARIOS = ['killed', 'left', 'joined', 'started', 'event'] as const
 export type Scenario = (typeof SCENARIOS)[number]

@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline'
 import { isAlive, until } from '../../../test/support/fleet.ts'
 import { freePort } from '../../../test/support/ports.ts'
 import { EventTracker, type TrackedEvent } from '../event-tracker.ts'
-import { type MemberGroup, waitForAll } from './member-group.ts'
 import { plainEnvironment } from '../processes.ts'
+import { type MemberGroup, waitForAll } from './member-group.ts'
 import { SerfRpc } from './serf-rpc.ts'
 
 const STARTED_AT_ONCE = 4

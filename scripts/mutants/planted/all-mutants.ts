@@ -3,12 +3,13 @@
  *
  * Pure.
  */
+
+import type { Mutant } from '../mutant.ts'
 import { AGENT } from './agent.ts'
 import { API } from './api.ts'
 import { CONTROL } from './control.ts'
 import { FEED } from './feed.ts'
 import { KERNEL } from './kernel.ts'
-import type { Mutant } from '../mutant.ts'
 import { RAFT_LEADING } from './raft-leading.ts'
 import { RAFT_LOGS } from './raft-logs.ts'
 import { ROLES } from './roles.ts'

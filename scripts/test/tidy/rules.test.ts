@@ -1,11 +1,11 @@
 /** Checks sources against the rules for vague names, leaks, layout and unreachable files. */
 import t from 'tap'
+import { unreachableFiles } from '../../tidy/imports/unreachable-files.ts'
 import { fixLayout, layoutProblems } from '../../tidy/layout.ts'
 import { leakProblems } from '../../tidy/leaks.ts'
 import { manifest } from '../../tidy/repository.ts'
 import { sharedCodeProblems } from '../../tidy/shared-code.ts'
 import { type Problem, type Source, source } from '../../tidy/source.ts'
-import { unreachableFiles } from '../../tidy/imports/unreachable-files.ts'
 import { nameProblems } from '../../tidy/vague-names.ts'
 
 const path = 'packages/core/net/src/a.ts'

@@ -170,7 +170,9 @@ export interface Kernel {
   readonly uncommittedAddresses: Map<NodeId, Omit<AdvertisedAddresses, 'cluster'>>
   /** Members whose latest addresses are not in the log yet. */
   readonly movedMembers: Set<NodeId>
-  /** Members whose approval this node applied when it was new; it has known a leader since (proposals/never-ready.ts). */
+  /**
+   * Members whose approval this node applied when it was new; it has known a leader since (proposals/never-ready.ts).
+   */
   readonly watchedJoins: Set<NodeId>
   watchesJoinsFrom: Ticks
   /** During log repair: the peers known before the damage. Only they can return the entries that name the members. */

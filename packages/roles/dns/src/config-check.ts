@@ -5,11 +5,11 @@
  * of knot and nsd (`key:` with `id:` or `name:`).
  */
 import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { type ConfigCheck, decodeText } from '@hivemind/role'
 import { type Config, listenAddressOf } from './config.ts'
 import { type Key, keyFrom } from './tsig.ts'
-import { readFile } from 'node:fs/promises'
 
 /** @returns null. @throws {Error} what is wrong with the settings */
 export async function checkConfig (

@@ -6,7 +6,7 @@
 import { type Provider, ProviderError } from '@hivemind/clouds'
 import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { BudgetWatch, type Notifier, budgetUsesOf } from './budgets/budget-watch.ts'
+import { BudgetWatch, budgetUsesOf, type Notifier } from './budgets/budget-watch.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { PriceList } from './machines/price-list.ts'

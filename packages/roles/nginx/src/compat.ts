@@ -3,16 +3,17 @@
  * balancer leaves out every route that has a field which it does not know, so such fields must not be written until all
  * balancers are upgraded.
  */
-import { isStream, isUdp, publishersOf, readFacts, ROUTES, SHADOW_TALLIES } from '@hivemind/contracts'
-import type { Context, MemberRow, PublishedService, RoleState } from '@hivemind/role'
-import { addressOf, type Config, portOf } from './config.ts'
-import type { Route } from './routes/route.ts'
-import { TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
+
 import { existsSync, rmSync } from 'node:fs'
+import { isStream, isUdp, publishersOf, ROUTES, readFacts, SHADOW_TALLIES } from '@hivemind/contracts'
+import type { Context, MemberRow, PublishedService, RoleState } from '@hivemind/role'
 import { type Endpoint, replaceFileSync } from '@hivemind/system'
+import { addressOf, type Config, portOf } from './config.ts'
 import { FILES } from './files.ts'
 import type { Pools } from './routes/instance.ts'
-import { serverId, SERVERS_PREFIX } from './routes/target.ts'
+import type { Route } from './routes/route.ts'
+import { SERVERS_PREFIX, serverId } from './routes/target.ts'
+import { TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
 
 /**
  * The version of routes that a balancer can read, which each one publishes. Release 0.1.1 publishes no version, and

@@ -1,13 +1,13 @@
 /** Checks a route or shadow that is written as a resource, and not by a command of this role. Pure. */
 import { isStream, ROUTE, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
+import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
 import { type Route, readRoute } from './routes/route.ts'
 import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
 import type { View } from './view.ts'
-import { supportsAdminTargets } from './compat.ts'
 
 /** A client need not know these fields, so they keep their values if a write leaves them out. */
 const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']

@@ -4,8 +4,8 @@
  */
 
 import {
-  ADDRESS, adminNetworksIn, APPLICATION_TAG, matchText, pickFields, publishersOf, readRows, ROUTE, ROUTE_KEY_PREFIX,
-  ROUTES, SOLE_WRITER_TAG
+  ADDRESS, APPLICATION_TAG, adminNetworksIn, matchText, pickFields, publishersOf, ROUTE, ROUTE_KEY_PREFIX,
+  ROUTES, readRows, SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import { hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsShadows } from './compat.ts'
@@ -15,7 +15,7 @@ import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/gro
 import { type Instance, instanceAt, type Pools, socketAt } from './routes/instance.ts'
 import { uniqueKeyOf } from './routes/match.ts'
 import { type LocalPaths, pathProblem } from './routes/permissions.ts'
-import { placeholderForInvalid, definitionText, type Route, readRoute } from './routes/route.ts'
+import { definitionText, placeholderForInvalid, type Route, readRoute } from './routes/route.ts'
 import { isProxied, type ProxiedTarget, poolNameOf } from './routes/target.ts'
 import type { TargetRule } from './routes/target-rule.ts'
 import { type Certificates, selectCertificates } from './selection/certificates.ts'

@@ -1,6 +1,6 @@
 /**
- * The two private details of libp2p that we depend on. `test/transport/libp2p-internals.test.ts` fails when a release of libp2p
- * changes one of them.
+ * The two private details of libp2p that we depend on. `test/transport/libp2p-internals.test.ts` fails when a release
+ * of libp2p changes one of them.
  */
 import { Socket } from 'node:net'
 import type { Connection, MessageStream } from '@libp2p/interface'

@@ -11,8 +11,8 @@ import {
 } from '@hivemind/command/configuration'
 import { POOL } from '@hivemind/contracts'
 import * as z from 'zod'
-import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 import { LEGACY_POOL_FIELDS } from '../compat.ts'
+import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 
 const ROLE = 'fleet'
 const amount = z.number().min(0).multipleOf(0.01, 'expected an amount with at most two decimals, such as 4.51')

@@ -8,7 +8,7 @@ import type { Inputs } from '../policy/decision-log.ts'
 import {
   GROW_AT, METHOD_TEXTS, SHRINK_AT, SHRINK_AT_OF_SLOW_LOAD, targetMsOf, type Waits
 } from '../policy/wait-policy.ts'
-import { followsConnections, hasService, type Pool, POOLS } from '../pool.ts'
+import { followsConnections, hasService, POOLS, type Pool } from '../pool.ts'
 import { START_MS } from '../reports/service-load.ts'
 import { amountText } from '../spending.ts'
 

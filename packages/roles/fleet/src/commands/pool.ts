@@ -11,7 +11,7 @@ import type { FleetHolder } from '../holder.ts'
 import { machineLimitOf } from '../policy/load-policy.ts'
 import { isOutdated } from '../policy/refresh.ts'
 import {
-  ADMIN_FIELDS, isPaused, type MachineRow, type Pool, poolProblem, type PoolRow, poolRowProblem, POOLS, unknownProvider
+  ADMIN_FIELDS, isPaused, type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem, unknownProvider
 } from '../pool.ts'
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 import { amountText } from '../spending.ts'

@@ -11,11 +11,11 @@ import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
+import * as z from 'zod'
 import { chooseIsolation, type IsolationSetting } from './isolation.ts'
 import { joinIn } from './join-command.ts'
 import { killProcesses, startMachine } from './machine-processes.ts'
 import { type Bridge, loopbackAddresses, makeBridge, networkOf, planBridge, removeBridge } from './network.ts'
-import * as z from 'zod'
 
 export interface LocalOptions extends Faults {
   /** Where the machines are. All nodes that may hold the role are on this computer, and use the same. */

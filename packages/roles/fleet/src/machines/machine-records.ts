@@ -1,7 +1,7 @@
 /** What the role writes about its machines: their states, and their costs when they are gone. */
 
 import type { ResourceRow, WriteOptions } from '@hivemind/role'
-import { type MachineDefinition, type MachineRow, MACHINES, wasCreated } from '../pool.ts'
+import { MACHINES, type MachineDefinition, type MachineRow, wasCreated } from '../pool.ts'
 import { countMachine, type Ledger, ledger } from '../spending.ts'
 import { type FleetContext, SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 

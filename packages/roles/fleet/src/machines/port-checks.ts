@@ -8,10 +8,10 @@ import { setTimeout } from 'node:timers/promises'
 import type { Instance } from '@hivemind/clouds'
 import type { NeedsOfRoles } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
+import { toleratesClosedPorts } from '../compat.ts'
 import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
 import type { FleetContext } from '../view.ts'
 import { unreadyRoles } from './machine-records.ts'
-import { toleratesClosedPorts } from '../compat.ts'
 
 /** The prefix of a machine's `reason` while its ports do not answer. */
 export const UNREACHED = 'not reached: '

@@ -9,7 +9,7 @@ import * as z from 'zod'
 import { isPaused, type PoolRow, weightOf } from '../pool.ts'
 import type { FleetView } from '../view.ts'
 import { changeText, type Decision, isChange } from './change.ts'
-import { isStaying, machineLimitOf, livingIn, type Policy, type ScaledMachine, type Statistic } from './load-policy.ts'
+import { isStaying, livingIn, machineLimitOf, type Policy, type ScaledMachine, type Statistic } from './load-policy.ts'
 import { decidePool } from './pool-policy.ts'
 import { demand, type Growth, type Waits } from './wait-policy.ts'
 

@@ -7,13 +7,14 @@
  * grow. `load-policy.ts` sees only the other machines, here called workers. Spares count for the maximum and the
  * budget, and are the first to be drained when those are lowered.
  */
+
+import { isPaused } from '../pool.ts'
 import { type Decision, isChange, NO_CHANGE } from './change.ts'
 import { growBy } from './growth.ts'
 import {
-  decide, isArriving, isStaying, machineLimitOf, livingIn, type Policy, type PoolState, presentIn, type ScaledMachine
+  decide, isArriving, isStaying, livingIn, machineLimitOf, type Policy, type PoolState, presentIn, type ScaledMachine
 } from './load-policy.ts'
 import { refreshStep, replacementIn } from './refresh.ts'
-import { isPaused } from '../pool.ts'
 
 export function decidePool (pool: PoolState): Decision {
   // During a refresh, the successor of a machine adds no capacity, and may exceed the maximum. So it is not counted.

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
-import { type Cluster, isPrivate, CLUSTER_HEADER } from '../routes/clusters.ts'
+import { CLUSTER_HEADER, type Cluster, isPrivate } from '../routes/clusters.ts'
 import type { Route } from '../routes/route.ts'
 import { CLUSTERS_SECRET, markOf } from './marks.ts'
 

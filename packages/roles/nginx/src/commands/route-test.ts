@@ -2,7 +2,7 @@
 
 import { isStream, matchText } from '@hivemind/contracts'
 import { askNginx } from '../control/client.ts'
-import { detectsSlowPaths, balancingJsonOf } from '../nginx/upstreams.ts'
+import { balancingJsonOf, detectsSlowPaths } from '../nginx/upstreams.ts'
 import type { TcpRoutes } from '../proxy.ts'
 import { balancedPool, tcpWeights } from '../routes/groups.ts'
 import { findRoute } from '../routes/match.ts'

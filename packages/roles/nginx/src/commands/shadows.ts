@@ -2,16 +2,16 @@
 import { SHADOW, SHADOWS_MAX, type ShadowSummary, shadowSettings } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
+import { supportsAdminTargets } from '../compat.ts'
 import { checkServers } from '../instances/server-addresses.ts'
 import { targetPool } from '../routes/groups.ts'
 import { serversOf } from '../routes/target-rule.ts'
-import {
-  hasEnded, readShadow, copyProblem, type SelectedShadow, type Shadow, targetsOf
+import {copyProblem,
+  hasEnded, readShadow, type SelectedShadow, type Shadow, targetsOf
 } from '../selection/shadows.ts'
 import type { Shadows } from '../shadow/shadows.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { findRow, type RouteAsks, routeOption } from './lookup.ts'
-import { supportsAdminTargets } from '../compat.ts'
 
 const shadowOption = z.string().min(1).max(1_024).describe('Name of the shadow, or its route.')
 const start = z.strictObject({

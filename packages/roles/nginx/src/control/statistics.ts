@@ -4,7 +4,7 @@
  */
 
 import { addTimes, isStream } from '@hivemind/contracts'
-import { detectsSlowPaths, balancingJsonOf } from '../nginx/upstreams.ts'
+import { balancingJsonOf, detectsSlowPaths } from '../nginx/upstreams.ts'
 import type { Route } from '../routes/route.ts'
 import { askNginx } from './client.ts'
 

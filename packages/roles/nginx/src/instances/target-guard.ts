@@ -5,11 +5,11 @@
 import { isStream } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
+import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 import type { Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { closedProblem, type NamedServer, permitFor, serversOf, type TargetRule } from '../routes/target-rule.ts'
 import type { ProxyContext, View } from '../view.ts'
-import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 
 export interface GuardSources {
   readonly addressesOf: (host: string) => readonly string[]

@@ -4,7 +4,7 @@
  * Pure.
  */
 
-import { type Cluster, clustersOf, takesClusterRequests, CLUSTER_HEADER, shortHash } from '../routes/clusters.ts'
+import { CLUSTER_HEADER, type Cluster, clustersOf, shortHash, takesClusterRequests } from '../routes/clusters.ts'
 import { buffersBodies, type Line } from '../routes/directive.ts'
 import { secureConnection } from '../routes/encryption.ts'
 import { errorHeaders, errorLocation, headerLines } from '../routes/headers.ts'

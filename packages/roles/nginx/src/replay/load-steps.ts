@@ -5,7 +5,7 @@
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import { medianOf } from '../instances/test-request.ts'
 import type { StepFigures } from './capacity-search.ts'
-import { type LoadGenerator, type Outcome, type Outgoing, OWN_CAUSES, LoadTally } from './load-generator.ts'
+import { type LoadGenerator, LoadTally, type Outcome, type Outgoing, OWN_CAUSES } from './load-generator.ts'
 
 /** A median of fewer requests is not reliable. */
 const REQUESTS_MIN = 30

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import type { RecordedRequest, ReplayProgress } from '@hivemind/contracts'
-import { type LoadGenerator, type Outcome, LoadTally } from './load-generator.ts'
+import { type LoadGenerator, LoadTally, type Outcome } from './load-generator.ts'
 import type { RouteRequests } from './outgoing.ts'
 
 /** This many parts are buffered, so that the replay does not stall while the client uploads the next one. */

@@ -11,7 +11,7 @@ import { type Config, httpsPortOf } from '../config.ts'
 import { askNginx } from '../control/client.ts'
 import { FILES } from '../files.ts'
 import type { TlsSettings } from '../nginx/config-text.ts'
-import { chooseCertificates, type Certificate, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
+import { type Certificate, chooseCertificates, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
 import type { ProxyContext } from '../view.ts'
 
 /** After a failure, HTTPS is tried again after this time. A voter may be reachable by then, or the port free. */

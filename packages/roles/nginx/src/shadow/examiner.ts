@@ -21,7 +21,7 @@ import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } 
 import { areCloseTimes } from './comparison/shapes.ts'
 import { answerOf, editsCookies } from './copy.ts'
 import type { TimedAnswer } from './copy-client.ts'
-import { excuseRaces, type Finding, findingOf, isIndependentOfOrder, isIgnoredPath } from './finding.ts'
+import { excuseRaces, type Finding, findingOf, isIgnoredPath, isIndependentOfOrder } from './finding.ts'
 import type { Tally } from './tally.ts'
 
 /** Times in two answers count as equal within this tolerance, which covers the clocks of two machines and the delay. */

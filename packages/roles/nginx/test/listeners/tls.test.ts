@@ -15,7 +15,7 @@ import { measureInstance } from '../../src/instances/test-request.ts'
 import { httpsLines, tlsHttpPart } from '../../src/nginx/config-text.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { CertificateSender, createDefaultCertificate } from '../../src/secrets/https.ts'
-import { chooseCertificates, type Certificate } from '../../src/selection/certificates.ts'
+import { type Certificate, chooseCertificates } from '../../src/selection/certificates.ts'
 import type { ProxyContext } from '../../src/view.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 

@@ -2,7 +2,7 @@
 import { parseMatch } from '@hivemind/contracts'
 import t from 'tap'
 
-import { bySpecificity, findRoute, uniqueKeyOf, routeNameOf } from '../../src/routes/match.ts'
+import { bySpecificity, findRoute, routeNameOf, uniqueKeyOf } from '../../src/routes/match.ts'
 
 t.test('a match is parsed as people write it', async t => {
   t.same(parseMatch('shop.example.com/api/'), { host: 'shop.example.com', path: '/api' })

@@ -1,7 +1,7 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
-import { readShadow, copyProblem } from '../../src/selection/shadows.ts'
+import { copyProblem, readShadow } from '../../src/selection/shadows.ts'
 import { EndOrder } from '../../src/shadow/clone/end-order.ts'
 import { lookGenerated, OwnIds } from '../../src/shadow/clone/own-ids.ts'
 import {

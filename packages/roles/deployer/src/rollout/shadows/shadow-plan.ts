@@ -10,18 +10,18 @@ import { GUEST_KINDS, type ShadowOrder, stoppedReplica } from '@hivemind/contrac
 import { type App, type RolloutRecord, type ShadowResult, shortReason } from '../../kinds.ts'
 import type { Application } from '../../state/applications.ts'
 import { cloneName } from '../../state/names.ts'
+import { listOf, type Replica } from '../../state/snapshot.ts'
 import { type Clock, LIMITS_MS } from '../model/clock.ts'
 import { change, type Operation, operationsOf, type Planned, remove } from '../model/operations.ts'
 import { RolloutState } from '../model/rollout-state.ts'
 import { type NetworkDefinition, planNetworks } from '../resources/provisions.ts'
+import { isDown, isSilent } from '../services/lifecycle.ts'
 import { planServices, type ServicePlan } from '../services/service-plan.ts'
 import { type Clone, cloneOf, promotedScale } from './clone.ts'
 import {type Comparison,
   changeShadow, comparisonsOf, createShadow, endShadows, isJudged, isSlower, shadowedRoutes
 } from './comparisons.ts'
 import { copyIn, planCopies } from './copies.ts'
-import { listOf, type Replica } from '../../state/snapshot.ts'
-import { isDown, isSilent } from '../services/lifecycle.ts'
 
 export interface ShadowPlan extends Planned {
   /** The next phase, if it is due. */

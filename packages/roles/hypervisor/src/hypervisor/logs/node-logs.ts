@@ -7,7 +7,7 @@ import { logTime, mergeByTime } from '@hivemind/system'
 import PQueue from 'p-queue'
 import { firstTimeOf, LogReader, type TimedLine, type Window } from './reader.ts'
 import { beyondNodeLimits, nodeBytesMax } from './retention.ts'
-import { listSegments, listIfExists, type Owner, readOwner, type Segment } from './segments.ts'
+import { listIfExists, listSegments, type Owner, readOwner, type Segment } from './segments.ts'
 
 export const PRUNE_MS = 10_000
 const POLL_MS = 200

@@ -6,7 +6,7 @@
  * belongs to the network namespace, outlives the role, and ends with a reboot.
  */
 import { isNetworkDevice } from '../../shared/network.ts'
-import { applyNftScript, readIpv4Sysctl, type Links, listChains, writeIpv4Sysctl } from './links.ts'
+import { applyNftScript, type Links, listChains, readIpv4Sysctl, writeIpv4Sysctl } from './links.ts'
 
 const TABLE = 'hivemind-forwarding'
 /** The chain that exists says who has turned forwarding on. Ours has the filter, and the other one is empty. */

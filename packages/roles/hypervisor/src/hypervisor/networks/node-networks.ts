@@ -10,7 +10,7 @@ import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
 import { Batches } from './batches.ts'
 import {
-  aliasOf, guestPorts, guestRules, networkRules, replaceGuestRules, deleteGuestRules, deleteNetworkRules
+  aliasOf, deleteGuestRules, deleteNetworkRules, guestPorts, guestRules, networkRules, replaceGuestRules
 } from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
 import {
@@ -18,7 +18,7 @@ import {
   writeIpv4Sysctl
 } from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
-import { nodeRules, ownerName, deleteNodeRules } from './node-rules.ts'
+import { deleteNodeRules, nodeRules, ownerName } from './node-rules.ts'
 import {
   type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
   planRemoval, underlayOf

@@ -7,17 +7,18 @@
  *
  * `explainRevision` gives a revision its reason and the log entry that has caused it, for `hivemind why`.
  */
+
+import type { WriteOptions } from '@hivemind/role'
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { newStamp } from '../../shared/kept.ts'
 import { hasNode, isMoving, type Vm, type VmFields } from '../../shared/vm.ts'
+import { groupOf, leaderOf } from '../cluster/groups.ts'
 import { keeperOf } from '../cluster/kept-disks.ts'
+import { isOff } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { Host, PlacementView } from '../view.ts'
-import type { WriteOptions } from '@hivemind/role'
-import { groupOf, leaderOf } from '../cluster/groups.ts'
-import { isOff } from '../cluster/nodes.ts'
 
 export interface Revision {
   readonly change: Partial<VmFields>

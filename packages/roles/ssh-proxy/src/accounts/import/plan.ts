@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { UserDefinition } from '@hivemind/contracts'
-import { fieldProblem, keysOf, onlyDisables, claimKeys, problemOfName } from '../../shared/access.ts'
+import { claimKeys, fieldProblem, keysOf, onlyDisables, problemOfName } from '../../shared/access.ts'
 import { expiryNotes } from '../../shared/expiry.ts'
 import { lineOf, parsePublicKeys } from '../../shared/public-key.ts'
 import { hasQuotaSuspension, NEW_USER, type User } from '../../shared/user.ts'

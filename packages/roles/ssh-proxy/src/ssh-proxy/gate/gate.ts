@@ -9,8 +9,10 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
+import { lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import { createInterface } from 'node:readline'
 import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny } from '@hivemind/system'
@@ -29,8 +31,6 @@ import { logForward, logLogin } from './logs.ts'
 import {
   denies, hasManyHosts, hasPort, isPattern, lostTargets, parseTarget, permits, sshdPermitsAnyHost, type Target
 } from './targets.ts'
-import { lookup } from 'node:dns/promises'
-import { networkInterfaces } from 'node:os'
 
 /** The sessions of an earlier listener are not child processes, so their end is detected by polling this often. */
 const ADOPTED_MS = 1_000

@@ -13,11 +13,11 @@ import { GREP, loginOf, SSHD } from '../config-check.ts'
 import { probeGuard } from '../gate/guard.ts'
 import { isPattern, parseTarget } from '../gate/targets.ts'
 import { FILES, type ListenerSettings, makeRuntimeDirectory } from '../sessions.ts'
+import { explainsRefusals, removePamService, writePamService } from '../system-accounts/pam.ts'
+import { type SyncedAccounts, syncAccounts } from '../system-accounts/passwd-sync.ts'
 import type { View } from '../view.ts'
 import { type Login, sshdConfigText } from './files.ts'
 import { HostKey } from './host-key.ts'
-import { explainsRefusals, removePamService, writePamService } from '../system-accounts/pam.ts'
-import { type SyncedAccounts, syncAccounts } from '../system-accounts/passwd-sync.ts'
 
 export class SshdSetup {
   readonly #hostKey = new HostKey()

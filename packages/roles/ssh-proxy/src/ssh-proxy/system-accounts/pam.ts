@@ -8,7 +8,7 @@ import { rm } from 'node:fs/promises'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { PERL } from '../accounting/socket-counters.ts'
 import { FILES } from '../sessions.ts'
-import { ownerComment, directoryOf } from './comment.ts'
+import { directoryOf, ownerComment } from './comment.ts'
 
 /** Before OpenSSH 9.8, the PAM service has the name by which sshd was started. Later versions have a setting for it. */
 export type PamService = typeof FILES.sshd | typeof FILES.sharedSshd

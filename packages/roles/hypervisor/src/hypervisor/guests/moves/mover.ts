@@ -14,14 +14,14 @@ import {
   DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type ReportProgress
 } from '../../driver.ts'
 import { usedBytes } from '../../os/files.ts'
+import { UnpackError } from '../../os/tar.ts'
+import { ChangedDiskError } from '../../os/untrusted-paths.ts'
 import { freeBytesAt } from '../../volumes/file-system.ts'
 import { shortDefinition } from '../guest-report.ts'
 import type { GuestFile } from '../record.ts'
 import type { MovePeer, NodeServices } from '../services.ts'
 import type { Action } from '../step.ts'
 import { expectRoomForDisks, Preparation } from './preparation.ts'
-import { UnpackError } from '../../os/tar.ts'
-import { ChangedDiskError } from '../../os/untrusted-paths.ts'
 
 /**
  * Connects what the guest needs on this node.
