@@ -13,7 +13,7 @@ import { connect } from '@hivemind/api'
 const addr = process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/hivemind/agent.sock'
 // A slow machine needs some time to load the two roles.
 const client = connect({ addr, deadlineMs: 60_000 })
-const driver = join(import.meta.dirname, '..', 'packages', 'roles', 'hypervisor', 'test', 'sleeper-driver.ts')
+const driver = join(import.meta.dirname, '../packages/roles/hypervisor/test/support/sleeper-driver.ts')
 
 // hivemind role enable hypervisor --config '{"drivers":{"sleeper":"/path/of/driver.ts"},"port":0}'
 await client.call('role-enable', {
