@@ -69,7 +69,7 @@ export const AGENT = casesOf('agent', [
     async compute () {
       mkdirSync('archive/1', { recursive: true })
       for (const file of [COMPARED_FILE, DROPPED_FILE]) writeFileSync(`archive/1/${file}`, '1')
-      return await new DroppedEntries({ kernel: kernelWith({}), dataDirectory: '.' } as never).findings()
+      return await new DroppedEntries({ kernel: kernelWith({}), dataDirectory: '.' } as never, {} as never).findings()
     }
   },
   {
