@@ -34,6 +34,8 @@ interface KeepaliveState {
   rttMs: number
   /** `framesReceived` of the peer at the last interval. */
   frames: number
+  /** How many bytes the connection had received at the last interval. */
+  bytes: number
   /** How many were left out in a row because other frames arrived. */
   skipped: number
 }
@@ -92,6 +94,7 @@ export class Keepalive {
     const dialled = connection.direction === 'outbound'
     const state = this.#states.get(connection) ?? (dialled ? this.#state(connection) : undefined)
     if (state === undefined) return
+    this.#countBytes(connection, state)
     const active = peer !== null && this.#isActive(state, peer)
     if (active && state.received && state.skipped++ < NET_LIMITS.keepalivesSkippedMax) return
     state.skipped = 0
@@ -104,6 +107,13 @@ export class Keepalive {
     if (!dialled) return
     if (state.stream !== undefined || frameTransport(connection) !== undefined) this.#send(connection, state)
     else if (!state.opening) void this.#open(connection, state)
+  }
+
+  /** Any byte proves that a connection works. On a slow link, a keepalive may wait long behind a bulk transfer. */
+  #countBytes (connection: Connection, state: KeepaliveState): void {
+    const bytes = frameTransport(connection)?.socket.bytesRead ?? 0
+    if (bytes > state.bytes) state.missed = 0
+    state.bytes = bytes
   }
 
   /** Whether frames arrived since the last interval. They prove that the peer is alive, without waking it. */
@@ -159,7 +169,8 @@ export class Keepalive {
 
   #state (connection: Connection): KeepaliveState {
     const state = this.#states.get(connection) ?? {
-      stream: undefined, opening: false, received: false, missed: 0, sentAt: 0, rttMs: 0, frames: 0, skipped: 0
+      stream: undefined, opening: false, received: false, missed: 0, sentAt: 0, rttMs: 0,
+      frames: 0, bytes: 0, skipped: 0
     }
     this.#states.set(connection, state)
     return state

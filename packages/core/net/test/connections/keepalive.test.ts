@@ -6,7 +6,7 @@
  */
 import t from 'tap'
 import { startRelay } from '../fixtures/relay.ts'
-import { isOpen, peerOptions, testNetwork } from '../fixtures/test-network.ts'
+import { isOpen, peerOptions, readAll, testNetwork } from '../fixtures/test-network.ts'
 
 for (const encryption of ['tls', 'noise'] as const) {
   for (const end of ['client', 'server'] as const) {
@@ -38,4 +38,18 @@ t.test('a node that receives nothing but keepalives keeps its connection', async
     await new Promise(resolve => setTimeout(resolve, 4))
   }
   t.same([a.connectionEvents, b.connectionEvents], [[`opened ${b.id}`], [`opened ${a.id}`]])
+})
+
+t.test('a transfer over a slow link ends, although the keepalives wait behind its data', async t => {
+  const network = testNetwork(t, { keepaliveMs: 200 })
+  const [a, b] = [await network.start(), await network.start()]
+  const relay = await startRelay(t, b.net.addresses()[0] ?? '', 200)
+  b.net.setPeers([peerOptions(a, { keepConnected: false })])
+  a.net.setPeers([peerOptions(b, { addresses: [relay.address] })])
+  await network.until(() => isOpen(a, b) && isOpen(b, a))
+  b.onPull = async (_request, stream) => {
+    for (let sent = 0; sent < 2; sent++) await stream.write(new Uint8Array(256 * 1024))
+  }
+  const frames = await readAll(a.net.pull(b.id, new Uint8Array([1]), new AbortController().signal))
+  t.equal(frames.length, 2)
 })
