@@ -7,6 +7,7 @@ import {
 } from '@hivemind/role/protocol'
 import { supportsInitialConfig } from '../../compat.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
+import { setProcessTimeout, threadStateOf } from '../process/hang-detector.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { detailsOf } from '../process/pending-calls.ts'
 import { RoleProcess, type RoleProcessOptions } from '../process/role-process.ts'
@@ -73,9 +74,11 @@ export class RoleInspection {
         role: 'described', main, directory, account, log,
         limits: { ...DEFAULT_LIMITS, nice: 0 }, // A caller waits for the result.
         received: message => { resolve(message); process.kill('its manifest was read') },
-        exited: reason => resolve([reason, ...process.lastLines].join('; '))
+        exited: reason => { clearInterval(timeout); resolve([reason, ...process.lastLines].join('; ')) }
       })
-      setTimeout(() => process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`), DESCRIBE_MS).unref()
+      const timeout = setProcessTimeout(() => threadStateOf(process.pid), DESCRIBE_MS, () => {
+        process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`)
+      })
       const proposed = { runsHere, present: this.#options.presentSettings(), ...this.#enabledRoles() }
       process.send({ type: 'begin', path, self, config: { ...config }, proposed })
     })

@@ -62,3 +62,23 @@ export class HangDetector {
     return nowMs - this.#heardAt > totalMs ? `${silent}, and waited for a processor or a disk` : null
   }
 }
+
+const SAMPLE_MS = 1_000
+
+/**
+ * A timeout that counts the time in which a process computes or is blocked, but not the time in which it waits for a
+ * processor or a disk: on an overloaded node, that says nothing about its code.
+ *
+ * @returns a timer for `clearInterval`
+ */
+export function setProcessTimeout (readState: () => ThreadState, limitMs: number, expired: () => void): NodeJS.Timeout {
+  let blockedMs = 0
+  const timer = setInterval(() => {
+    const { cpuMs, isActive } = readState()
+    if (!isActive) blockedMs += SAMPLE_MS
+    if (cpuMs + blockedMs < limitMs) return
+    clearInterval(timer)
+    expired()
+  }, SAMPLE_MS)
+  return timer.unref()
+}

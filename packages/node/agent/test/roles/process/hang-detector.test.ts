@@ -1,6 +1,9 @@
 /** A silent role process is killed when it hangs, and not when it works or waits for its turn. */
+import { mock } from 'node:test'
 import t from 'tap'
-import { HangDetector, type ThreadState, threadStateOf } from '../../../src/roles/process/hang-detector.ts'
+import {
+  HangDetector, setProcessTimeout, type ThreadState, threadStateOf
+} from '../../../src/roles/process/hang-detector.ts'
 
 /** The first verdict about a process that never answers again. */
 function verdictOf (stateAt: (ms: number) => ThreadState): string {
@@ -26,4 +29,19 @@ t.test('a running process is read as active from /proc', async t => {
   const { user, system } = process.cpuUsage()
   t.ok(isActive)
   t.ok(cpuMs > 0 && cpuMs <= (user + system) / 1_000 + 20)
+})
+
+t.test('the timeout of a process does not count the time in which it waits for a processor', async t => {
+  mock.timers.enable({ apis: ['setInterval'] })
+  t.teardown(() => mock.timers.reset())
+  const expiries = (stateAt: (ms: number) => ThreadState): number[] => {
+    const seconds: number[] = []
+    let ms = 0
+    setProcessTimeout(() => stateAt(ms), 15_000, () => seconds.push(ms / 1_000))
+    for (ms = 1_000; ms <= 400_000; ms += 1_000) mock.timers.tick(1_000)
+    return seconds
+  }
+  t.same(expiries(() => ({ cpuMs: 0, isActive: false })), [15], 'it is blocked')
+  t.same(expiries(ms => ({ cpuMs: ms, isActive: true })), [15], 'it computes')
+  t.same(expiries(ms => ({ cpuMs: ms / 20, isActive: true })), [300], 'it gets a twentieth of a processor')
 })
