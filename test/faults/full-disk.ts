@@ -57,10 +57,13 @@ export async function isFull ({ client }: Agent): Promise<boolean> {
   return (await client.status()).agent.diskNotes.some(note => note.includes('has no room'))
 }
 
-/** The error code of an append and whether anything changed; null if it succeeds. */
+/**
+ * The error code of an append and whether anything changed; null if it succeeds. It makes one attempt: `log.append`
+ * would retry until its deadline, and cannot know the outcome of an attempt that the deadline interrupts.
+ */
 export async function appendError ({ client }: Agent): Promise<readonly [code: string, changed: string] | null> {
   try {
-    await client.log.append({ type: 'test.refused', payload: {} }, { deadlineMs: 3_000 })
+    await client.call('log-append', { body: { events: [{ type: 'test.refused', payload: {} }] } })
     return null
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
