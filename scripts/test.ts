@@ -88,7 +88,7 @@ async function run ({ files, advice }: Selection, { rewrite }: Options): Promise
   const interruption = new AbortController()
   const stop = interruption.signal
   // npm passes Ctrl-C on, so it may arrive twice.
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interruption.abort())
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
   const tell = (event: TapEvent): void => { if (!stop.aborted) report.add(event) }
   await runFiles({ root, workers: workersFor(longestFirst(files)), env, stop, tell })
   if (stop.aborted) {

@@ -83,8 +83,10 @@ async function runFile (options: RunOptions, file: string, worker: number): Prom
   chmodSync(temporary, 0o1777)
   const usedRoles = join(temporary, 'used-roles')
   const own = { TAP_JOB_ID: String(worker), TMPDIR: temporary, TEST_USED_ROLES: usedRoles }
+  // Linux shares the processor between sessions first (sched(7), "autogroup"), and each agent has its own. In one
+  // session, all files together would get no more than one agent, and a role with a low priority almost nothing.
   const child = spawn(process.execPath, [...NODE_OPTIONS, file], {
-    cwd: root, env: { ...environment(), ...env, ...own }, stdio: ['ignore', 'pipe', 'inherit']
+    cwd: root, env: { ...environment(), ...env, ...own }, stdio: ['ignore', 'pipe', 'inherit'], detached: true
   })
   // The output ends only with the leftovers, if they have inherited it.
   const output = linesOf(child.stdout)
