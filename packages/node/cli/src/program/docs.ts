@@ -72,6 +72,7 @@ const nounOf = (name: string): string => name.includes(' ') ? name.split(' ')[0]
 
 const ABOUT: Readonly<Record<string, string>> = {
   cluster: 'Create, join or leave a cluster, and check its health.',
+  problems: 'Mute the notices of a problem for a time, or end that early.',
   broadcast: 'Send hints to all nodes, and watch them.',
   general: 'Help, version and shell completion.'
 }
