@@ -8,6 +8,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { isStream, isUdp, streamPortOf } from '@hivemind/contracts'
+import { canonicalAddress, type Protocol } from '@hivemind/system/sockets'
 import { addressOf, httpsPortOf, portOf } from '../config.ts'
 import { FILES } from '../files.ts'
 import type { Settings } from '../nginx/config-text.ts'
@@ -16,12 +17,12 @@ import { tcpWeights } from '../routes/groups.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import { permissionProblem } from '../routes/permissions.ts'
 import type { Route } from '../routes/route.ts'
-import { canonicalAddress, serverId } from '../routes/target.ts'
+import { serverId } from '../routes/target.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { InstanceBackoff } from './instance-backoff.ts'
 import { guestAddresses, isSharedPort, isUsable, localProblem } from './port-conflicts.ts'
 import { type PortProblem, Ports, singleAddress } from './ports.ts'
-import { type ListeningSocket, ownAddresses, type Protocol } from './sockets.ts'
+import { type ListeningSocket, ownAddresses } from './sockets.ts'
 
 /** A refused route is tried again after this time, because its port may be free by then, or a package installed. */
 const RETRY_MS = 5_000

@@ -5,12 +5,12 @@
 
 import { existsSync } from 'node:fs'
 import { isUdp, type Match, streamPortOf } from '@hivemind/contracts'
+import { canonicalAddress } from '@hivemind/system/sockets'
 import { type Config, httpsPortOf, portOf } from '../config.ts'
 import { STREAM_MODULE } from '../nginx/stream-lines.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import { isLocalAddress } from '../routes/permissions.ts'
 import type { Route } from '../routes/route.ts'
-import { canonicalAddress } from '../routes/target.ts'
 import type { View } from '../view.ts'
 import { isWildcard } from './ports.ts'
 import { ownAddresses } from './sockets.ts'

@@ -1,15 +1,17 @@
 /**
  * Chooses how nginx listens on a port, so that it can bind what its configuration says. `nginx -t` does not check that.
  */
+
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Endpoint } from '@hivemind/system'
+import { canonicalAddress, type Protocol } from '@hivemind/system/sockets'
 import type { Listener } from '../nginx/stream-lines.ts'
-import { canonicalAddress, serverId } from '../routes/target.ts'
-import { type ListeningSocket, listeningSockets, type Protocol } from './sockets.ts'
+import { serverId } from '../routes/target.ts'
+import { type ListeningSocket, listeningSockets } from './sockets.ts'
 
 /** Why nginx cannot listen somewhere. */
 export interface PortProblem {

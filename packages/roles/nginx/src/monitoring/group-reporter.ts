@@ -2,10 +2,11 @@
  * Publishes what nginx does with the routes that have groups: the state of each instance, and each group's requests,
  * errors and times in its last 60 busy seconds. The deployer reads these reports to decide the next step of a rollout.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { type GroupsReport, groupsFacts, isStream, isUdp, ROUTE_GROUPS } from '@hivemind/contracts'
+import { countConnections } from '@hivemind/system/sockets'
 import { askNginx } from '../control/client.ts'
-import { countConnections } from '../listeners/sockets.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import type { ProxyContext, View } from '../view.ts'
@@ -80,8 +81,8 @@ export class GroupReporter {
   }
 
   /**
-   * Count the TCP connections to instances that get no new ones. That reads all sockets of the node, so an instance is
-   * not counted again once it has none.
+   * Count the TCP connections to instances that get no new ones, which nginx tells only for HTTP. That reads all
+   * sockets of the node, so an instance is not counted again once it has none.
    */
   async #connectionsOf (idle: readonly Instance[]): Promise<ReadonlyMap<string, number>> {
     const doubtful = idle.filter(({ id }) => !this.#unconnected.has(id))

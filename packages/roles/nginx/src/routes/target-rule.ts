@@ -5,12 +5,14 @@
  * The log does not say who has written a resource. So the targets of an admin are listed in the field `adminTargets`,
  * which operators cannot write, and all other targets count as an operator's.
  */
+
 import { type AdminNetwork, closedRangeOf, permissionAdvice } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
+import { canonicalAddress } from '@hivemind/system/sockets'
 import { clustersOf } from './clusters.ts'
 import type { Route } from './route.ts'
-import { canonicalAddress, serverId } from './target.ts'
+import { serverId } from './target.ts'
 
 /** A capability. The log lists it once the role has a manifest with `adminTargets`. */
 export const TARGET_RULE = 'nginx.target-rule/1'

@@ -3,7 +3,6 @@
  * also names the pool of instances behind them. Pure.
  */
 import { createHash } from 'node:crypto'
-import { SocketAddress } from 'node:net'
 import { ipFamily, NAMES } from '@hivemind/role'
 
 /** What follows the path of the route is appended to `base`; null to send the whole path as it is. */
@@ -150,10 +149,6 @@ export function targetsProblem (targets: readonly Target[]): string | null {
   const isPlain = (target: Target): boolean => target.type === 'server' && !target.secure && target.base === null
   return targets.every(isPlain) ? null : 'several targets must all be of the form http://HOST:PORT, or tcp://HOST:PORT'
 }
-
-/** One spelling of each address, also of IPv4 in IPv6. */
-export const canonicalAddress = (address: string): string => address.includes(':')
-  ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
 
 /** Buckets and servers with a certificate get their own name as the host of the request. */
 export const hostHeader = ({ host, port, secure }: ServerTarget | BucketTarget): string =>

@@ -2,15 +2,16 @@
  * Goal: only instances in groups with a weight get requests, each group its share, and the figures of a group show how
  * it answers. Method: the real nginx, and real web servers.
  */
+
 import { once } from 'node:events'
 import type { RequestListener, ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { GroupFigures, RouteGroup } from '@hivemind/contracts'
+import { countConnections } from '@hivemind/system/sockets'
 import t from 'tap'
 import { announceReload } from '../../src/control/config-loader.ts'
 import { FILES } from '../../src/files.ts'
-import { countConnections } from '../../src/listeners/sockets.ts'
 import { GroupWindows } from '../../src/monitoring/group-reports.ts'
 import { tcpWeights, withGroups } from '../../src/routes/groups.ts'
 import { endpointOf, type Instance } from '../../src/routes/instance.ts'

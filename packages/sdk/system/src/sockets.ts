@@ -1,0 +1,70 @@
+/** The sockets of this machine, from the tables of proc_net(5). */
+import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { SocketAddress } from 'node:net'
+import { endianness } from 'node:os'
+import type { Endpoint } from './connect-probes.ts'
+
+export interface Listener extends Endpoint { readonly inode: string }
+export type Protocol = 'tcp' | 'udp'
+
+/** Address, port and inode of a line with the state LISTEN. */
+const LISTENING = /^ *\d+: (\w+):(\w+) \S+ 0A(?: +\S+){5} +(\d+) .*\n/gm
+/** The same for a socket of UDP without a peer. */
+const BOUND = /^ *\d+: (\w+):(\w+) \S+ 07(?: +\S+){5} +(\d+) .*\n/gm
+/** Matches the remote address and port of a socket that a program still holds, even if it is half closed. */
+const OPEN = /^ *\d+: \S+ (\w+):(\w+) \w\w(?: +\S+){5} +[1-9]/gm
+const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
+const UDP_TABLES = ['/proc/net/udp', '/proc/net/udp6']
+const CONNECTED = /^ *\d+: \S+ \S+ (?!0A)\w\w /m
+
+/** One spelling of each address, also of IPv4 in IPv6. */
+export const canonicalAddress = (address: string): string => address.includes(':')
+  ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
+
+export function readListeners (protocol: Protocol): readonly Listener[] {
+  const lines = protocol === 'udp'
+    ? UDP_TABLES.filter(existsSync).flatMap(path => [...readFileSync(path, 'latin1').matchAll(BOUND)])
+    : TABLES.filter(existsSync).flatMap(path => [...readHead(path).matchAll(LISTENING)])
+  return lines.map(([, host = '', port = '', inode = '']) =>
+    ({ host: decodeAddress(host), port: Number.parseInt(port, 16), inode }))
+}
+
+/** How many connections the programs of this machine have to each endpoint. */
+export async function countConnections (endpoints: readonly Endpoint[]): Promise<readonly number[]> {
+  if (endpoints.length === 0) return []
+  const tables = await Promise.all(TABLES.filter(existsSync).map(async path => await readFile(path, 'latin1')))
+  const ports = new Set(endpoints.map(({ port }) => port))
+  const counts = new Map<string, number>()
+  for (const table of tables) for (const [, host = '', hex = ''] of table.matchAll(OPEN)) {
+    const port = Number.parseInt(hex, 16)
+    if (!ports.has(port)) continue
+    const key = `${decodeAddress(host)} ${port}`
+    counts.set(key, (counts.get(key) ?? 0) + 1)
+  }
+  return endpoints.map(({ host, port }) => counts.get(`${canonicalAddress(host)} ${port}`) ?? 0)
+}
+
+/**
+ * Read a table only up to its first connection. Listeners come first, and a hundred thousand connections may follow.
+ */
+function readHead (path: string): string {
+  const file = openSync(path, 'r')
+  const buffer = Buffer.alloc(4_096)
+  let text = ''
+  try {
+    while (!CONNECTED.test(text)) {
+      const length = readSync(file, buffer)
+      if (length === 0) break
+      text += buffer.toString('latin1', 0, length)
+    }
+    return text
+  } finally { closeSync(file) }
+}
+
+/** The kernel prints an address as words of 32 bits, in the byte order of the machine. */
+function decodeAddress (hex: string): string {
+  const bytes = Buffer.from(hex, 'hex')
+  if (endianness() === 'LE') bytes.swap32()
+  return bytes.length === 4 ? bytes.join('.') : canonicalAddress(bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:'))
+}
