@@ -1,6 +1,6 @@
 /** The problems of services, with a real server for those that others cannot reach. */
 import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import t from 'tap'
 import { LoopbackCheck } from '../src/loopback-check.ts'
 import { serviceProblems } from '../src/problems.ts'
@@ -41,3 +41,27 @@ for (const [what, node, more, over, expected] of CASES) {
     )
   })
 }
+
+t.test('a server that moves to 127.0.0.1 is found at the next look, and is left alone before', async t => {
+  let connections = 0
+  const moving = createServer(socket => {
+    connections++
+    socket.destroy()
+  }).listen(0, '127.0.0.2')
+  await once(moving, 'listening')
+  t.teardown(() => moving.close())
+  const { port } = moving.address() as AddressInfo
+  const health: Health = { state: 'passing', against: 0, reason: '', since: 1 }
+  const check = new LoopbackCheck()
+  const services = [{ service: service.parse({ name: 'shop', port }), health }]
+  const look = async () => await check.examine(services, ['127.0.0.2'])
+
+  for (let nth = 0; nth < 3; nth++) t.equal((await look())[0]?.refusedAt, null)
+  // Connections are accepted in order, so all probes have been counted when this one ends.
+  await once(connect(port, '127.0.0.2').resume(), 'close')
+  t.equal(connections, 2)
+
+  await once(moving.close(), 'close')
+  await once(moving.listen(port, '127.0.0.1'), 'listening')
+  t.equal((await look())[0]?.refusedAt, '127.0.0.2')
+})
