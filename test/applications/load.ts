@@ -10,7 +10,9 @@ export async function get (
   address: string, host: string, path = '/', method = 'GET'
 ): Promise<{ readonly status: number, readonly body: string }> {
   const asked = request({ host: address, path, method, headers: { host }, signal: AbortSignal.timeout(ANSWER_MS) })
-  const [answer] = await once(asked.end(), 'response') as [IncomingMessage]
+  const [answer] = await once(asked.end(), 'response').catch((cause: Error) => {
+    throw asked.reusedSocket ? new Error(`${cause.message}, on a reused connection`, { cause }) : cause
+  }) as [IncomingMessage]
   return { status: answer.statusCode ?? 0, body: await text(answer) }
 }
 
