@@ -397,6 +397,19 @@ t.test('a temporary server does not make a replica healthy, and a worker needs n
   await until(() => ['slow', 'early'].every(id => status(id).health === 'healthy'))
 })
 
+t.test('a replica whose program has died is not healthy while its exit code is awaited', async t => {
+  const healthCheck = { command: ['/bin/sh', '-c', 'true'], intervalSeconds: 1, retries: 100 }
+  await start('dying', { container: { ...BRIEF, healthCheck } })
+  await until(() => status('dying').health === 'healthy')
+  const { pid } = JSON.parse(readFileSync('guests/dying/container/run.json', 'utf8'))
+  const monitor = Number(/^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+  process.kill(monitor, 'SIGSTOP')
+  process.kill(pid, 'SIGKILL')
+  await until(() => status('dying').health !== 'healthy')
+  t.match(facts()['dying'], { state: 'running', health: 'starting' })
+  process.kill(monitor, 'SIGCONT')
+})
+
 const NETWORK = 'readlink /proc/1/ns/net; hostname; cat /etc/resolv.conf'
 
 t.test('a replica can use the network of its node and all system calls, but its clone cannot', async t => {

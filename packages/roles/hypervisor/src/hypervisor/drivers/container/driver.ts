@@ -145,7 +145,9 @@ async function findProcess (place: GuestPlace): Promise<Process> {
   keepOutput(place)
   if (isAlive(last)) return runningStatus(place, last)
   healthChecks.forget(place)
-  const running: Process = { ...NONE, process: 'running', run: last.run, program: { young: true } }
+  // Without `health`, it would count as a container that needs no check.
+  const program = { young: true, ...last.check !== undefined && { health: 'starting' as const } }
+  const running: Process = { ...NONE, process: 'running', run: last.run, program }
   const isMonitored = hasMonitor(place) // Check this first, because conmon writes the exit code just before it ends.
   const exit = readExit(place)
   if (exit !== null) return endedStatus(place, last, { ...exit, code: last.programCode ?? exit.code })
