@@ -134,6 +134,7 @@ export class Hypervisor {
   /** Whether the log was read since this process has begun. */
   #hasCaughtUp = false
   readonly #beganMs = performance.now()
+  #guestsAtBegin: ReadonlySet<string> = new Set()
   #keptCount = 0
   #runsReplicas = false
   #lastContext: HypervisorContext | null = null
@@ -172,6 +173,7 @@ export class Hypervisor {
     this.images.clean()
     const journal = new Journal(this.#directory)
     await journal.replay()
+    this.#guestsAtBegin = new Set(view.vms.keys())
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
     const standbyOptions = { ...this.#services(), guests: this.#guests, others: () => this.#context.view.others }
     this.#sender = new Sender({ ...standbyOptions, pauseUsers: this.#pauseUsers })
@@ -221,7 +223,8 @@ export class Hypervisor {
 
   #areDependenciesUp (vm: Vm): boolean {
     const { view, self } = this.#context
-    return areDependenciesUp(vm, view.vms.values(), () => runningGuests(view.net, self.id, this.#networks.present))
+    return areDependenciesUp(
+      vm, view.vms.values(), this.#guestsAtBegin, () => runningGuests(view.net, self.id, this.#networks.present))
   }
 
   /** Tell `placement` what this node has for guests. */

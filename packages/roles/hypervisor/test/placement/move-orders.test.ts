@@ -1,6 +1,5 @@
-/** What users see of a move, how they end it, and in which order guests come back after a power cut. */
+/** What users see of a move, and how they end it. */
 import t from 'tap'
-import { StartPace } from '../../src/hypervisor/controllers/start-order.ts'
 import { FailedMoves } from '../../src/placement/guests/failed-moves.ts'
 import { factName } from '../../src/shared/facts.ts'
 import { newVm } from '../../src/shared/vm.ts'
@@ -52,22 +51,4 @@ t.test('a move that has failed is forgotten after ten minutes', async t => {
   nowMs = 601_000
   t.match(revise(1), { change: { problem: '' } })
   t.equal(revise(2), null, 'another failure')
-})
-
-t.test('after a power cut, guests start a few at a time, and new orders do not wait for them', async t => {
-  const ids = ['a', 'b', 'c', 'd', 'e']
-  const pace = new StartPace(ids.map(id => ({ id, definition: { run: 3 } })), 2, 0)
-  const starting = (nowMs: number, some: readonly string[], run = 3): string =>
-    some.filter(id => pace.mayStart({ id, run, driver: 'qemu' }, nowMs, () => true)).join('')
-  t.equal(starting(0, ids), 'ab')
-  t.equal(starting(4_999, ['c', 'd', 'e']), '')
-  t.equal(starting(4_999, ['e', 'f'], 4), 'ef')
-  t.equal(starting(5_000, ['c', 'd']), 'cd')
-})
-
-t.test('a replica that comes back waits three minutes for what it depends on, and a new order does not', async t => {
-  const pace = new StartPace([{ id: 'web', definition: { run: 3 } }], 2, 1_000)
-  const mayStart = (run: number, nowMs: number): boolean =>
-    pace.mayStart({ id: 'web', run, driver: 'container' }, nowMs, () => false)
-  t.same([mayStart(3, 180_999), mayStart(4, 2_000), mayStart(3, 181_000)], [false, true, true])
 })

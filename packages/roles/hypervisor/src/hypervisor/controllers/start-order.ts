@@ -13,6 +13,7 @@ import type { NetworkView } from '../view.ts'
 const BOOT_MS = { machine: 5_000, other: 1_000 } as const
 /** After this time, a replica starts without the services that it depends on, whose node may be gone for good. */
 const DEPENDENCIES_MS = 180_000
+const FIRST_RUN = 1
 const AT_ONCE = { least: 2, most: 8 } as const
 
 export class StartPace {
@@ -29,14 +30,19 @@ export class StartPace {
     this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
   }
 
-  /** Whether the guest may start now. A start that was ordered after the role began never waits. */
+  /**
+   * Whether the guest may start now. A restart that was ordered after the role began never waits. A new replica does
+   * wait for its dependencies, because it may take the place of one whose node boots later.
+   */
   mayStart (
     { id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>,
     nowMs: number,
     areDependenciesUp: () => boolean
   ): boolean {
-    if (this.#returning.get(id) !== run) return true
-    if (nowMs < this.#beganMs + DEPENDENCIES_MS && !areDependenciesUp()) return false
+    const isReturning = this.#returning.get(id) === run
+    const mayWait = (isReturning || run === FIRST_RUN) && nowMs < this.#beganMs + DEPENDENCIES_MS
+    if (mayWait && !areDependenciesUp()) return false
+    if (!isReturning) return true
     this.#bootsEndMs = this.#bootsEndMs.filter(endMs => endMs > nowMs)
     if (this.#bootsEndMs.length >= this.#atOnce) return false
     this.#bootsEndMs.push(nowMs + (driver === 'qemu' ? BOOT_MS.machine : BOOT_MS.other))
@@ -53,9 +59,16 @@ export const runningGuests = (
   ...members.flatMap(({ id, reachable }) => id !== self && reachable ? reports.get(id)?.guests ?? [] : [])
 ]
 
-/** A service without a replica that should run is not waited for. @param rows - all guests of the cluster */
+/**
+ * A service without a replica that should run is not waited for. Nor does one new replica wait for another, because
+ * the deployer orders the starts of a release.
+ *
+ * @param rows - all guests of the cluster
+ * @param earlier - the IDs of those that it had when the role began
+ */
 export function areDependenciesUp (
-  { replica }: Pick<Vm, 'replica'>, rows: Iterable<ResourceRow>, findRunning: () => readonly NamedGuest[]
+  { id, replica }: Pick<Vm, 'id' | 'replica'>, rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>,
+  earlier: ReadonlySet<string>, findRunning: () => readonly NamedGuest[]
 ): boolean {
   if (replica?.after === undefined) return true
   const running = findRunning()
@@ -65,6 +78,7 @@ export function areDependenciesUp (
   })
   return replica.after.every(({ service, mustBeHealthy }) => {
     const ids = new Set(wanted.filter(other => other.service === service && !other.job).map(({ id }) => id))
-    return ids.size === 0 || running.some(({ id, isConfirmed }) => ids.has(id) && (isConfirmed || !mustBeHealthy))
+    if (ids.size === 0 || ![id, ...ids].some(one => earlier.has(one))) return true
+    return running.some(({ id, isConfirmed }) => ids.has(id) && (isConfirmed || !mustBeHealthy))
   })
 }

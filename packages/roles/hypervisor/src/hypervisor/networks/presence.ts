@@ -50,13 +50,14 @@ export function presentGuests (guests: readonly KnownGuest[], self: string): rea
 
 const addressesOf = ({ networks }: Vm): string[] => networks.map(({ address }) => address).filter(one => one !== '')
 
+/** A replica is listed even without an address, because others wait for it after a reboot. */
 export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] => guests
+  .filter(({ vm }) => isReplica(vm) || addressesOf(vm).length > 0)
   .map(({ vm, isConfirmed, health }) => ({
     id: vm.id, names: namesOf(vm), addresses: addressesOf(vm),
     // Only ready replicas are confirmed, so a service's name leads to the others only while none is ready.
     isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
   }))
-  .filter(({ addresses }) => addresses.length > 0)
 
 const isSoleWriter = ({ replica, volumes = [] }: Vm): boolean =>
   replica !== undefined && replica.concurrent !== true && volumes.some(({ readOnly }) => !readOnly)
