@@ -12,6 +12,7 @@ import type { Cycle } from '../fault.ts'
 const [APP, WEB, DB] = ['clinic', 'clinic.test', 'db.clinic.test']
 const REPLICAS = 3
 const OUTAGE_SECONDS = 300
+const RECOVERY_SECONDS = 60
 const SECONDS_MAX = { hang: 30, return: 60 }
 
 const ANSWER = "#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'"
@@ -61,7 +62,7 @@ const awaitUnhealthy = async (cluster: AppHosts): Promise<ReplicaStatus> =>
 /** @param nodes - on how many the replicas must be at least */
 const awaitServing = async (cluster: AppHosts, nodes = 1): Promise<readonly ReplicaStatus[]> =>
   await until(`${REPLICAS} serving replicas on ${nodes} or more nodes`, async () => {
-    const replicas = await replicasOf(cluster)
+    const replicas = (await replicasOf(cluster)).filter(({ node }) => cluster.fleet.agents.get(node ?? '')?.pid !== 0)
     return replicas.length === REPLICAS && replicas.every(({ state }) => state === 'serving') &&
       new Set(replicas.map(({ node }) => node)).size >= nodes && replicas
   }, 300_000)
@@ -127,20 +128,37 @@ async function loseDatabase (cluster: AppHosts): Promise<Cycle> {
   }
 }
 
-async function losePower (cluster: AppHosts, load: Load): Promise<Cycle> {
+/** @param booting - the nodes that come back */
+async function cutPower (cluster: AppHosts, booting: readonly string[]): Promise<Cycle> {
   for (const host of HOSTS) await cluster.lose(host)
   for (const host of HOSTS) cluster.network.replaceHost(host)
-  load.answers.clear()
-  const bootMs = Date.now()
-  await Promise.all(HOSTS.map(async host => await cluster.bringBack(host)))
-  await until('the first answer', async () => load.answers.has('up') || load.answers.has('down'))
-  await awaitServing(cluster)
-  const [seconds, answered] = [secondsSince(bootMs), load.answered]
-  await until('answers of all replicas', async () => load.answered > answered + 20 * REPLICAS)
-  return {
-    summary: `power cut: all replicas serve ${seconds} s after the boot`,
-    errors: unless(!load.answers.has('down'), 'a replica has started before its database answered')
-  }
+  // Earlier clients may still read an answer of a replica from before the cut.
+  const load = new Load(cluster.addresses, WEB)
+  const served = (): number => (load.answers.get('up') ?? 0) + (load.answers.get('down') ?? 0)
+  try {
+    const bootMs = Date.now()
+    await Promise.all(booting.map(async host => await cluster.bringBack(host)))
+    await until('the first answer', async () => served() > 0)
+    await awaitServing(cluster)
+    const [seconds, before] = [secondsSince(bootMs), served()]
+    await until('answers of all replicas', async () => served() > before + 20 * REPLICAS)
+    return {
+      summary: `power cut: all replicas serve ${seconds} s after the boot of ${booting.join(', ')}`,
+      errors: unless(!load.answers.has('down'), 'a replica has started before its database answered')
+    }
+  } finally { await load.stop() }
+}
+
+const losePower = async (cluster: AppHosts): Promise<Cycle> => await cutPower(cluster, HOSTS)
+
+/** The replica of the node that stays off gets a successor while the database still recovers. */
+async function losePowerAndNode (cluster: AppHosts): Promise<Cycle> {
+  const database = (await cluster.status(APP)).replicas.find(({ service }) => service === 'db')
+  const lost = database?.node === 'c' ? 'b' : 'c'
+  await inject(cluster, DB, `off?${Math.floor(Date.now() / 1_000) + RECOVERY_SECONDS}`)
+  const cycle = await cutPower(cluster, HOSTS.filter(host => host !== lost))
+  await cluster.bringBack(lost)
+  return cycle
 }
 
 /** @param shop - has the image */
@@ -150,7 +168,7 @@ export async function * hurtReplicas (cluster: AppHosts, shop: Shop): AsyncGener
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(site, name), text, { mode: 0o755 })
   writeFileSync(`${site}.yaml`, COMPOSE)
   expectOk(await cluster.apply(`${site}.yaml`, ['--yes']))
-  for (const fault of [hang, loseDatabase, breakFiles, losePower]) {
+  for (const fault of [hang, loseDatabase, breakFiles, losePower, losePowerAndNode]) {
     await awaitServing(cluster, HOSTS.length)
     const load = new Load(cluster.addresses, WEB)
     const outcome = fault(cluster, load)
