@@ -64,7 +64,9 @@ function releaseStopped ({ name, application, isRemoving }: RolloutState): reado
 }
 
 function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): readonly Problem[] {
-  const { name, phase, release, isRemoving, clock } = rollout
+  const { application, name, phase, release, isRemoving, clock } = rollout
+  // A removed application is still planned, because its volumes stay.
+  if (application === undefined && plans.length === 0) return []
   const limitMs = isRemoving ? LIMITS_MS.ending : LIMITS_MS.stalled
   if ((phase !== 'starting' && !isRemoving) || !clock.hasLasted(`stalled ${name} ${release}`, limitMs)) return []
   const [left] = plans.flatMap(({ retiring }) => retiring)

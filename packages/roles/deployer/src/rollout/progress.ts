@@ -83,11 +83,12 @@ function serviceProgress (plan: ServicePlan, rollout: RolloutState): ServiceProg
 }
 
 function serviceState (plan: ServicePlan, rollout: RolloutState): ServiceProgress['state'] {
-  const { service: { name, target, mayBegin, isCanary }, job, isDone } = plan
+  const { service: { name, target, mayBegin, isCanary }, job, isDone, next, passed } = plan
   const hasFailed = !rollout.isRemoving && rollout.record?.failure?.service === name
   if (job === undefined && target === undefined) return hasFailed ? 'failed' : 'removing'
   if (!isDone) return mayBegin ? 'starting' : 'waiting'
-  if (target === undefined) return 'finished'
+  const haveAllEnded = passed > 0 && passed === next?.wanted && next.members.every(({ phase }) => phase === 'ended')
+  if (target === undefined || (haveAllEnded && !rollout.isTrial)) return 'finished'
   if (isCanary) return 'canary'
   return rollout.isTrial && !rollout.isChanged(target) ? 'unchanged' : 'serving'
 }

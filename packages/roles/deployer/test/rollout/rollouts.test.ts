@@ -204,6 +204,8 @@ t.test('a removed application leaves only its volumes, and another application a
   await model.until(() => model.client.row === undefined)
   const left = model.log.rows.filter(({ kind }) => !kind.startsWith('hivemind-')).map(({ name }) => name)
   t.same(left.sort(), ['blog.default', 'blog.web.1.1', 'volume.shop_data'])
+  await model.wait(130_000)
+  t.same(model.problems, [], 'the volumes are no unfinished removal')
 })
 
 t.test('an application whose revision is missing is left as it is', async t => {

@@ -77,6 +77,7 @@ t.test('a service that has done its work is not run again when its node is drain
   model.node('a').isDraining = true
   await model.wait(15_000)
   t.same(startsOf(model), [])
+  t.equal(progressOf(model.view, 'shop')[0]?.state, 'finished')
 })
 
 t.test('old replicas keep running until their dependents with "restart: true" are replaced', async t => {
