@@ -354,8 +354,10 @@ t.test('a replica has the first process, groups and limits of its runtime option
   t.equal(await inside('set', 'grep " /[ab] .*noexec" /proc/mounts | cut -d " " -f 2'), '/a')
   const place = { directory: join(home, 'guests/set'), vm: rows.get('set')?.definition }
   t.match(await shell(place as never, '', { command: ['missing'] }), { code: 126, stderr: /not found/ })
-  const SHOW = 'echo $(cat /proc/1/comm /proc/sys/net/core/somaxconn; id -G; ulimit -n; ulimit -Hn; ulimit -f)'
-  t.equal(await inside('set', SHOW), 'docker-init 777 70 29 500 300 400 unlimited')
+  const SHOW = 'echo $(cat /proc/1/comm /proc/sys/net/core/somaxconn; id -G; ulimit -Hn; ulimit -f)'
+  t.equal(await inside('set', SHOW), 'docker-init 777 70 29 500 400 unlimited')
+  // `runc exec` may raise the soft limit of its own program to the hard one: opencontainers/runc#4195.
+  t.match(await inside('set', 'cat /proc/1/limits'), /^Max open files +300 +400 /m)
   t.match(await inside('set', 'cd /sys/fs/cgroup; cat pids.max pids/pids.max cpu.max cpu/cpu.cfs_quota_us'),
     /^99$.*^75000\b/ms)
 })
@@ -408,6 +410,21 @@ t.test('a replica whose program has died is not healthy while its exit code is a
   await until(() => status('dying').health !== 'healthy')
   t.match(facts()['dying'], { state: 'running', health: 'starting' })
   process.kill(monitor, 'SIGCONT')
+})
+
+t.test('a server that exits with 0 is restarted, unlike a setup script or one whose policy says otherwise', async t => {
+  const healthCheck = { command: ['/bin/sh', '-c', 'test -e /up'], intervalSeconds: 1, retries: 100 }
+  const script = 'touch /up; until rm /end 2> /dev/null; do sleep 0.05; done'
+  const specOf = (restartPolicy?: string) => ({ runtime: {}, container: { ...BRIEF, healthCheck, restartPolicy } })
+  define('server', `httpd -p 5432; ${script}`, specOf())
+  define('chosen', `httpd -p 5432; ${script}`, specOf('no'))
+  define('setup', script, specOf())
+  const ids = ['server', 'chosen', 'setup']
+  for (const id of ids) change(id, startedReplica)
+  await until(() => ids.every(id => status(id).health === 'healthy'))
+  for (const id of ids) await inside(id, 'touch /end')
+  await until(() => ids.every(id => hasEnded(id) || status(id).restarts > 0))
+  t.same(ids.filter(hasEnded), ['chosen', 'setup'])
 })
 
 const NETWORK = 'readlink /proc/1/ns/net; hostname; cat /etc/resolv.conf'

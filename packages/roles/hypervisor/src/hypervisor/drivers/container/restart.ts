@@ -20,7 +20,8 @@ export function exitFactOf ({ run, isSystem, isAsked }: RunRecord, { code, isOut
 /** Whether the container has ended by itself, and is not to be started again. */
 export function isFinished (last: RunRecord, exit: Exit): boolean {
   const { outcome } = exitFactOf(last, exit)
-  return outcome !== 'asked' && last.restart !== 'always' && (outcome === 'finished' || last.restart === 'no')
+  const hasSucceeded = outcome === 'finished' && last.isServer !== true
+  return outcome !== 'asked' && last.restart !== 'always' && (hasSucceeded || last.restart === 'no')
 }
 
 export interface Restart {

@@ -60,6 +60,8 @@ const record = supervision.extend({
   isSignalled: z.boolean().optional(),
   health: programFacts.shape.health,
   wasHealthy: programFacts.shape.wasHealthy,
+  /** Whether a replica took connections when it became healthy. Unlike a setup script, it is not meant to end. */
+  isServer: z.boolean().optional(),
   /** For `app run`: the role process that has started the program for its client, and the program's exit code. */
   attachedBy: z.int().optional(),
   programCode: z.int().optional(),

@@ -11,7 +11,7 @@ import { failedCheckOf } from '../output.ts'
 import { type Check, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { CheckShell } from './check-shell.ts'
 import { afterCheck, type Health, isRoutine, postponeIfEarly, STARTING, type Stage } from './rules.ts'
-import { stageOf } from './stage.ts'
+import { stageOf, takesConnections } from './stage.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -106,7 +106,9 @@ export class HealthChecks {
     try {
       // A check that dies with its stopping container must not replace the output that says why it was stopped.
       if (state === 'unhealthy' && !record.isAsked) replaceFileSync(failedCheckOf(place), output, { durable: false })
-      if (record.health !== state) writeRun(place, { ...record, health: state, wasHealthy })
+      if (record.health === state) return
+      const isServer = state === 'healthy' && ports !== undefined && takesConnections(pid)
+      writeRun(place, { ...record, health: state, wasHealthy, ...isServer && { isServer } })
     } catch { /* The disk is full; the next check tries again. */ }
   }
 }

@@ -60,3 +60,11 @@ export function stageOf (pid: number, ports: readonly number[]): Stage {
   const own = listeners.filter(({ name }) => files.has(name))
   return own.length > 0 && own.every(({ publicPort }) => publicPort === undefined) ? 'initializing' : 'unknown'
 }
+
+/** Whether the container with this main process listens on a TCP port that others can reach. */
+export function takesConnections (pid: number): boolean {
+  const listeners = listenersOf(pid).filter(({ publicPort }) => publicPort !== undefined)
+  if (listeners.length === 0) return false
+  const files = openFiles(pid)
+  return listeners.some(({ name }) => files.has(name))
+}
