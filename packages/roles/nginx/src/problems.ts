@@ -106,14 +106,16 @@ const ofRole = (type: string, cause: string, remedy: string): readonly Problem[]
 export function routeProblem (status: RouteStatus): Problem | null {
   const { route, closed = null } = status
   const found = route.maintenance !== '' ? null : closed?.severity === 'critical' ? closed
-    : outage(status) ?? serverErrors(status) ?? ejections(status) ?? failedTests(status) ?? closed
+    : noInstance(status) ?? refusedConnections(status) ?? serverErrors(status) ?? ejections(status) ??
+      failedTests(status) ?? closed
   return found === null ? null : { ...found, object: `route/${route.name}` }
 }
 
 type Finding = Omit<Problem, 'object'> | null
 
-/** Why requests of a route do not even reach an instance. */
-export const outage = (status: RouteStatus): Finding => noInstance(status) ?? refusedConnections(status)
+/** Whether no request of a route can reach an instance, which explains all of its errors. */
+export const isOutage = (status: RouteStatus): boolean =>
+  noInstance(status) !== null || (status.instances.length > 0 && status.instances.every(one => one.failure !== ''))
 
 function noInstance (status: RouteStatus): Finding {
   const { route, instances, untested, exchange } = status
@@ -155,6 +157,7 @@ function noInstanceRemedy ({ route, untested, application }: RouteStatus): strin
     : `See ${show}`
 }
 
+const REPLICA_TRAFFIC = 'Both ends must admit UDP port 7457, and forward packets for the devices hn*.'
 const HANG_ADVICE = 'If the application hangs, restart it. A replica with a healthcheck is restarted automatically.'
 
 function refusedConnections (status: RouteStatus): Finding {
@@ -167,14 +170,18 @@ function refusedConnections (status: RouteStatus): Finding {
     ? 'refuses connections; it may listen on 127.0.0.1 only'
     : `takes no connections: ${first.failure}`
   const more = failing.length === 1 ? '' : `; ${failing.length - 1} more instances fail too`
+  const isAll = failing.length === instances.length
+  // The instances that can be reached may be cut off from their database by the same fault.
+  const others = !isAll && serverErrors(status)?.severity === 'critical' ? '; most requests fail' : ''
+  const needs = status.application === undefined ? '' : ` ${REPLICA_TRAFFIC}`
   return {
-    type: 'connection-refused', severity: failing.length === instances.length ? 'critical' : 'warning',
-    cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}`,
+    type: 'connection-refused', severity: isAll || others !== '' ? 'critical' : 'warning',
+    cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}${others}`,
     dependsOn: [...isRefused ? [] : [`node/${first.node}`], ...providersOf(status)],
     remedy: isRefused
       ? `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
         'the nodes with the role nginx.'
-      : `Check the network and the firewalls between the balancers and ${first.node}. ${HANG_ADVICE}`
+      : `Check the network and the firewalls between the balancers and ${first.node}.${needs} ${HANG_ADVICE}`
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { ConnectProbes, type Endpoint } from '@hivemind/system'
 import { askNginx } from '../control/client.ts'
-import { type Errors, outage, type RouteStatus } from '../problems.ts'
+import { type Errors, isOutage, type RouteStatus } from '../problems.ts'
 import { balancedPool, instancesOf } from '../routes/groups.ts'
 import { endpointOf, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
@@ -32,7 +32,7 @@ export class RouteMonitor {
     const failing = routes.filter(({ name }) => (this.#errors.of(name)?.errors ?? 0) > 0)
     await this.#probes.update(endpoints(routes), endpoints(failing))
     for (const route of routes)
-      if (route.maintenance !== '' || outage(this.statusOf(route, pools, '')) !== null)
+      if (route.maintenance !== '' || isOutage(this.statusOf(route, pools, '')))
         this.#errors.forget(route.name)
   }
 

@@ -42,6 +42,11 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
     /^critical connection-refused: .*127.0.0.1 only/
   ],
   ['one of two behind a firewall', { instances: [instance(), instance('no answer')] }, /^warning .*: no answer$/],
+  [
+    'one of two behind a firewall, while the other fails',
+    { instances: [instance(), instance('no answer')], ...errors(9, 9) },
+    /^critical connection-refused: .*no answer; most requests fail$/
+  ],
   ['an ejected instance', { ejected: [{ ...instance(), status: 500 }] }, /^warning instance-ejected: .* on b .*500$/],
   ['two errors', errors(2, 2), /^$/],
   ['a small part of errors', errors(9, 100), /^$/],
