@@ -41,7 +41,7 @@ services:
     x-hivemind: { schedule: "* * * * *", time_zone: Asia/Kathmandu }
   stuck:
     <<: *base
-    command: ["sh", "-c", "sleep 1000"]
+    command: ["sh", "-c", "echo FATAL: no lock; sleep 1000"]
     x-hivemind: { schedule: "0 0 29 2 *", timeout: 2s }
 volumes: { data: { x-hivemind: { size: 64M } } }
 `)
@@ -122,6 +122,7 @@ t.test('a job that exceeds its timeout is stopped, and is a problem', async t =>
   await cluster.hivemind('app', 'trigger', APP, 'stuck')
   t.match(await result('stuck'), { state: 'failed', note: /timeout of 2 s/ })
   await until('the problem', async () => (await cluster.run(['problems', '--json'])).stdout.includes('job-failed'))
+  t.match(await cluster.hivemind('why', `app/${APP}/stuck`), /has failed.*\n.* logs: FATAL: no lock/)
 })
 
 t.test('a scheduled job runs by itself, and its output stays', async t => {
