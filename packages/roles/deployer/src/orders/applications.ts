@@ -7,6 +7,7 @@ import { listed, someOf } from '../lists.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
 import type { WantedService } from '../releases/draft.ts'
+import { scaleNotes } from '../releases/notes.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
 import { scopedScaleRefusals } from '../releases/scope/admission.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
@@ -142,7 +143,7 @@ export async function scale (
     ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
     ...clashesOf(context.view, name, growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0)))
   ]
-  return await commitOrder({ ...plan, services, refusals }, context, async () =>
+  return await commitOrder({ ...plan, services, refusals, notes: scaleNotes(present, wanted) }, context, async () =>
     await changeApp(application, app => ({ ...ordered(app), scale }), context))
 }
 

@@ -51,6 +51,16 @@ function addressNotes (services: readonly DraftedService[]): string[] {
   return listed(text, staying.map(({ name }) => name))
 }
 
+/** The same holds for the addresses that `app scale` takes away. @param counts - the new numbers of replicas */
+export function scaleNotes (services: readonly ServiceVersion[], counts: ReadonlyMap<string, number>): string[] {
+  const shrinking = new Set(services.filter(({ name, replicas }) => (counts.get(name) ?? replicas) < replicas)
+    .map(({ name }) => name))
+  const callers = services.filter(({ spec }) => !spec.job && spec.dependsOn.some(one => shrinking.has(one.service)))
+  const text = 'these depend on a service that loses replicas; ' +
+    'one that looks a name up only once, as nginx does, needs "hivemind app restart" afterwards'
+  return listed(text, callers.map(({ name }) => name))
+}
+
 export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
   ...listed('these get a volume for a VOLUME of their image', services.flatMap(({ name, spec, change }) =>
     spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`))),

@@ -184,6 +184,13 @@ t.test('the number of app scale lasts until the file names another number', asyn
   t.same(deployer.app().scale, {})
 })
 
+t.test('app scale names the services that may keep the address of a removed replica', async t => {
+  const deployer = new Deployer()
+  await deployer.deploy({ ...SHOP, front: { dependsOn: [{ service: 'web', condition: 'started' }] } })
+  t.same((await deployer.order('scale', { replicas: { web: 4 } })).notes, [])
+  t.match((await deployer.order('scale', { replicas: { web: 1 } })).notes, [/app restart.*: front$/])
+})
+
 t.test('app scale does not start a second database on one volume', async t => {
   const deployer = await serving()
   await t.rejects(deployer.order('scale', { replicas: { db: 2 } }), /would write to the same volume/)
