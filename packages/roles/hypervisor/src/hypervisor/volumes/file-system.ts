@@ -190,7 +190,10 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
       if (device === null) return '' // It grows when it is mounted.
       await run('losetup', ['--set-capacity', device])
     } else {
-      if (device !== null) return 'on this node it only grows while no container uses it, so restart its containers'
+      if (device !== null) {
+        return 'on this node it only grows while no container uses it, so restart its containers, ' +
+          'as with: hivemind app restart APP SERVICE'
+      }
       await repairFileSystem(file)
     }
     await (isBtrfs ? growBtrfs(file) : run('resize2fs', [device ?? file]))
