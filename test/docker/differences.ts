@@ -39,7 +39,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'A service without `restart` is restarted when it fails.',
     why: `A cluster runs unattended, and should outlive a crash. Write \`restart: "no"\` for the default of Docker.
-      For a [healthy server](../concepts/healing.md#a-replica-crashes), exit code 0 is a failure too, also with
+      For a [healthy server](../concepts/healing.md#a-replica-crashes), exit code 0 is a failure too, unless you write
       \`restart: on-failure\`.`,
     observed: { 'exit codes: a failure without restart': 'restarted' }
   },

@@ -81,6 +81,7 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
   ['ulimits: { core: 0, nofile: { soft: 9, hard: -1 } }',
     { runtime: { ulimits: { core: { soft: 0, hard: 0 }, nofile: { soft: 9, hard: -1 } } } }],
   ['dns: 192.0.2.1\ngroup_add: [video, 44]', { runtime: { dns: ['192.0.2.1'], groupAdd: ['video', '44'] } }],
+  ['restart: on-failure', { runtime: { mayFinish: true } }],
   ['security_opt: ["no-new-privileges:true"]\npids_limit: 9', { runtime: { noNewPrivileges: true, pidsLimit: 9 } }],
   ['sysctls: [net.core.somaxconn=511]', { runtime: { sysctls: { 'net.core.somaxconn': '511' } } }],
   ['extra_hosts: ["node:host-gateway"]\nsecurity_opt: ["seccomp=unconfined"]',

@@ -66,8 +66,15 @@ const RESTARTS = { 'no': 'no', 'on-failure': 'on-failure', 'always': 'always', '
 /** Under `deploy.restart_policy`, Compose also accepts the values of `restart`. */
 const SWARM_RESTARTS = { none: 'no', any: 'always', ...RESTARTS }
 
+const conditionOf = (service: Value): Value => service.get('deploy').get('restart_policy').get('condition')
+
+export function namesOnFailure (service: Value): boolean {
+  const value = [conditionOf(service), service.get('restart')].find(({ isGiven }) => isGiven)
+  return value?.kind === 'scalar' && value.text()?.startsWith('on-failure') === true
+}
+
 function restartOf (service: Value, isJob: boolean): string | undefined {
-  const condition = service.get('deploy').get('restart_policy').get('condition')
+  const condition = conditionOf(service)
   const value = firstGiven(condition, service.get('restart'))
   const isCounted = /^on-failure:\d+$/.test(value.text() ?? '')
   if (isCounted) value.note('the number is not used: restarts go on, with pauses of 1 to 60 seconds')

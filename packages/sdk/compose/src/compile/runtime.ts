@@ -8,6 +8,7 @@ import {
   ULIMITS,
   UNLIMITED
 } from '@hivemind/contracts'
+import { namesOnFailure } from './container.ts'
 import { firstGiven, present, type Value } from './value.ts'
 
 const { shape } = runtimeOptions
@@ -22,6 +23,7 @@ export function compileRuntime (service: Value, network: NetworkOptions): Runtim
     tty: flag('tty'),
     stdinOpen: flag('stdin_open'),
     init: flag('init'),
+    mayFinish: namesOnFailure(service) || undefined,
     journald: journaldOf(service.get('logging')),
     ...securityOptionsOf(service.get('security_opt')),
     cpuLimit: fractionOf(firstGiven(limits.get('cpus'), service.get('cpus'))),

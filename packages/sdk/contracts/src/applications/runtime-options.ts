@@ -51,6 +51,8 @@ export const runtimeOptions = z.strictObject({
   /** Whether process 1 is a small program that passes on signals and reaps orphans. */
   init: flag,
   noNewPrivileges: flag,
+  /** The file itself says `restart: on-failure`, so even a server stays down after exit code 0. */
+  mayFinish: flag,
   /** Set if its output also goes to the journal of its node. */
   journald: z.strictObject({ tag: z.string().regex(JOURNAL_TAG).optional() }).optional(),
   /** Whether it runs without the filter of system calls. */

@@ -415,9 +415,9 @@ t.test('a replica whose program has died is not healthy while its exit code is a
 t.test('a server that exits with 0 is restarted, unlike a setup script or one whose policy says otherwise', async t => {
   const healthCheck = { command: ['/bin/sh', '-c', 'test -e /up'], intervalSeconds: 1, retries: 100 }
   const script = 'touch /up; until rm /end 2> /dev/null; do sleep 0.05; done'
-  const specOf = (restartPolicy?: string) => ({ runtime: {}, container: { ...BRIEF, healthCheck, restartPolicy } })
+  const specOf = (runtime = {}) => ({ runtime, container: { ...BRIEF, healthCheck } })
   define('server', `httpd -p 5432; ${script}`, specOf())
-  define('chosen', `httpd -p 5432; ${script}`, specOf('no'))
+  define('chosen', `httpd -p 5432; ${script}`, specOf({ mayFinish: true }))
   define('setup', script, specOf())
   const ids = ['server', 'chosen', 'setup']
   for (const id of ids) change(id, startedReplica)

@@ -64,6 +64,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
       isSystem: isInit(program),
       systemdGroup,
       restart: vm.restartPolicy,
+      restartsServer: runtime !== undefined && runtime.mayFinish !== true,
       check: effectiveCheck(vm.healthCheck, image.healthCheck),
       ports: runtime && servedPorts(image.ports, vm),
       hasFullGrace: runtime !== undefined,

@@ -32,6 +32,8 @@ export const supervision = z.object({
   /** If this is empty, the container gets SIGTERM, and an init system is stopped with its program `poweroff`. */
   stopSignal: z.string().default(''),
   restart: z.enum(RESTART_POLICIES).optional(),
+  /** Whether exit code 0 counts as a failure if the container turns out to be a server. */
+  restartsServer: z.boolean().optional(),
   check: check.optional(),
   /** The TCP ports on which it may serve. If absent, the first check that passes makes it healthy. */
   ports: z.array(z.int()).readonly().optional(),

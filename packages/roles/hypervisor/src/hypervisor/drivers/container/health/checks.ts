@@ -107,7 +107,7 @@ export class HealthChecks {
       // A check that dies with its stopping container must not replace the output that says why it was stopped.
       if (state === 'unhealthy' && !record.isAsked) replaceFileSync(failedCheckOf(place), output, { durable: false })
       if (record.health === state) return
-      const isServer = state === 'healthy' && ports !== undefined && takesConnections(pid)
+      const isServer = state === 'healthy' && record.restartsServer === true && takesConnections(pid)
       writeRun(place, { ...record, health: state, wasHealthy, ...isServer && { isServer } })
     } catch { /* The disk is full; the next check tries again. */ }
   }
