@@ -137,7 +137,7 @@ t.test('the health check of the image says whether a container works, and a gues
 
 /** Each check notes its parent, which is 0 for runc, and what confines it. Then it runs `/dev/shm/next`. */
 const NOTING_CHECK = `cd /dev/shm; echo $PPID $(
-  grep -E '^(Uid|Gid|Groups|Cap|NoNewPrivs|Seccomp|SigIgn)' /proc/self/status; ls /proc/self/fd; ulimit -n
+  grep -E '^(Uid|Gid|Groups|Cap|NoNewPrivs|Seccomp|SigIgn)' /proc/self/status; ls /proc/self/fd; ulimit -Hn
   cat /proc/self/cgroup /proc/self/oom_score_adj; for name in /proc/self/ns/*; do readlink $name; done; echo "$GREETING"
 ) >> checks; eval "$(cat next)"`
 
