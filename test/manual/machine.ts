@@ -6,6 +6,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { EXIT } from '@hivemind/base'
 import { runSystem } from '../support/cleanup.ts'
 import { until } from '../support/fleet.ts'
 import { BRIDGE, GATEWAY } from '../support/host-network.ts'
@@ -14,6 +15,7 @@ import { Shell } from './shell.ts'
 const PROGRAM = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')
 const LITE = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind-lite.js')
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
+const PATIENCE_SECONDS = 60
 /** The last byte of their addresses. */
 const MACHINES: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3, d: 4, laptop: 9 }
 
@@ -30,6 +32,18 @@ const START_SSHD = `[ -e ~/ssh.key ] || ssh-keygen -q -t ed25519 -N '' -f ~/ssh.
   until [ -e /run/sshd.pid ]; do sleep 0.1; done`
 /** ssh does not look for its files in `$HOME`. */
 const SSH = '#!/bin/sh\nexec /usr/bin/ssh -F none -i ~/ssh.key -o UserKnownHostsFile=$HOME/known_hosts "$@"\n'
+
+/**
+ * The machines share a few cores and a disk with other tests, so a command may be slow, and a leader may stall. Other
+ * commands wait for the next leader. `status` and `doctor` exit with 7 at once, and a reader is told to try again.
+ */
+const wrapperOf = (program: string): string => `#!/bin/bash
+set -- '${process.execPath}' '${program}' --timeout ${PATIENCE_SECONDS}s "$@"
+[[ $5 = status || $5 = doctor ]] || exec "$@"
+while output=$("$@"); code=$?; ((code == ${EXIT.degraded} && SECONDS < ${PATIENCE_SECONDS})); do sleep 1; done
+echo "$output"
+exit $code
+`
 
 export interface Surroundings {
   /** For its files. All machines there have the same home, which spares the reader's copying between them. */
@@ -59,9 +73,8 @@ export class Machine {
     this.#install('/etc/resolv.conf', `nameserver ${GATEWAY}\n`)
     this.#install(CERTIFICATES, trusted)
     if (name === 'laptop') this.#install('/usr/local/bin/ssh', SSH)
-    // The machines share a few cores with other tests.
-    this.#install('/usr/local/bin/hivemind', `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' --timeout 60s "$@"\n`)
-    this.#install('/usr/local/bin/hivemind-lite', `#!/bin/sh\nexec '${process.execPath}' '${LITE}' --timeout 60s "$@"\n`)
+    this.#install('/usr/local/bin/hivemind', wrapperOf(PROGRAM))
+    this.#install('/usr/local/bin/hivemind-lite', wrapperOf(LITE))
     const spaces = ['--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc']
     const boot = [join(import.meta.dirname, 'boot.sh'), name, this.#folder]
     this.#unshare = spawn('unshare', [...spaces, ...boot], { env: this.#env, cwd: '/' })

@@ -34,7 +34,9 @@ export class Shell {
     while (!this.#output.includes(DONE) && !this.#hasEnded)
       await new Promise<void>(resolve => { this.#changed = resolve })
     clearTimeout(limit)
-    if (this.#hasEnded) throw new Error(`failed: ${code.split('\n')[0]}`, { cause: this.#output })
-    return this.#output.replace(DONE, '')
+    if (!this.#hasEnded) return this.#output.replace(DONE, '')
+    // The summary of a run has only the message, so that names the very command, and its exit code.
+    const [end = `failed: ${code.split('\n')[0]}`] = /^exit \d+: .*/m.exec(this.#output) ?? []
+    throw new Error(end, { cause: this.#output })
   }
 }
