@@ -1,5 +1,5 @@
 /** What a rollout does, in the model of a cluster. Times are those of the model. */
-import { serviceSpec, volumeDefinition } from '@hivemind/contracts'
+import { type ReplicaFields, serviceSpec, volumeDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
 import { clashesOf } from '../../src/releases/clashes.ts'
@@ -180,6 +180,14 @@ t.test('a port of UDP gets a route and a service of its own', async t => {
   const [tcp, udp] = listOf<{ name: string }>(replica?.definition['services'])
   t.same([tcp, udp], [{ name: tcp?.name, port: 53 }, { name: udp?.name, port: 53, protocol: 'udp' }])
   t.match(routeOf(model, 'udp-5353'), { host: 'udp:5353', to: [`service:${udp?.name}`], allow: ['10.0.0.0/8'] })
+})
+
+t.test('only a replica in a shared network reserves the names of its application', async t => {
+  const shared = { networks: [{ name: 'back' }], runtime: { networkNames: { back: 'backend' } } }
+  const model = await serving({ web: shared, db: { container: { aliases: ['sql'] } } })
+  const reserved = (name: string) =>
+    (model.log.find('vm', name)?.definition['replica'] as ReplicaFields | undefined)?.reservedNames?.toSorted()
+  t.same([reserved('shop.web.1.1'), reserved('shop.db.1.1')], [['db', 'sql', 'web'], undefined])
 })
 
 t.test('an external volume is mounted, and never created, changed or removed', async t => {

@@ -48,6 +48,11 @@ export const replicaFields = z.object({
   secrets: serviceDraft.shape.secrets,
   /** Its DNS names. The guest of a run has none, so that it gets no connections that are meant for its service. */
   names: z.array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/)).max(16).default([]),
+  /**
+   * In a shared network, the names of all services of its application. They never lead to another application, not even
+   * while one of these services has no replica.
+   */
+  reservedNames: z.array(z.string().max(128)).readonly().optional(),
   /** Without a limit, it shares all CPUs of its node. */
   hasCpuLimit: z.boolean().default(false),
   ...containerSpec.pick({ readOnly: true, tmpfs: true, capDrop: true, hostname: true, extraHosts: true }).shape,
@@ -67,7 +72,7 @@ export type ReplicaFields = z.output<typeof replicaFields>
 type Definition = Readonly<Record<string, unknown>>
 
 export interface ReplicaOrder
-  extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after'> {
+  extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames'> {
   readonly spec: ServiceSpec
   /** Set for the guest of a run. */
   readonly run?: Pick<ReplicaFields, 'attachHash'> | undefined
@@ -88,7 +93,7 @@ export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
 
 /** The definition of a new, stopped replica. It gets a node and its images, but mounts no volume until it starts. */
 export function replicaDefinition (order: ReplicaOrder): Definition {
-  const { application, service, revision, spec, images, secret, isClone, after } = order
+  const { application, service, revision, spec, images, secret, isClone, after, reservedNames } = order
   const { job, files, secrets, rights, volumes, runtime } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
   const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
@@ -99,7 +104,8 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, sharesMemory, concurrent, after, ...order.run && { names: [], attachHash: order.run.attachHash }
+    runtime, sharesMemory, concurrent, after, reservedNames,
+    ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({
     driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),

@@ -9,6 +9,9 @@ import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'
 
+/** A guest's definition has at most 16 KiB. Further names are protected only while their service has a replica. */
+const RESERVED_NAMES_MAX = 64
+
 export interface NewReplica {
   readonly name: string
   readonly isStarted: boolean
@@ -49,7 +52,7 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,
-    after: after.length === 0 ? undefined : after,
+    after: after.length === 0 ? undefined : after, reservedNames: namesReservedBy(version, rollout),
     isClone: rollout.isClone || spec.copy !== undefined || undefined
   })
   // With only a hint, the replica for a full machine could land on a node outside the pool.
@@ -69,6 +72,13 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
 /** The first network of a guest has its default route, so internal networks come last. */
 const networksOf = (app: string, { spec }: ServiceVersion): readonly string[] => spec.networks
   .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one, spec))
+
+/** @returns undefined unless the replica can meet the services of another application */
+function namesReservedBy ({ spec }: ServiceVersion, { target }: RolloutState): ReplicaFields['reservedNames'] {
+  if (spec.runtime?.networkNames === undefined && !spec.networks.some(({ external }) => external)) return undefined
+  const aliases = [...target.values()].flatMap(one => one.spec.container.aliases ?? [])
+  return [...new Set([...target.keys(), ...aliases])].slice(0, RESERVED_NAMES_MAX)
+}
 
 /** A hypervisor knows networks only by the names of their resources. */
 function withAliasResources (app: string, { spec }: ServiceVersion): ServiceVersion['spec'] {

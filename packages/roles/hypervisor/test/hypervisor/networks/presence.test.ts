@@ -10,7 +10,7 @@ import {
   withDyingWriters
 } from '../../../src/hypervisor/networks/presence.ts'
 import { nameRecords } from '../../../src/hypervisor/networks/resolver/records.ts'
-import { hostsFile } from '../../../src/hypervisor/networks/resolver/scopes.ts'
+import { hostsFile, localDomainOptions } from '../../../src/hypervisor/networks/resolver/scopes.ts'
 import { trackView } from '../../../src/hypervisor/view.ts'
 import { type Network, readNetwork } from '../../../src/shared/network.ts'
 import { readVm, type Vm } from '../../../src/shared/vm.ts'
@@ -117,6 +117,14 @@ t.test('in a shared network, a name of its own application hides that of another
   t.same(found('wiki'), ['10.20.0.1 web', '10.20.0.2 web'])
 })
 
+t.test('it also hides it while the service has no replica at all, as during a restore', async t => {
+  const client = { application: 'shop', service: 'client', reservedNames: ['client', 'web'] }
+  const rows = [client, { application: 'blog' }]
+    .map((order, at) => row(at + 1, 'a', { replica: replicaOf({}, order)['replica'], ready: true }))
+  const found = (asker: string): string[] => names(rows, { a: rows }, asker).filter(line => line.endsWith(' web'))
+  t.same([found('shop'), found('blog')], [[], ['10.20.0.2 web']])
+})
+
 t.test('a name followed by that of a shared network leads only to the service of its owner', async t => {
   const rows = ['shop', 'blog'].map((application, at) => row(at + 1, 'a', {
     replica: replicaOf({ runtime: {} }, { application })['replica'], ready: true,
@@ -124,6 +132,13 @@ t.test('a name followed by that of a shared network leads only to the service of
   }))
   for (const asker of ['shop', 'blog'])
     t.same(names(rows, { a: rows }, asker).filter(line => line.endsWith(' web.shop_back')), ['10.20.0.1 web.shop_back'])
+})
+
+t.test('the domains of networks of applications stay on the node, and no others', async t => {
+  const [first, ...others] = ['shop.default', 'shop.back.internal', 'lan', `shop.${'x'.repeat(60)}`]
+    .map(name => ({ name }) as Network)
+  t.same(localDomainOptions({ networks: [first as Network, ...others], clients: [] }),
+    ['--local=/shop_default/', '--local=/shop_back/'])
 })
 
 t.test('a guest whose node is silent keeps its own name, and leaves a shared one to the others', async t => {

@@ -5,7 +5,7 @@ import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
 import { hasNode, readVm, type Vm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
-import type { Applications, ChosenServers, NameRecord } from './scopes.ts'
+import { type Applications, type ChosenServers, composeName, type NameRecord } from './scopes.ts'
 
 export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([labelOf(name), ...aliases])]
 
@@ -24,8 +24,7 @@ function replicaNames (
   const { application, service, hostname = dockerHostName(guest), names } = replica
   const network = networks.find(card => card.address === address)?.network ?? ''
   const limited = new Map(Object.entries(replica.runtime.aliasNetworks ?? {}))
-  // The network `shop.default` is `shop_default` under Compose.
-  const domain = network.replace('.', '_').replace(/\.internal$/, '')
+  const domain = composeName(network)
   const aliases = names.filter(name => limited.get(name)?.includes(network) ?? true)
   const [owner = ''] = network.split('.')
   const isOwners = (name: string): boolean => owner !== application && claimants.get(name)?.has(owner) === true
@@ -38,8 +37,9 @@ type Claimants = ReadonlyMap<string, ReadonlySet<string>>
 
 function claimantsIn (vms: readonly Vm[]): Claimants {
   const claimants = new Map<string, Set<string>>()
-  for (const { application, names } of vms.flatMap(({ replica }) => replica ?? []))
-    for (const name of names) claimants.set(name, (claimants.get(name) ?? new Set<string>()).add(application))
+  for (const { application, names, reservedNames = [] } of vms.flatMap(({ replica }) => replica ?? []))
+    for (const name of [...names, ...reservedNames])
+      claimants.set(name, (claimants.get(name) ?? new Set<string>()).add(application))
   return claimants
 }
 

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
-import { RESOLVER_PORTS, resolverOptions, type Scope, visitingApplication } from './scopes.ts'
+import { localDomainOptions, RESOLVER_PORTS, resolverOptions, type Scope, visitingApplication } from './scopes.ts'
 
 /** The files are not in the data directory, which dnsmasq cannot read after it has dropped its rights. */
 const RESOLVERS_DIRECTORY = '/run/hivemind-resolvers'
@@ -81,7 +81,10 @@ function writeHosts (directory: string, text: string): void {
 
 /** dnsmasq goes into the background when it listens. @returns the first port that was free */
 async function start (directory: string, scope: Scope): Promise<number> {
-  const options = [...resolverOptions(scope), pidOption(directory), `--addn-hosts=${join(directory, 'hosts')}`]
+  const options = [
+    ...resolverOptions(scope), ...localDomainOptions(scope), pidOption(directory),
+    `--addn-hosts=${join(directory, 'hosts')}`
+  ]
   const [first, last] = RESOLVER_PORTS
   for (let port: number = first; ; port++) {
     try {

@@ -117,6 +117,18 @@ export function resolverOptions (scope: Scope): readonly string[] {
   ]
 }
 
+/** The network `shop.default` is `shop_default` under Compose, where it is also a domain of its containers. */
+export const composeName = (network: string): string => network.replace('.', '_').replace(/\.internal$/, '')
+
+/**
+ * Options that keep queries for names such as `db.shop_default` on the node. They have no IPv6 address, so each client
+ * would otherwise wait for the outside name server. A resolver that runs without these options is not restarted.
+ */
+export const localDomainOptions = ({ networks }: Scope): readonly string[] =>
+  networks.filter(({ name }) => name.includes('.')).map(({ name }) => composeName(name))
+    .filter(domain => /^[\w-]{1,63}$/.test(domain)) // dnsmasq does not start with an invalid domain.
+    .map(domain => `--local=/${domain}/`)
+
 /** What nft(8) matches for the queries of a scope, and where they go. */
 export const redirection = ({ networks, clients }: Scope, port: number): string =>
   `ip saddr { ${clients.join(', ')} } ip daddr { ${networks.map(resolverAddress).join(', ')} } ` +
