@@ -44,6 +44,7 @@ t.test('a guest that keeps crashing has a problem until it is stable, or gets an
     return restarts.problemOf(VM, atMs) !== ''
   })
   t.same(found, [false, false, true])
+  t.match(restarts.problemOf(VM, 120_000, { run: 1, code: 3, outcome: 'failed' }), /keeps crashing.*exit code 3$/)
   t.equal(restarts.problemOf({ ...VM, run: 2 }, 120_000), '')
   t.equal(restarts.problemOf(VM, 720_000), '')
 })

@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { describeExit, type ExitFact } from '../../shared/run-options.ts'
 import { isStandby, startDefinition, type Vm } from '../../shared/vm.ts'
 import { importOf, provision } from '../archives/restore.ts'
 import { backupOf, restoreGuest } from '../backups/restore.ts'
@@ -215,10 +216,15 @@ export class Restarts {
   /** Call this when the node restarts the guest on purpose, which is no crash. */
   reset (): void { this.#last = { run: 0, atMs: 0, restarts: 0 } }
 
-  /** @returns an empty text unless the guest keeps crashing under its current order */
-  problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number): string {
+  /**
+   * @param exit - how its program has ended the last time, if it is a container
+   * @returns an empty text unless the guest keeps crashing under its current order
+   */
+  problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number, exit?: ExitFact): string {
     const { run: last, atMs, restarts } = this.#last
     const isPresent = run === last && wanted === 'running' && moveTo === '' && nowMs - atMs < STABLE_MS
-    return isPresent && restarts >= RESTARTS_MIN ? 'it keeps crashing, and is started again each time' : ''
+    if (!isPresent || restarts < RESTARTS_MIN) return ''
+    const how = exit === undefined || exit.outcome === 'interrupted' ? '' : `: ${describeExit(exit)}`
+    return `it keeps crashing, and is started again each time${how}`
   }
 }

@@ -158,7 +158,8 @@ export class GuestWorker {
     const pollMs = process.process === 'running' && process.program?.young !== true ? nextRoundMs() : POLL_MS
     this.#nextLookMs = Math.max(SOON_MS, Math.min(pollMs, driver.nextLookMs?.(place) ?? pollMs))
     this.#program = { ...process.program, ...incidents }
-    this.#runProblem = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
+    this.#runProblem = process.problem ??
+      this.#actions.restarts.problemOf(place.vm, performance.now(), process.program?.exit)
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
       ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
