@@ -42,7 +42,12 @@ services:
     command: ["sh", "-c", "sleep 3; echo up > index.html; exec httpd -f -p 8000"]
   web:
     <<: *base
-    command: ["sh", "-c", "{ wget -q -O - http://db:8000/ || echo down; } >> index.html; httpd -f -p 8000 & wait"]
+    command:
+      - sh
+      - -c
+      - >-
+        if [ -e /damaged ]; then echo PANIC: no valid checkpoint; echo shut down; exit 1; fi;
+        { wget -q -O - http://db:8000/ || echo down; } >> index.html; httpd -f -p 8000 & wait
     depends_on: { db: { condition: service_healthy } }
     x-hivemind: { route: ${WEB}, port: 8000 }
 `)
@@ -93,4 +98,14 @@ t.test('after a loss of power, a service starts when its database is healthy', a
   await cluster.lose('a')
   await cluster.bringBack('a')
   t.equal((await awaitStarts(length + 1)).at(-1), 'up')
+})
+
+t.test('why quotes the error with which a replica keeps crashing', async t => {
+  await until('a healthy replica', async () => (await exec(': > /damaged')).code === 0)
+  await exec('kill $(busybox pidof httpd)')
+  const top = await until('the cause', async () => {
+    const lines = topOf(await cluster.hivemind('why', WEB))
+    return /critical +vm\/.*exit code 1/.test(lines) && lines
+  })
+  t.match(top, /exit code 1.*\n +shop\.web\.\S+ logs: PANIC: no valid checkpoint$/)
 })

@@ -18,8 +18,10 @@ export interface Observations {
   readonly silent: readonly string[] | null
 }
 
+type Reported = 'since' | 'nodes' | 'nodeCount'
+
 /** A problem, or a state that explains one. */
-export type Fault = Omit<Cause, 'since' | 'path'> & Partial<Pick<ClusterProblem, 'since' | 'nodes' | 'nodeCount'>>
+export type Fault = Omit<Cause, Reported | 'path'> & Partial<Pick<ClusterProblem, Reported>>
 
 /** An object as problems name it. */
 export const objectOf = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>

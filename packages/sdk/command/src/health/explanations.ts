@@ -1,7 +1,7 @@
 /** The answer of `why` as text. */
 import type { Cause, Explanation, Story } from '@hivemind/api'
 import { paint, printable, type Style, sign } from '../terminal/style.ts'
-import { clockText, endedLine, severityText } from './problems.ts'
+import { clockText, endedLine, placeText, severityText } from './problems.ts'
 
 /** The time zone of this computer; UTC if its setting names none that is known. */
 export function localZone (): string {
@@ -34,15 +34,23 @@ export function explanationText (explanation: Answer, style: Style): string {
   return paint(style, 'bold', printable(object)) + absence + paragraphs.join('\n')
 }
 
-/** A line for each cause, then how the object depends on the first cause, and the remedy for that cause. */
+function causeLine (one: Cause, style: Style): string {
+  const { object, cause, since, nodes = [], nodeCount = 0 } = one
+  const line = `${severityText(one, style)}  ${printable(`${object}: ${cause}`)}`
+  if (since === undefined) return line
+  const place = nodeCount === 0 ? '' : `, seen ${printable(placeText({ nodes, nodeCount }))}`
+  return `${line} ${paint(style, 'dim', `(since ${clockText(since)}${place})`)}`
+}
+
+/** A line for each cause. The logged lines, the chain of dependencies and the remedy are about the first. */
 function causeLines (causes: readonly Cause[], logged: readonly LogLine[], style: Style): readonly string[] {
-  const [first] = causes
+  const [first, ...others] = causes
   if (first === undefined) return []
   const between = first.path.slice(1, -1).join(', ')
   return [
-    ...causes.map(one => `${severityText(one, style)}  ${printable(`${one.object}: ${one.cause}`)}` +
-      (one.since === undefined ? '' : ` ${paint(style, 'dim', `(since ${clockText(one.since)})`)}`)),
+    causeLine(first, style),
     ...logged.map(({ replica, text }) => printable(`${replica} logs: ${text}`)),
+    ...others.map(one => causeLine(one, style)),
     ...between === '' ? [] : [printable(`It depends on ${first.object} through ${between}.`)],
     `${sign(style, 'arrow')} ${printable(first.remedy)}`
   ]

@@ -8,7 +8,7 @@ const PAINTS: Readonly<Record<ClusterProblem['severity'], Paint>> = { critical: 
 const NAMES_SHOWN = 3
 
 /** `on a, b, c and 4 more`; empty for a problem that follows from the log. */
-export function placeText ({ nodes, nodeCount }: ClusterProblem): string {
+export function placeText ({ nodes, nodeCount }: Pick<ClusterProblem, 'nodes' | 'nodeCount'>): string {
   const more = nodeCount > NAMES_SHOWN ? ` and ${nodeCount - NAMES_SHOWN} more` : ''
   return nodeCount === 0 ? '' : `on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
 }

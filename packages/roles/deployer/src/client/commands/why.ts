@@ -1,17 +1,20 @@
 /**
- * Adds to `hivemind why` the errors that a failed job, or the services behind a failing route, have logged. A wrong
- * password or a database without free connections looks healthy from outside, so only the logs have the cause. They are
- * read with the rights of the caller.
+ * Adds to `hivemind why` the errors that a failing replica or job, or the services behind a failing route, have logged.
+ * A wrong password looks healthy from outside, and an exit code tells nothing of damaged files, so only the logs have
+ * the cause. They are read with the rights of the caller.
  */
-import type { Cause } from '@hivemind/api'
+import type { Cause, Resource } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import type { WhyExtension } from '@hivemind/command/clients'
-import { APPLICATION_TAG, type LogLine } from '@hivemind/contracts'
+import { APPLICATION_TAG, type LogLine, type ReplicaFields } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import { findSources, type Query } from '../cluster/log-sources.ts'
 
-const RECENT_MS = 300_000
+/** How long before a problem the logs are read. Older errors may belong to an incident that is over. */
+const LEAD_MS = 60_000
+/** A job may log its error long before it ends. */
+const JOB_LEAD_MS = 300_000
 const LINES_PER_REPLICA = 200
 const SERVICES_MAX = 3
 const TEXT_MAX = 300
@@ -41,21 +44,24 @@ export function lastErrors (lines: readonly LogLine[]): readonly LogLine[] {
 
 type Selection = Pick<Query, 'app' | 'services' | 'since' | 'former'>
 
-const timeAt = (ms: number): string => logTime(new Date(ms).toISOString())
-
-/** Logs are read only if the cluster knows nothing deeper than that requests or a job fail. */
+/** Logs are read only if the cluster knows nothing deeper than that a replica, a job or requests fail. */
 async function select (context: Context, [first, ...others]: readonly Cause[]): Promise<Selection | undefined> {
-  if (first === undefined || others.some(({ type, severity }) => severity === 'critical' && type !== first.type))
-    return undefined
-  if (first.type === 'job-failed') {
-    const [, app = '', service = ''] = first.object.split('/')
-    const endMs = new Date(first.since ?? Date.now()).getTime()
-    return { app, services: [service], since: timeAt(endMs - RECENT_MS), former: true }
+  if (first === undefined) return undefined
+  const { type, object, since } = first
+  const before = (ms: number): string => logTime(new Date(new Date(since ?? Date.now()).getTime() - ms).toISOString())
+  const resource = async (): Promise<Resource> =>
+    (await (await context.client()).call('resource-show', { params: { name: object } })).item
+  if (type === 'guest-fails') {
+    const replica = (await resource()).definition['replica'] as ReplicaFields | undefined
+    return replica && { app: replica.application, services: [replica.service], since: before(LEAD_MS), former: false }
   }
-  if (first.type !== 'server-errors') return undefined
-  const { item: { tags } } = await (await context.client()).call('resource-show', { params: { name: first.object } })
-  const app = tags[APPLICATION_TAG]
-  return app === undefined ? undefined : { app, services: [], since: timeAt(Date.now() - RECENT_MS), former: false }
+  if (others.some(other => other.severity === 'critical' && other.type !== type)) return undefined
+  if (type === 'job-failed') {
+    const [, app = '', service = ''] = object.split('/')
+    return { app, services: [service], since: before(JOB_LEAD_MS), former: true }
+  }
+  const app = type === 'server-errors' ? (await resource()).tags[APPLICATION_TAG] : undefined
+  return app === undefined ? undefined : { app, services: [], since: before(LEAD_MS), former: false }
 }
 
 /** Leaves out the logs of a node that does not answer. */

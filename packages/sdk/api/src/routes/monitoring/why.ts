@@ -21,6 +21,8 @@ export type Story = z.output<typeof story>
 const cause = clusterProblem.pick({ object: true, severity: true, cause: true, remedy: true }).extend({
   type: z.string().meta({ description: 'That of a problem; or missing, halted or silent for a state that is none.' }),
   since: time.optional(),
+  nodes: clusterProblem.shape.nodes.optional(),
+  nodeCount: clusterProblem.shape.nodeCount.optional(),
   path: z.array(z.string()).meta({ description: 'The dependencies that lead to it, from the object of the question.' })
 }).meta({ id: 'Cause' })
 export type Cause = z.output<typeof cause>
