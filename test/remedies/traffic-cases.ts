@@ -7,7 +7,7 @@ import { addressProblems } from '../../packages/roles/floating-ip/src/problems.t
 import { clusterProblems } from '../../packages/roles/nginx/src/clusters/monitoring.ts'
 import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
 import {
-  idleShadowProblem, proxyProblems, type RouteStatus, routeProblem
+  idleShadowProblem, notListeningProblem, proxyProblems, type RouteStatus, routeProblem
 } from '../../packages/roles/nginx/src/problems.ts'
 import { instanceAt } from '../../packages/roles/nginx/src/routes/instance.ts'
 import { route } from '../../packages/roles/nginx/test/nginx.ts'
@@ -59,6 +59,7 @@ const NGINX = casesOf('nginx', [
       return clusterProblems([{ ...SHOP, exchange: exchange as never }], 'it is not set')
     }
   },
+  { raises: ['not-listening'], compute: () => [notListeningProblem('another program has its port')] },
   {
     raises: ['shadow-idle'], before: ['shadow start late.test --to service:next'],
     compute: () => [idleShadowProblem('late.test', 'its target has no instance')]

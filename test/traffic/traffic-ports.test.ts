@@ -115,6 +115,18 @@ await t.test('nginx starts again although another program has taken the port of 
   await hivemind('route remove tcp:7000')
 })
 
+await t.test('it is critical if another program has taken the port for HTTP while nginx was off', async t => {
+  expectOk(await fleet.run('a', ['agent', 'stop', '--processes']))
+  await until('the end of nginx', async () => !await isServed(`${ONE}:8080`))
+  const other = createServer().listen(8_080, '::')
+  t.teardown(() => void other.close())
+  await fleet.start('a')
+  await until('the problem', async () => /critical +role\/nginx.*not-listening/.test(await hivemind('problems')))
+  t.match(await hivemind('why shop.test'), /critical.*serves no route.*another program listens.*, seen on a\)/)
+  await once(other.close(), 'close')
+  t.ok(await until('all routes', async () => await isShop(ONE) && await serverAt(ONE, 6_432) === '127.0.0.1'))
+})
+
 await t.test('the address changes between one and all, and open connections stay', async t => {
   const session = openSession(ONE, 6_432)
   t.teardown(session.close)

@@ -99,6 +99,13 @@ export const idleShadowProblem = (name: string, why: string): Problem => ({
   remedy: `Repair that, or end the shadow: hivemind shadow stop ${name}`
 })
 
+/** A role that fails is only a warning, because nginx usually goes on with its last configuration. Here it has none. */
+export const notListeningProblem = (why: string): Problem => ({
+  type: 'not-listening', object: 'role/nginx', severity: 'critical', dependsOn: ['role/nginx'],
+  cause: `the balancer serves no route, because nginx does not run: ${why}`,
+  remedy: 'Stop the program that has the port (ss -ltnp shows it), or correct the settings: hivemind role show nginx'
+})
+
 const ofRole = (type: string, cause: string, remedy: string): readonly Problem[] =>
   cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
 
@@ -160,6 +167,9 @@ function noInstanceRemedy ({ route, untested, application }: RouteStatus): strin
 const REPLICA_TRAFFIC = 'Both ends must admit UDP port 7457, and forward packets for the devices hn*.'
 const HANG_ADVICE = 'If the application hangs, restart it. A replica with a healthcheck is restarted automatically.'
 
+const othersText = (count: number, singular: string, plural: string): string =>
+  count === 0 ? '' : `; ${count} more ${count === 1 ? `instance ${singular}` : `instances ${plural}`} too`
+
 function refusedConnections (status: RouteStatus): Finding {
   const { instances } = status
   const failing = instances.filter(({ failure }) => failure !== '')
@@ -169,7 +179,7 @@ function refusedConnections (status: RouteStatus): Finding {
   const what = isRefused
     ? 'refuses connections; it may listen on 127.0.0.1 only'
     : `takes no connections: ${first.failure}`
-  const more = failing.length === 1 ? '' : `; ${failing.length - 1} more instances fail too`
+  const more = othersText(failing.length - 1, 'fails', 'fail')
   const isAll = failing.length === instances.length
   // The instances that can be reached may be cut off from their database by the same fault.
   const others = !isAll && serverErrors(status)?.severity === 'critical' ? '; most requests fail' : ''
@@ -181,7 +191,8 @@ function refusedConnections (status: RouteStatus): Finding {
     remedy: isRefused
       ? `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
         'the nodes with the role nginx.'
-      : `Check the network and the firewalls between the balancers and ${first.node}.${needs} ${HANG_ADVICE}`
+      : `Check the network and the firewalls between ${first.node} and the balancers that report this.${needs} ` +
+        HANG_ADVICE
   }
 }
 
@@ -210,7 +221,7 @@ function serverErrors ({ errors: counted, application }: RouteStatus): Finding {
 
 function ejections ({ ejected: [first, ...others], application }: RouteStatus): Finding {
   if (first === undefined) return null
-  const more = others.length === 0 ? '' : `; ${others.length} more instances are ejected too`
+  const more = othersText(others.length, 'is ejected', 'are ejected')
   return {
     type: 'instance-ejected', severity: 'warning',
     cause: `instance ${first.id} on ${first.node} is ejected: it fails far more than the others, last with status ` +

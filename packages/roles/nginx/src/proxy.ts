@@ -48,7 +48,7 @@ import { installedVersion, testConfig } from './nginx/config-test.ts'
 import { renderConfig, type Settings } from './nginx/config-text.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { routesWithBodies } from './nginx/location.ts'
-import { offerProblems, type ProxyStatus, proxyProblems } from './problems.ts'
+import { notListeningProblem, offerProblems, type ProxyStatus, proxyProblems } from './problems.ts'
 import { instancesOf, withGroups } from './routes/groups.ts'
 import type { Instance, Pools } from './routes/instance.ts'
 import { uniqueKeyOf } from './routes/match.ts'
@@ -213,10 +213,12 @@ export class WebProxy {
   async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
     await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const status = this.status(view)
+    const { failure } = this.#listeners
+    const isDown = failure !== '' && view.routes.length > 0 && await askGeneration() === null
     // After its boot, a drained balancer reaches nothing for some seconds. It has no clients, so that is only a
     // warning.
-    const harmless = view.isRelieved ? ['no-instance', 'connection-refused'] : []
-    const own = proxyProblems(status)
+    const harmless = view.isRelieved ? ['no-instance', 'connection-refused', 'not-listening'] : []
+    const own = [...proxyProblems(status), ...isDown ? [notListeningProblem(failure)] : []]
       .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
     return [
       ...own, ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),

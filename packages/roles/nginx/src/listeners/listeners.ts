@@ -45,6 +45,8 @@ export class Listeners {
   #isUsable: (route: Route, instance: Instance) => boolean = () => true
   readonly #backoff = new InstanceBackoff()
   readonly #floating = new FloatingAddress()
+  /** Why the last plan could not have the port for HTTP or gRPC; empty if it could. */
+  failure = ''
 
   /** Why no client reaches the address of nginx; empty if all is well. */
   get problem (): string { return this.#floating.problem }
@@ -68,8 +70,9 @@ export class Listeners {
     const address = addressOf(config, self.name)
     const isFloating = this.#floating.isFloating(address, portOf(config), view.floating)
     const [ports, udp] = [new Ports(address, isFloating), new Ports(address, isFloating, 'udp')]
-    const http = required(await ports.open(portOf(config), true))
-    const grpc = config.grpcPort === undefined ? NONE : required(await ports.open(config.grpcPort))
+    const http = this.#required(await ports.open(portOf(config), true))
+    const grpc = config.grpcPort === undefined ? NONE : this.#required(await ports.open(config.grpcPort))
+    this.failure = ''
     const https = view.certificates.length === 0 ? null : await ports.open(httpsPortOf(config))
     const tcp = await this.#planStreams(view, context, { tcp: ports, udp }, instancesOf)
     if (this.#refusals.size > 0) context.again(Date.now() + RETRY_MS)
@@ -78,6 +81,13 @@ export class Listeners {
       settings: { listen: http.listen, grpcListen: grpc.listen, closed, tcp },
       https: https && ('reason' in https ? https.reason : https.listen), inTheWay: [...ports.inTheWay, ...udp.inTheWay]
     }
+  }
+
+  #required (opened: Listener | PortProblem): Listener {
+    if (!('reason' in opened)) return opened
+    const advice = opened.isAbsent ? ', and it is no floating address; correct the setting "address"' : ''
+    this.failure = `${opened.reason}${advice}`
+    throw new Error(this.failure)
   }
 
   async #planStreams (
@@ -116,12 +126,6 @@ export class Listeners {
 }
 
 const NONE: Listener = { listen: [], closed: [] }
-
-function required (opened: Listener | PortProblem): Listener {
-  if (!('reason' in opened)) return opened
-  const advice = opened.isAbsent ? ', and it is no floating address; correct the setting "address"' : ''
-  throw new Error(`${opened.reason}${advice}`)
-}
 
 /**
  * The settings without any listener on the ports of these sockets. Loading them makes nginx close the sockets. Pure.

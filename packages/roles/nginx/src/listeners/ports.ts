@@ -120,6 +120,8 @@ export class Ports {
     if (others.some(({ host }) => host === endpoint.host)) return null
     const error = await bindError(endpoint, this.#protocol)
     if (error === null || (error.code === 'EADDRINUSE' && others.length > 0)) return null
+    // A socket of IPv6 can have the port for IPv4 too, which the kernel's tables do not tell.
+    if (error.code === 'EADDRINUSE') return problem('another program listens there')
     return error.code === 'EADDRNOTAVAIL'
       ? problem(`this node does not have the address ${endpoint.host}`, true) : problem(error.message)
   }
