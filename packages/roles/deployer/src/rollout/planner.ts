@@ -101,5 +101,5 @@ function finishRemoval ({ row }: Application, snapshot: Snapshot): readonly Oper
   if (ownsMore || snapshot.clonesOf(row.name).length > 0) return []
   const volumes = disposableVolumes(row.name, snapshot)
   if (volumes.length > 0) return volumes.flatMap(volume => deleteVolume(volume, 'its preview has ended', snapshot))
-  return [remove(row, 'nothing is left of it but its volumes')]
+  return [remove(row, 'none of its replicas or routes is left')]
 }
