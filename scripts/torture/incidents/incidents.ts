@@ -23,6 +23,8 @@ const service: Step = async (stage, name) => await stage.publish(name)
 const application = (services?: Readonly<Record<string, object>>): Step =>
   async (stage, name) => await stage.deploy(name, services)
 const command = (line: string, ...more: readonly string[]): Step => async stage => await stage.hivemind(line, ...more)
+const hang: Step = async (stage, name) =>
+  await stage.inside(name, 'web', 'echo "sleep 3600" > /flaw; kill -STOP $(busybox pidof httpd)')
 
 const on = (node: string): object => ({ deploy: { placement: { constraints: [`node.labels.place == ${node}`] } } })
 const NEEDS_DB = { environment: { NEEDS: 'busybox timeout 2 wget -q -O /dev/null http://db:8000/' } }
@@ -73,9 +75,10 @@ const APPLICATIONS: readonly Incident[] = [{
   strike: async (stage, name) => await stage.plant(name, 'worker', 'exit 3'),
   missed: 'app/crashing-worker', cause: /exit code 3/
 }, {
-  name: 'hanging', prepare: application({ web: CHECKED }),
-  strike: async (stage, name) =>
-    await stage.inside(name, 'web', 'echo "sleep 3600" > /flaw; kill -STOP $(busybox pidof httpd)'),
+  name: 'hanging', prepare: application({ web: CHECKED }), strike: hang, cause: /health check/
+}, {
+  // A replica with a volume gets no successor, so this hang lasts.
+  name: 'stuck', prepare: application({ web: { ...CHECKED, volumes: ['data:/data'] } }), strike: hang,
   cause: /health check/
 }, {
   name: 'dead-database', prepare: application({ db: {}, web: { ...NEEDS_DB, depends_on: ['db'] } }),
