@@ -256,6 +256,7 @@ const emptyPeers = (startIndex: Index) => ({
   doubtedPeers: new Set<NodeId>(),
   foreignNodes: new Set<NodeId>(),
   nextHelloAt: ticks(0),
+  greetsUntil: ticks(0),
   helloCount: 0,
   nextLeaderQueryAt: ticks(0)
 })

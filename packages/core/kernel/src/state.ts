@@ -254,6 +254,8 @@ export interface Kernel {
   /** Nodes of other clusters that contacted us, so that each is logged once. */
   readonly foreignNodes: Set<NodeId>
   nextHelloAt: Ticks
+  /** After the loss of its last connection, this node greets until it is welcomed, or until this tick. */
+  greetsUntil: Ticks
   helloCount: number
   nextLeaderQueryAt: Ticks
   /** What other members said about the voters after entries that this node lacks (membership/raft-peers.ts). */

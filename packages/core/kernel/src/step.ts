@@ -25,7 +25,7 @@ import type { AskMessage, SwimFrameMessage } from './message.ts'
 import { advance, idleTicks } from './next-deadline.ts'
 import { joinWatchTick } from './proposals/never-ready.ts'
 import {
-  answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick
+  answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick, noteLostPeer
 } from './replication/leader-discovery.ts'
 import {
   followTick, handlePullEnd, handlePulledEntries, handleUpstreamStatus, installState, isFetching, notePullProgress
@@ -224,6 +224,7 @@ function handleOpened (kernel: Kernel, peer: NodeId, effects: Effects): void {
 
 function handleClosed (kernel: Kernel, peer: NodeId, effects: Effects): void {
   kernel.open.delete(peer)
+  noteLostPeer(kernel)
   markUnsent(kernel, peer)
   stepFailureDetector(kernel, { type: 'closed', peer }, effects)
   stepAllFeeds(kernel, { type: 'closed', peer }, effects)

@@ -46,7 +46,7 @@ export function helloTick (kernel: Kernel, effects: Effects): void {
     return sendHello(kernel, leaderAddress, effects)
   }
   if (hasNobodyToGreet(kernel)) return
-  const alone = !kernel.welcomed || kernel.open.size === 0
+  const alone = isAlone(kernel)
   if (!alone && kernel.tick - kernel.leaderSeenAt < LEADERLESS_TICKS) return
   const { voters } = kernel.control
   // Voters first: they are connected to every member and know the latest start of each.
@@ -58,6 +58,17 @@ export function helloTick (kernel: Kernel, effects: Effects): void {
   if (address === undefined) { kernel.welcomed = true; return }
   kernel.nextHelloAt = ticks(kernel.tick + (alone ? HELLO_TICKS : RECONNECT_TICKS))
   sendHello(kernel, address, effects)
+}
+
+const isAlone = ({ welcomed, open, tick, greetsUntil }: Kernel): boolean =>
+  !welcomed || open.size === 0 || tick < greetsUntil
+
+/**
+ * A node that has lost its last connection may have been removed. It can be connected again before its next greeting,
+ * but that proves nothing, because members accept the connections of strangers too.
+ */
+export function noteLostPeer (kernel: Kernel): void {
+  if (kernel.open.size === 0) kernel.greetsUntil = ticks(kernel.tick + LEADERLESS_TICKS)
 }
 
 /** The only node of a cluster is never connected to a member, and must not look for one in every tick. */
@@ -74,11 +85,10 @@ function addressOfUnaskedLeader (kernel: Kernel): string | undefined {
 /** Ticks until the next possible greeting. */
 export function ticksToHello (kernel: Kernel): number {
   if (addressOfUnaskedLeader(kernel) !== undefined) return kernel.nextHelloAt - kernel.tick
-  const { tick, mode, nextHelloAt, leaderSeenAt, welcomed, open } = kernel
-  const alone = !welcomed || open.size === 0
+  const { tick, mode, nextHelloAt, leaderSeenAt } = kernel
   const again = hasNobodyToGreet(kernel)
     ? Number.POSITIVE_INFINITY
-    : Math.max(nextHelloAt, alone ? 0 : leaderSeenAt + LEADERLESS_TICKS) - tick
+    : Math.max(nextHelloAt, isAlone(kernel) ? 0 : leaderSeenAt + LEADERLESS_TICKS) - tick
   return mode === 'raft' ? Math.min(again, RECONNECT_TICKS - (tick + RECONNECT_TICKS - 1) % RECONNECT_TICKS) : again
 }
 
@@ -130,6 +140,7 @@ export function handleHelloReply (kernel: Kernel, from: NodeId, reply: JoinReply
     if (reply.known !== undefined) stopIfCloned(kernel, reply.known, effects)
     if (reply.cluster !== stamp(kernel).cluster || reply.standing !== 'member') return
     kernel.welcomed = true
+    kernel.greetsUntil = ticks(0)
     if (reply.leader === from) kernel.epochConfirmed = true
     return
   }
