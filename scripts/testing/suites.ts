@@ -87,7 +87,7 @@ export const LONGEST: readonly string[] = [
   ...[
     'upgrade/previous-release', 'installation/system', 'installation/install-from-git', 'upgrade/second-release',
     'upgrade/first-release', 'applications/applications', 'docker/conformance', 'backups/restores',
-    'backups/lost-cluster', 'console/repairs',
+    'upgrade/third-release', 'backups/lost-cluster', 'console/repairs',
     'remedies/remedies', 'manual/applications', 'guests/vms', 'manual/traffic', 'guests/node-reboot',
     'monitoring/monitoring', 'monitoring/problems', 'console/console', 'installation/install', 'manual/guests',
     'manual/cluster', 'commands/lab-demos', 'security/bad-input', 'security/role-permissions', 'upgrade/command-lines'

@@ -29,25 +29,36 @@ export interface OldCommandLine extends Exports {
   readonly code: Words
 }
 
-const indexesOf = (...names: Words): Words => names.map(name => `role-${name}/src/index`)
-const IN_ALL = indexesOf('certificates', 'dns', 'fleet', 'floating-ip', 'host', 'nginx', 'package-server')
+const IN_ALL = ['certificates', 'dns', 'fleet', 'floating-ip', 'host', 'nginx', 'package-server']
+const indexesOf = (...names: Words): Words => names.map(name => `${name}/src/index`)
+const SINCE_THIRD = [
+  ...['placement', 'hypervisor'].map(name => `hypervisor/src/${name}/index`),
+  ...['accounts', 'ssh-proxy'].map(name => `ssh-proxy/src/${name}/index`),
+  ...indexesOf(...IN_ALL, 'deployer', 'notifier')
+]
+const FRAMEWORK = [
+  'cli/src/commands/index', 'cli/test/running', 'cli/src/framework/command-lookup', 'cli/src/framework/options'
+]
 
-/** Where each release has `commandOf` and its roles. */
+/** Where each release has the `Exports` of its program, and its roles. */
 const SOURCES = {
   '0.1.1': {
-    commandOf: 'cli/src/framework/role-commands',
+    program: [...FRAMEWORK, 'cli/src/framework/role-commands'],
     roles: [
-      'role-hypervisor/src/placement/role', 'role-ssh-proxy/src/quota-role', ...IN_ALL,
-      ...indexesOf('hypervisor', 'ssh-proxy')
-    ]
+      'hypervisor/src/placement/role',
+      'ssh-proxy/src/quota-role',
+      ...indexesOf(...IN_ALL, 'hypervisor', 'ssh-proxy')
+    ].map(path => `role-${path}`)
   },
   '0.1.2': {
-    commandOf: 'cli/src/framework/roles/commands',
-    roles: [
-      ...['placement', 'hypervisor'].map(name => `role-hypervisor/src/${name}/index`),
-      ...['accounts', 'ssh-proxy'].map(name => `role-ssh-proxy/src/${name}/index`),
-      ...IN_ALL, ...indexesOf('deployer', 'notifier')
-    ]
+    program: [...FRAMEWORK, 'cli/src/framework/roles/commands'], roles: SINCE_THIRD.map(path => `role-${path}`)
+  },
+  '0.1.3': {
+    program: [
+      'sdk/command/src/index', 'node/cli/src/program/client-commands', 'node/cli/test/running',
+      'node/cli/src/program/lookup', 'node/cli/src/role-commands/commands'
+    ],
+    roles: [...SINCE_THIRD, ...indexesOf('backup')].map(path => `roles/${path}`)
   }
 } as const
 
@@ -58,10 +69,7 @@ export const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =
 export async function loadCommandLine (version: keyof typeof SOURCES, root: string): Promise<OldCommandLine> {
   const load = async (paths: Words): Promise<object[]> =>
     await Promise.all(paths.map(async path => await import(join(root, 'packages', `${path}.ts`))))
-  const exports: Exports = Object.assign({}, ...await load([
-    'cli/src/commands/index', 'cli/test/running', 'cli/src/framework/command-lookup', 'cli/src/framework/options',
-    SOURCES[version].commandOf
-  ]))
+  const exports: Exports = Object.assign({}, ...await load(SOURCES[version].program))
   const roles = rolesIn(await load(SOURCES[version].roles))
   return {
     ...exports,
