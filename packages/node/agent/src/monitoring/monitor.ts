@@ -20,6 +20,7 @@ import { draftOf } from '../calls/drafts.ts'
 import type { HistorySource } from '../history/history.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
+import { diskShortage } from '../storage/disk-full.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
@@ -218,10 +219,10 @@ export class Monitor {
   }
 
   async #check (): Promise<void> {
-    const { kernel, runtime, wal, roleReports, history, https, log } = this.#options
+    const { kernel, runtime, wal, roleReports, history, https, log, dataDirectory } = this.#options
     try {
       this.#checkCluster()
-      const diskFull = wal.full()?.message ?? null
+      const diskFull = wal.full()?.message ?? await diskShortage(dataDirectory)
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
         ...cutOffFindings(kernel), ...splitFindings(kernel),

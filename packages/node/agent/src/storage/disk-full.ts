@@ -3,6 +3,7 @@
  * without a supervisor it would stay down.
  */
 
+import { statfs } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ErrorDetails } from '@hivemind/base'
 import type { NodeView, Request } from '@hivemind/kernel'
@@ -14,6 +15,21 @@ export function diskFullError (request: Request, wal: Pick<Wal, 'full'>, view: (
   if (full === null || (request.type !== 'propose' && request.type !== 'admit')) return null
   const { leader, self } = view()
   return leader === null || leader.id === self ? full.details : null
+}
+
+/** A file system refuses writes while it still counts a few free blocks. */
+const SPACE_MIN_BYTES = 256 * 1024
+
+/**
+ * The log writes into space that it has reserved, so it notices a full disk long after the roles do.
+ *
+ * @returns what the disk of a directory has run out of; null if nothing
+ */
+export async function diskShortage (directory: string): Promise<string | null> {
+  const { bavail, bsize, blocks, ffree, files } = await statfs(directory)
+  // A file system without a fixed number of blocks or inodes reports none.
+  if (blocks > 0 && bavail * bsize < SPACE_MIN_BYTES) return `the disk of ${directory} is full`
+  return files > 0 && ffree === 0 ? `the disk of ${directory} has no inodes left` : null
 }
 
 const RETRY_MS = 1_000

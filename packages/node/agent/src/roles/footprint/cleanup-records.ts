@@ -2,11 +2,11 @@
  * Records which roles have worked on this node and must clean up. If a role is lost while its process or the agent does
  * not run, its code is started once more for that.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { backoffMs, type Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import { replaceFileSync } from '@hivemind/system'
+import { RecordDirectory } from '../../storage/record-directory.ts'
 
 export interface WorkedRole { readonly role: Role, readonly fence: Index }
 
@@ -26,15 +26,14 @@ export function hasRecords (dataDirectory: string): boolean {
 }
 
 export class CleanupRecords {
-  readonly #directory: string
+  readonly #files: RecordDirectory
   readonly #worked = new Map<string, WorkedRole>()
   readonly #failures = new Map<string, Failure>()
 
   constructor (dataDirectory: string) {
     const directory = directoryOf(dataDirectory)
-    this.#directory = directory
-    mkdirSync(directory, { recursive: true, mode: 0o700 })
-    for (const name of readdirSync(directory)) {
+    this.#files = new RecordDirectory(directory, { durable: true })
+    for (const name of this.#files.names()) {
       const worked = readWorked(join(directory, name))
       if (worked?.role.id === name) this.#worked.set(name, worked) // Skips temporary files.
     }
@@ -54,8 +53,7 @@ export class CleanupRecords {
   /** The role begins to work. */
   record (worked: WorkedRole): void {
     const { id } = worked.role
-    const path = join(this.#directory, id)
-    replaceFileSync(path, JSON.stringify(worked))
+    this.#files.write(id, worked)
     this.#worked.set(id, worked)
     this.#failures.delete(id)
   }
@@ -64,7 +62,7 @@ export class CleanupRecords {
   forget (role: string): void {
     this.#worked.delete(role)
     this.#failures.delete(role)
-    rmSync(join(this.#directory, role), { force: true })
+    this.#files.remove(role)
   }
 
   /** The role could not clean up. */

@@ -3,10 +3,9 @@
  *
  * The file is not flushed: after a power failure no program runs that it could describe.
  */
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ProgramSpec } from '@hivemind/role/protocol'
-import { replaceFileSync } from '@hivemind/system'
 import type { SupervisedProcess } from '../../processes/process-supervisor.ts'
 
 export interface ProgramState {
@@ -26,11 +25,8 @@ export interface ProgramState {
 
 const FILE = 'program.json'
 
-export function saveProgram (home: string, state: ProgramState): void {
-  mkdirSync(home, { recursive: true, mode: 0o700 })
-  const path = join(home, FILE)
-  replaceFileSync(path, JSON.stringify(state), { durable: false })
-}
+/** Its path below the homes of all processes. */
+export const programFile = (id: string): string => join(id, FILE)
 
 /** @returns null for a directory of another kind of process, or an unreadable file */
 export function loadProgram (home: string): ProgramState | null {

@@ -12,9 +12,10 @@ import { accountFor } from '../../processes/account.ts'
 import { readOutputLog } from '../../processes/output-log.ts'
 import { ProcessSupervisor } from '../../processes/process-supervisor.ts'
 import { findLeftover, homeOf, leftoverHomes, removeHome } from '../../processes/saved-state.ts'
+import { RecordDirectory } from '../../storage/record-directory.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
-import { loadProgram, type ProgramState, programId, saveProgram, supervisedProcess } from './program-file.ts'
+import { loadProgram, type ProgramState, programFile, programId, supervisedProcess } from './program-file.ts'
 
 export interface ProgramOutput { readonly name: string, readonly lines: string[] }
 
@@ -37,6 +38,7 @@ export class Programs {
   readonly #node: NodeServices
   readonly #changed: () => void
   readonly #programs = new Map<string, Program>()
+  readonly #files: RecordDirectory
   readonly #waiting = new Set<() => void>()
   readonly #timer: NodeJS.Timeout
 
@@ -44,6 +46,7 @@ export class Programs {
   constructor (node: NodeServices, changed: () => void) {
     this.#node = node
     this.#changed = changed
+    this.#files = new RecordDirectory(homeOf(node.dataDirectory), { durable: false })
     this.#timer = setInterval(() => {
       for (const { supervisor } of this.#programs.values()) supervisor.tick()
     }, TICK_MS).unref()
@@ -141,7 +144,7 @@ export class Programs {
   #add (state: ProgramState): void {
     const { self: { name: node }, dataDirectory, log } = this.#node
     const id = programId(state)
-    saveProgram(this.#homeOf(id), state)
+    this.#files.write(programFile(id), state)
     const supervisor = new ProcessSupervisor({
       node, home: this.#homeOf(id), workingDirectory: roleDirectory(this.#node, state.role), log, ticksEveryMs: TICK_MS,
       changed: () => this.#handleChange(id),
@@ -156,7 +159,7 @@ export class Programs {
 
   /** Change its desired state. Only a higher version starts or restarts it. */
   #set (program: Program, state: ProgramState): void {
-    saveProgram(this.#homeOf(programId(state)), state)
+    this.#files.write(programFile(programId(state)), state)
     program.state = state
     program.supervisor.update(supervisedProcess(state))
   }
@@ -214,6 +217,7 @@ export class Programs {
   #forget (id: string): void {
     this.#programs.get(id)?.supervisor.detach()
     this.#programs.delete(id)
+    this.#files.remove(programFile(id))
     removeHome(this.#homeOf(id))
   }
 

@@ -4,10 +4,11 @@
  *
  * The files are not flushed: after a power failure no process runs that they could describe.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Publication } from '@hivemind/feed'
-import { identityOf, isAlive, type ProcessIdentity, replaceFileSync } from '@hivemind/system'
+import { identityOf, isAlive, type ProcessIdentity } from '@hivemind/system'
+import { RecordDirectory } from '../../storage/record-directory.ts'
 
 /** How long the end of a role stays published. No successor waits for a lease that long. */
 const RELEASED_MS = 30_000
@@ -18,16 +19,15 @@ interface HeldRole { readonly fence: number, readonly process: ProcessIdentity |
 const RELEASED = 'released/'
 
 export class HeldRoles {
-  readonly #directory: string
+  readonly #files: RecordDirectory
   readonly #publish: (facts: readonly Publication[]) => void
   readonly #held = new Map<string, HeldRole>()
 
   /** @param publish - publishes facts of this node */
   constructor (directory: string, publish: (facts: readonly Publication[]) => void) {
-    this.#directory = directory
+    this.#files = new RecordDirectory(directory, { durable: false })
     this.#publish = publish
-    mkdirSync(directory, { recursive: true, mode: 0o700 })
-    for (const name of readdirSync(directory)) {
+    for (const name of this.#files.names()) {
       const held = readHeld(join(directory, name))
       if (held === null) continue
       this.#held.set(name, held)
@@ -43,8 +43,7 @@ export class HeldRoles {
     const known = this.#held.get(role)
     if (pid === 0 || (known?.fence === fence && known.process?.pid === pid)) return
     const held = { fence, process: identityOf(pid) }
-    const path = join(this.#directory, role)
-    replaceFileSync(path, JSON.stringify(held), { durable: false })
+    this.#files.write(role, held)
     this.#held.set(role, held)
   }
 
@@ -64,7 +63,7 @@ export class HeldRoles {
     const ended = [...this.#held].filter(([role, { fence }]) => !isHeld(role, fence))
     for (const [role] of ended) {
       this.#held.delete(role)
-      rmSync(join(this.#directory, role), { force: true })
+      this.#files.remove(role)
     }
     return ended.map(([role, { fence }]) => [role, fence])
   }

@@ -247,12 +247,17 @@ export class RoleSupervisor {
     this.#phase = 'starting'
     this.#restarts.started()
     this.#revision = role.revision
-    const started = new RoleProcess({
-      role: role.id, main, directory, account: launch.account, log, limits: this.#limits.present,
-      drained: () => { if (this.#process === started) this.#reconcile() },
-      received: message => { if (this.#process === started) this.#receive(message) },
-      exited: reason => { if (this.#process === started) this.#handleExit(reason) }
-    })
+    let started: RoleProcess
+    try {
+      started = new RoleProcess({
+        role: role.id, main, directory, account: launch.account, log, limits: this.#limits.present,
+        drained: () => { if (this.#process === started) this.#reconcile() },
+        received: message => { if (this.#process === started) this.#receive(message) },
+        exited: reason => { if (this.#process === started) this.#handleExit(reason) }
+      })
+    } catch (error) { // The node may have no space for its directory, or no memory for another process.
+      return this.#handleExit(`it could not be started: ${(error as Error).message}`)
+    }
     this.#process = started
     const { saved } = this.#sleep
     started.send({ type: 'begin', path: launch.path, self, cluster, saved, ...this.settings.begin(role) })
