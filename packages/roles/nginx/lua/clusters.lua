@@ -9,6 +9,7 @@ local ngx_balancer = require 'ngx.balancer'
 local time = require 'resty.core.time'
 local answers = require 'answers'
 local cells = require 'cells'
+local connections = require 'connections'
 local instances = require 'instances'
 local marks = require 'marks'
 local overload = require 'overload'
@@ -106,8 +107,7 @@ end
 --- balancer_by_lua. nginx calls it again when the peer has closed an idle connection.
 function M.balance()
   local request = proxy.request()
-  local peer = request.journey.peer
-  assert(ngx_balancer.set_current_peer(peer.address, peer.port))
+  assert(connections.direct(request.journey.peer))
   if request.is_websocket and request.plan.idle then ngx_balancer.set_timeouts(nil, nil, request.plan.idle) end
 end
 

@@ -19,14 +19,17 @@ local REPLACED = set_of('x-forwarded-for x-forwarded-host x-forwarded-proto x-re
 local FORWARDING = [[forwarded|^x-original-|^x-real-|(client|connecting|remote)-?(ip|ipv6|addr)$|]] ..
   [[^(x-(host|http-host-override|originating-ip|rewrite-url|scheme|url-scheme)|front-end-https|cf-visitor|proxy)$]]
 --- Others that nginx writes.
-local WRITTEN = set_of('cdn-loop content-length content-type transfer-encoding x-hivemind-cluster x-hivemind-shadow ' ..
-  'x-request-id')
+local WRITTEN = set_of('cdn-loop content-length content-type transfer-encoding x-request-id')
 --- Each is a kind of its own.
 local EXAMINED = set_of('cdn-loop upgrade x-hivemind-cluster x-hivemind-shadow')
+--- Any other header of ours is removed, so that a new one cannot come from a client. Load tests are clients, and their
+--- mark means nothing to a balancer.
+local OWN, REPLAY = '^x%-hivemind%-', 'x-hivemind-replay'
 
 local function kind_of(name)
   if EXAMINED[name] then return name end
   local hyphenated = name:gsub('_', '-')
+  if hyphenated:find(OWN) and name ~= REPLAY then return 'disguised' end
   local is_forwarding = ngx.re.find(hyphenated, FORWARDING, 'jo')
   if hyphenated == name then return is_forwarding and not REPLACED[name] and 'forwarding' or 'plain' end
   return (is_forwarding or WRITTEN[hyphenated]) and 'disguised' or 'underscore'

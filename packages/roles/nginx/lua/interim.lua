@@ -4,18 +4,14 @@
 -- route has had an interim answer, its requests pass a relay within nginx, which drops them. Other routes never pay for
 -- that second hop.
 
-local ngx_balancer = require 'ngx.balancer'
 local time = require 'resty.core.time'
 local cells = require 'cells'
+local connections = require 'connections'
 
 local M = {}
 
 local var, clock = ngx.var, time.monotonic_time
 
---- As `FILES.relay`. Only the workers reach that directory.
-local RELAY = 'unix:temp/relay.sock'
---- Tells the relay `ADDRESS PORT ROUTE`.
-local HEADER = 'X-Hivemind-Relay'
 local RELAYED_SECONDS = 86400
 --- The timeout of the route ends a silent request, by closing the connection to the relay.
 local CONNECT_MS, SEND_MS, READ_MS = 3000, 3600 * 1000, 2 ^ 31 - 1
@@ -34,16 +30,12 @@ local function can_relay(request)
   return not request.plan.direct and var.hive_upgrade == ''
 end
 
---- balancer_by_lua. @return the address and the port at which the request reaches its instance
-function M.peer(request, instance)
+--- balancer_by_lua. @return whether the request reaches its instances through the relay
+function M.is_relayed(request)
   if request.attempts == 1 then
     request.is_relayed = cells.get(relayed[request.route], request.now) and can_relay(request)
   end
-  if not request.is_relayed then return instance.address, instance.port end
-  ngx.req.set_header(HEADER, instance.address .. ' ' .. instance.port .. ' ' .. request.route)
-  assert(ngx_balancer.recreate_request())
-  ngx.req.clear_header(HEADER)
-  return RELAY, 0
+  return request.is_relayed
 end
 
 local function replace_answer(status, location)
@@ -101,19 +93,11 @@ local function pass_answer(instance, balancer, route)
   while part and balancer:send(part) do part = instance:receiveany(PART_BYTES) end
 end
 
-local function connect(address, port)
-  local socket = ngx.socket.tcp()
-  socket:settimeouts(CONNECT_MS, SEND_MS, READ_MS)
-  if port == 0 then return socket:connect(address) and socket end
-  return socket:connect(address, port) and socket
-end
-
 --- content_by_lua of the relay. It passes on a failure as the instance has shown it, by closing the connection.
 function M.relay()
-  local address, port, route = (var.http_x_hivemind_relay or ''):match('^(%S+) (%d+) (.+)$')
-  local instance = address and connect(address, tonumber(port))
+  local instance, route, head = connections.redeem(CONNECT_MS)
   if not instance then return ngx.exit(ngx.HTTP_CLOSE) end
-  local head = ngx.re.gsub(ngx.req.raw_header(), '^' .. HEADER .. ':[^\\n]*\\n', '', 'ijmo')
+  instance:settimeouts(CONNECT_MS, SEND_MS, READ_MS)
   local balancer = assert(ngx.req.socket(true))
   balancer:settimeouts(CONNECT_MS, SEND_MS, READ_MS)
   local sending = ngx.thread.spawn(pass_request, balancer, instance, closing(head))

@@ -39,6 +39,11 @@ function M.make(kind)
   return signature_of((shared:get('keys') or ''):match('[^\n]*'), fields) .. ' ' .. fields
 end
 
+--- The header of the present request; a table if it has several. `$http_NAME` would also match it with underscores.
+function M.of_request()
+  return rawget(ngx.req.get_headers(0), M.HEADER)
+end
+
 --- @return `{ kind, scheme, id, client }` of a mark, which may be false
 function M.fields(mark)
   local kind, scheme, id, client = mark:match('^%S+ %d+ (%l+) (https?) (%x+) ([%x:.]+)$')

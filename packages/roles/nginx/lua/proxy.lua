@@ -8,6 +8,7 @@ local time = require 'resty.core.time'
 local answers = require 'answers'
 local balancer = require 'balancer'
 local cells = require 'cells'
+local connections = require 'connections'
 local forwarding = require 'forwarding'
 local groups = require 'groups'
 local health = require 'health'
@@ -225,7 +226,8 @@ function M.balance()
   end
   request.attempts = request.attempts + 1
   if may_retry and request.attempts < math.min(ATTEMPTS_MAX, #available) then ngx_balancer.set_more_tries(1) end
-  local ok, problem = ngx_balancer.set_current_peer(interim.peer(request, instance))
+  local connect = interim.is_relayed(request) and connections.relayed or connections.direct
+  local ok, problem = connect(instance, request.route)
   if not ok then
     ngx.log(ngx.ERR, 'instance ', instance.id, ': ', problem)
     return ngx.exit(ngx.ERROR)
@@ -260,7 +262,7 @@ function M.log()
     if request.instance then finish_attempt(request, answers.final(request.plan.grpc)) end
     hold.leave(request)
     if request.tapped then taps.finish(request.tapped, answers.final()) end
-    request.plan, request.tapped = false, false
+    request.plan, request.tapped, request.journey = false, false, false
     if ended < ENDED_MAX then ended = ended + 1 else requests[key] = nil end
   else
     route, was_limited = var.hive_route, status == 429

@@ -33,7 +33,7 @@ function M.check()
   if ngx.req.is_internal() then return is_refused(var.hive_visit or '') and var.hive_visit or 'again' end
   if not var.http_x_hivemind_cluster then return '' end
   var.hive_scheme = 'https' -- A refusal must not become a redirect.
-  local mark = rawget(ngx.req.get_headers(0), marks.HEADER)
+  local mark = marks.of_request()
   local fault = type(mark) ~= 'string' and 'secret' or marks.fault(mark)
   if fault then return '!' .. fault end
   local fields = marks.fields(mark)
@@ -64,7 +64,7 @@ function M.admit()
   if visit == 'probe' or is_refused(visit) then return ngx.exec('@hive_visitor') end
   if #instances.of(request.pool) == 0 then return M.refuse('outage') end
   if visit == 'overload' and overload.excess_ms(request) then return M.refuse('overload') end
-  local fields = marks.fields(var.http_x_hivemind_cluster)
+  local fields = marks.fields(marks.of_request())
   var.hive_id = fields.id
   return binary_of(fields.client)
 end

@@ -2,7 +2,7 @@
  * Makes nginx load changed routes: renders the configuration, tests it, and reloads nginx. If that fails, the last
  * working configuration stays. A configuration is identified by its generation, a digest of its text.
  */
-import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessControl } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
@@ -103,7 +103,7 @@ export class ConfigLoader {
       await waitUntilLoaded(generation, signal)
     } catch (error) {
       // nginx goes on with what it has loaded, and must find that again when it restarts.
-      if (before !== null && !signal.aborted) writeFileSync(FILES.config, before, { mode: 0o600 })
+      if (before !== null && !signal.aborted) replaceFileSync(FILES.config, before)
       throw error
     }
   }

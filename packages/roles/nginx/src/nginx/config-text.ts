@@ -92,6 +92,7 @@ const luaPart = ({ lua, loopName }: Settings): string => `  lua_package_path "./
   lua_shared_dict hive_times 16m;
   lua_shared_dict hive_slow_paths 8m;
   lua_shared_dict hive_failed 1m;
+  lua_shared_dict hive_tickets 4m;
   lua_shared_dict hive_statistics 16m;
   lua_shared_dict hive_waits 4m;
   lua_shared_dict hive_groups 4m;

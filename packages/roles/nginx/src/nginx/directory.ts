@@ -3,13 +3,11 @@
  * log.
  */
 import { createHash } from 'node:crypto'
-import {
-  chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync
-} from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runSync } from '@hivemind/system'
+import { readIfAny, replaceFileSync, runSync } from '@hivemind/system'
 import { type Config, portOf } from '../config.ts'
 import { FILES } from '../files.ts'
 import { hasHttp2Directive, installedVersion } from './config-test.ts'
@@ -52,15 +50,19 @@ export function letWorkersEnter (directory: string): void {
 
 /**
  * Copy the Lua code into a folder that is named after its digest. nginx reads the code again at each reload, so an
- * upgrade of the package must not change it underneath.
+ * upgrade of the package must not change it underneath. Each file is compared, because a power cut can leave a copy
+ * incomplete.
  */
 function copyLua (): string {
+  const files = readdirSync(LUA).sort().map(name => ({ name, code: readFileSync(join(LUA, name), 'utf8') }))
   const digest = createHash('sha256')
-  for (const file of readdirSync(LUA).sort()) digest.update(`${file}\0`).update(readFileSync(join(LUA, file)))
+  for (const { name, code } of files) digest.update(`${name}\0`).update(code)
   const directory = `lua-${digest.digest('hex').slice(0, 12)}`
-  if (existsSync(directory)) return directory
-  cpSync(LUA, `${directory}.new`, { recursive: true })
-  renameSync(`${directory}.new`, directory)
+  mkdirSync(directory, { recursive: true })
+  for (const { name, code } of files) {
+    const copy = join(directory, name)
+    if (readIfAny(copy) !== code) replaceFileSync(copy, code, { mode: 0o644 })
+  }
   return directory
 }
 

@@ -21,6 +21,12 @@ export const ALLOWED_DIRECTIVES: ReadonlySet<string> = new Set([
 
 const LENGTH_MAX = 1_024
 
+/**
+ * A named group of a regular expression defines a variable, for all routes. The balancer reads headers from variables
+ * with these names, and keeps its decisions in them.
+ */
+const RESERVED_GROUP = /\(\?P?[<']((?:hive|http|sent_http|upstream)_\w*)/i
+
 /** The name of a directive, and its arguments without quotes. */
 export type Directive = readonly [name: string, ...values: string[]]
 
@@ -47,6 +53,8 @@ export function parseDirective (text: string): Directive {
   if (typeof words === 'string') return fail(words)
   const [name = '', ...values] = words
   if (!ALLOWED_DIRECTIVES.has(name)) fail(`"${name.slice(0, 40)}" is not allowed; docs/reference/routes.md lists those that are`)
+  const [, group] = RESERVED_GROUP.exec(values.join(' ')) ?? []
+  if (group !== undefined) fail(`the group "${group}" would replace a variable of the balancer; choose another name`)
   return [name, ...values]
 }
 

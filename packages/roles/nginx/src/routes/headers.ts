@@ -27,6 +27,16 @@ function parseHeader (option: string, text: string): readonly [name: string, val
   return [name, value.trim().replaceAll('$', () => '${hive_dollar}')]
 }
 
+/** The ticket of `lua/connections.lua`. nginx reads `_` as `-`, and passes on a name that has a colon. */
+const RELAY_TICKET = /^\s*x[-_]hivemind[-_]relay\b/i
+
+/** Why a route must not set one of its request headers; null if it may set them all. @throws {SyntaxError} */
+export function ownHeaderProblem (route: Headers & { readonly directives: readonly Directive[] }): string | null {
+  const setsTicket = [...headerLines(route), ...route.directives]
+    .some(([directive, name = '']) => directive === 'proxy_set_header' && RELAY_TICKET.test(name))
+  return setsTicket ? 'the balancer writes the header X-Hivemind-Relay itself; choose another name' : null
+}
+
 const HSTS_FLAGS = ['includeSubDomains', 'preload']
 
 /** @param text - such as `365d includeSubDomains` @throws {SyntaxError} */

@@ -18,7 +18,7 @@ import { clustersProblem } from './clusters.ts'
 import { type Directive, parseDirective } from './directive.ts'
 import { tlsProblem } from './encryption.ts'
 import { groupsProblem } from './groups.ts'
-import { headerLines, hstsLines } from './headers.ts'
+import { headerLines, hstsLines, ownHeaderProblem } from './headers.ts'
 import { limitCheck } from './rate-limit.ts'
 import { isProxied, parseTargetOf, type Target, targetsProblem } from './target.ts'
 
@@ -50,7 +50,7 @@ export function readRoute (
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
     for (const read of [limitCheck, accessLines, headerLines, hstsLines]) read(route)
     return tcpProblem(route) ?? targetsProblem(targets) ?? groupsProblem(route) ?? protocolProblem(route) ??
-      settingsConflict(route) ?? settingsProblem(route) ?? clustersProblem(route) ?? route
+      settingsConflict(route) ?? settingsProblem(route) ?? clustersProblem(route) ?? ownHeaderProblem(route) ?? route
   } catch (error) { return (error as Error).message }
 }
 

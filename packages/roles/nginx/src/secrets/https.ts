@@ -4,8 +4,8 @@
  * start with them while no voter can be reached.
  */
 
-import { X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { replaceFileSync, runSync } from '@hivemind/system'
 import { type Config, httpsPortOf } from '../config.ts'
 import { askNginx } from '../control/client.ts'
@@ -67,11 +67,19 @@ function prepareTls (config: Config, listen: readonly string[] | string): TlsSet
 
 /** Create the self-signed certificate for clients that ask for no name, or for a name without a certificate. */
 export function createDefaultCertificate (): void {
-  if (existsSync(FILES.defaultCertificate)) return
+  if (hasDefaultCertificate()) return
   runSync('openssl', [
     'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '7300',
     '-subj', `/CN=${DEFAULT_NAME}`, '-keyout', FILES.defaultKey, '-out', FILES.defaultCertificate
   ])
+}
+
+/** openssl does not sync its files, so a power cut can leave either of them empty. */
+function hasDefaultCertificate (): boolean {
+  try {
+    const key = createPrivateKey(readFileSync(FILES.defaultKey))
+    return new X509Certificate(readFileSync(FILES.defaultCertificate)).checkPrivateKey(key)
+  } catch { return false }
 }
 
 /** Secrets that are read at a time. */
