@@ -2,7 +2,7 @@
  * What a token with the permission `deployer` may order for one of its applications. The whole release must be within
  * its scope, also the parts that somebody else has applied, because the token chooses the code that uses them. Pure.
  */
-import { appOfImage, ROUTE, UNKNOWN_IMAGE } from '@hivemind/contracts'
+import { appOfImage, matchText, ROUTE, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import { coversApp, coversHost, isGranted, type ScopeGrant, type TokenScope } from '@hivemind/role'
 import { supportsRuntimeOptions } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
@@ -46,6 +46,18 @@ function routeRefusals (scope: TokenScope, app: string, service: NamedSpec, { re
   })
 }
 
+/**
+ * The `*` of a token stands for one label, but that of a route for any number, so such a route reaches beyond every
+ * token. A token may only keep those that the application serves already, which gives it no further requests.
+ */
+function wildcardRefusals (scope: TokenScope, { spec }: NamedSpec, serving: readonly NamedSpec[]): string[] {
+  const served = new Set(serving.flatMap(one => one.spec.routes).map(matchText))
+  return spec.routes
+    .filter(one => one.host.startsWith('*') && coversHost(scope, one.host) && !served.has(matchText(one)))
+    .map(({ host }) => `the route ${host} also gets hosts with more labels, which are not among those of this token: ` +
+      'name each host, or let an operator apply this route once')
+}
+
 /** @param scope - undefined for a caller who is not limited by one */
 export function scopeRefusals (
   scope: TokenScope | undefined, { app, shadow }: { readonly app: string, readonly shadow?: object | undefined },
@@ -62,8 +74,9 @@ export function scopeRefusals (
   return [
     ...isFull ? [`there are ${snapshot.applications.size} applications, and a deployer can add no more`] : [],
     ...shadow === undefined ? [] : unlessGranted(scope, 'shadows', 'a shadow'),
-    ...services.flatMap(one => [...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view)]
-      .map(refusal => `service ${one.name}: ${refusal}`)),
+    ...services.flatMap(one => [
+      ...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view), ...wildcardRefusals(scope, one, serving)
+    ].map(refusal => `service ${one.name}: ${refusal}`)),
     ...unlimitedRefusals(services), ...quotaRefusals(scope, app, [serving, scaled], snapshot)
   ]
 }
