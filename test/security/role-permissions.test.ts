@@ -51,6 +51,7 @@ const OTHER = { name: 'other' }
 const SCOPED: Readonly<Record<string, object | null>> = {
   ...Object.fromEntries(['history', 'promote', 'remove', 'replicas', 'restart', 'restore', 'rollback', 'show']
     .map(verb => [`hivemind-deployer app-${verb}`, OTHER])),
+  'hivemind-backup warnings': null,
   'hivemind-deployer app-apply':
     { application: { ...OTHER, services: [{ name: 'web', spec: { image: '?' }, private: {} }] } },
   'hivemind-deployer app-cancel': { ...OTHER, service: 'web', run: 1 },

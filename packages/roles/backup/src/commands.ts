@@ -1,4 +1,4 @@
-/** The asks behind `backup enable`, `backup list` and `app backup`. */
+/** The asks behind `backup enable`, `backup list` and `app backup`, and the warnings of `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { BackupEntry, BackupProgress } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, incomplete, notFound } from '@hivemind/role'
@@ -7,7 +7,7 @@ import * as z from 'zod'
 import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
 import type { Holder } from './holder.ts'
-import { readOnlyProblem } from './problems.ts'
+import { readOnlyProblem, roleProblems } from './problems.ts'
 import { unsavedImages, workingHosts } from './steps.ts'
 import { type Backup, type BackupView, CLUSTER, hasData, type Subject } from './view.ts'
 import { mayWrite, type Worker } from './worker.ts'
@@ -104,6 +104,13 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
 
   'backup-list': defineAsk(
     z.strictObject({ name: name.optional() }), ({ name }, { view }: Asked) => list(view, name), { fromLog: true }
+  ),
+
+  // The answer names no application and no repository, so the token of a deployer may have it too.
+  'warnings': defineAsk(
+    z.strictObject({}),
+    () => roleProblems(holder).map(({ object, cause, remedy }) => ({ object, cause, remedy })),
+    { reads: true, scoped: { app: null } }
   ),
 
   'app-backup': defineAsk(

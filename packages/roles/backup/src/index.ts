@@ -6,7 +6,7 @@ import { defineRole } from '@hivemind/role'
 import { asksOf } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
-import { backupMetrics, problemsOf } from './problems.ts'
+import { backupMetrics, NOT_ENABLED, problemsOf } from './problems.ts'
 import { resticStore } from './store.ts'
 import { READ_KINDS, READ_TOPICS, REPOSITORY, selectView } from './view.ts'
 
@@ -39,5 +39,8 @@ export const role = defineRole({
   asks: asksOf(holder)
 })
 
-/** For the catalogue: nobody but an admin may hide that backups fail. */
-export const monitoring = { adminOnly: true }
+/** For the catalogue: nobody but an admin may hide that backups fail, or that nothing carries out a schedule. */
+export const monitoring = {
+  adminOnly: true,
+  serves: [{ kind: 'vm', having: 'backup', noun: 'backup schedule', list: 'volume list', problem: NOT_ENABLED }]
+}

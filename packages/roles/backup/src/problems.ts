@@ -19,6 +19,12 @@ export const readOnlyProblem = (location: string): Problem => ({
   remedy: `If no other cluster writes there, confirm it: ${enableCommand(location)} --yes`
 })
 
+/** What the voters report while something has a schedule and this role is not enabled. */
+export const NOT_ENABLED = {
+  type: 'backups-stopped', severity: 'warning',
+  remedy: `Remove the schedules, or choose a repository, with --keys-file for S3: ${enableCommand()}`
+} as const
+
 /** One failure is normal, as when a node restarts. */
 const TRIES_MIN = 2
 /** A backup is overdue after two intervals, and this time for its upload. */
@@ -38,17 +44,23 @@ function schedulesOf ({ subject }: Worker, now: number): Array<{ at: number | un
     : subject.sources.map(({ name, intervalMs }) => ({ at: newestAt(subject, name, now), intervalMs }))
 }
 
-export function problemsOf ({ session, obstacle, workers, now }: Holder): Problem[] {
+/** Why the role makes no backups at all. */
+export function roleProblems ({ session, obstacle }: Holder): Problem[] {
   const stopped = (why: string, remedy: string): Problem[] =>
     [{ ...OF_ROLE, type: 'backups-stopped', cause: `no backups are made: ${why}`, remedy }]
   if (obstacle !== null)
     return stopped(obstacle, `The role needs a voter that can read secrets: hivemind role show ${BACKUP_ROLE}`)
   if (session === null)
     return stopped('there is no repository', `Choose one, with --keys-file for S3: ${enableCommand()}`)
+  return session === undefined || mayWrite(session) ? [] : [readOnlyProblem(session.target.location)]
+}
+
+export function problemsOf (holder: Holder): Problem[] {
+  const { session, obstacle, workers, now } = holder
+  if (obstacle !== null) return roleProblems(holder)
   const enable = enableCommand(session?.target.location)
   const ofSubjects = [...workers.values()].flatMap(worker => [...subjectProblems(worker, now(), enable)])
-  if (session === undefined || mayWrite(session)) return ofSubjects
-  return [readOnlyProblem(session.target.location), ...ofSubjects]
+  return [...roleProblems(holder), ...ofSubjects]
 }
 
 function * subjectProblems (worker: Worker, now: number, enable: string): Generator<Problem, void, void> {

@@ -18,9 +18,13 @@ export interface Served {
   readonly kind: string
   /** Only resources whose fields have these values count. */
   readonly where?: Readonly<Record<string, string>>
+  /** Only resources that have this field count. */
+  readonly having?: string
   /** What users call such a resource, and the command that lists them. */
   readonly noun: string
   readonly list: string
+  /** What is reported instead of the outage `unserved`, if the resources keep working without the role. */
+  readonly problem?: { readonly type: string, readonly severity: 'warning', readonly remedy: string }
 }
 
 export interface ShippedRole {

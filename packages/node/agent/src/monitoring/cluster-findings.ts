@@ -81,15 +81,20 @@ function missingHolder (control: Control, role: Role): readonly Finding[] {
 function unserved (control: Control, { name, monitoring: { serves = [] } = {} }: ShippedRole): readonly Finding[] {
   const role = control.roles.get(name)
   if (role !== undefined && [...holdersOf(control, role), ...missingHolder(control, role)].length > 0) return []
-  const wanted = serves.map(one => ({ ...one, count: wantedCount(control, one) })).find(({ count }) => count > 0)
+  const wanted = serves.map(one => ({ ...one, names: wantedNames(control, one) })).find(({ names }) => names.length > 0)
   if (wanted === undefined) return []
-  const { noun, count, list } = wanted
+  const { noun, names, names: { length: count }, list, problem } = wanted
   const [why, repair] = role === undefined
     ? [`role ${name} is disabled`, `Enable it, with the nodes and settings that it had: ${enableCommandOf(name)}`]
     : [`no node has the tags of role ${name}`, `Give it to a node: hivemind node add NODE --role ${name}`]
+  const cause = `${why}, so nobody serves ${count} ${noun}${count === 1 ? '' : 's'}`
+  if (problem !== undefined) {
+    const shown = `${names.sort().slice(0, NAMES_SHOWN).join(', ')}${count > NAMES_SHOWN ? ' and others' : ''}`
+    const remedy = role === undefined ? problem.remedy : repair
+    return [{ ...problem, role: '', object: `role/${name}`, cause: `${cause}: ${shown}`, remedy }]
+  }
   return [{
-    role: '', type: 'unserved', object: `role/${name}`, severity: 'critical',
-    cause: `${why}, so nobody serves ${count} ${noun}${count === 1 ? '' : 's'}`,
+    role: '', type: 'unserved', object: `role/${name}`, severity: 'critical', cause,
     // The commands that list and remove them need the role too.
     remedy: `${repair}. To do without it, then remove the ${noun}s (hivemind ${list}) before you disable it`,
     dependsOn: SHIPPED_ROLES.filter(({ companion }) => companion === name).map(main => `role/${main.name}`)
@@ -97,11 +102,13 @@ function unserved (control: Control, { name, monitoring: { serves = [] } = {} }:
 }
 
 /** A team may have a kind of the same name, which no shipped role has defined and none needs to serve. */
-function wantedCount ({ kinds, resources }: Control, { kind, where = {} }: Served): number {
-  if (!SHIPPED_ROLES.some(({ name }) => name === kinds.get(kind)?.role)) return 0
+function wantedNames ({ kinds, resources }: Control, { kind, where = {}, having }: Served): string[] {
+  if (!SHIPPED_ROLES.some(({ name }) => name === kinds.get(kind)?.role)) return []
   const conditions = Object.entries(where)
   return [...resources.values()]
-    .filter(one => one.kind === kind && conditions.every(([field, value]) => one.definition[field] === value)).length
+    .filter(one => one.kind === kind && conditions.every(([field, value]) => one.definition[field] === value))
+    .filter(({ definition }) => having === undefined || definition[having] !== undefined)
+    .map(({ name }) => name)
 }
 
 function stoppedUpdate (control: Control, { id, update }: Role): readonly Finding[] {

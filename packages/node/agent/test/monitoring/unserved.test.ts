@@ -28,3 +28,7 @@ t.test('an enabled role without a node is one problem', async t => {
   t.same(findings('route', 'nginx', {}, { selector: 'edge=yes' }), ['critical unserved role/nginx'])
   t.same(findings('route', 'nginx', {}, {}), ['critical no-holder role/nginx'])
 })
+
+t.test('a backup schedule without the role for backups is a warning', async t => {
+  t.same(findings('vm', 'placement', { backup: 'hourly' }), ['warning backups-stopped role/hivemind-backup'])
+})

@@ -25,9 +25,10 @@ export const hivemindBackup: ShippedRole = {
   asks: [
     {"name":"backup-enable","reads":false,"permission":{"needs":"admin"}},
     {"name":"backup-list","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"warnings","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-backup","reads":false,"permission":{"needs":"operator"}}
   ],
   actions: [],
   commands: [],
-  monitoring: {"adminOnly":true}
+  monitoring: {"adminOnly":true,"serves":[{"kind":"vm","having":"backup","noun":"backup schedule","list":"volume list","problem":{"type":"backups-stopped","severity":"warning","remedy":"Remove the schedules, or choose a repository, with --keys-file for S3: hivemind backup enable REPOSITORY --recovery-key-file FILE"}}]}
 }
