@@ -5,7 +5,9 @@
  * each service, and shares it with other releases for as long as that service does not change. A *run* is one
  * execution of a scheduled job or of `app run`.
  */
-import { type DefinitionOf, defineKind, type Kind, RUN_STATES, serviceSpec, shadowOrder } from '@hivemind/contracts'
+import {
+  type DefinitionOf, defineKind, type Kind, RUN_STATES, serviceSpec, shadowOrder, variableNames
+} from '@hivemind/contracts'
 import * as z from 'zod'
 
 const SHADOW_PHASES = ['cloning', 'shadowing', 'clearing'] as const
@@ -108,7 +110,8 @@ export const RELEASE = defineKind('hivemind-release', {
   standbys: z
     .record(z.string(), z.int())
     .optional()
-    .describe('By volume, the seconds between transfers to its standby.')
+    .describe('By volume, the seconds between transfers to its standby.'),
+  variables: variableNames.optional().describe('The names of the variables in its files, with and without a value.')
 })
 export type Release = DefinitionOf<typeof RELEASE>
 

@@ -1,5 +1,5 @@
 /** What reading the Compose files of a project gives. */
-import type { PrivatePart, ServiceDraft } from '@hivemind/contracts'
+import type { PrivatePart, Safeguards, ServiceDraft } from '@hivemind/contracts'
 import type { Remark } from './remarks.ts'
 
 export interface ReadOptions {
@@ -59,7 +59,7 @@ export interface ProjectService {
   readonly private: PrivatePart
 }
 
-export interface Project {
+export interface Project extends Readonly<Omit<Safeguards, 'empty'>> {
   readonly name: string
   /** Absolute paths: the folder of the first file, and the files that were given or found. */
   readonly directory: string

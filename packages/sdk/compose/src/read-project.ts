@@ -3,6 +3,7 @@ import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { applicationName } from '@hivemind/contracts'
 import { labelOf } from './compile/definitions.ts'
 import { compileServices } from './compile/services.ts'
+import { unsetVariableOf } from './compile/unset-variables.ts'
 import { Value } from './compile/value.ts'
 import { Loader, readDocuments, withVariables } from './loading/load.ts'
 import { Boundary, isFile, type Lookup, Sources } from './loading/sources.ts'
@@ -41,8 +42,11 @@ export function readProject (options: ReadOptions): Project {
   root.get('name')
   const named = options.profiles ?? []
   const profiles = named.length > 0 ? named : (lookup('COMPOSE_PROFILES') ?? '').split(',').map(one => one.trim())
-  const services = compileServices(root, profiles, { sources, directory, lookup })
-  return { name: given.name, directory, files, privateFiles: [...sources.privateFiles], services, notes: sources.notes }
+  const compiled = compileServices(root, profiles, { sources, directory, lookup })
+  return {
+    name: given.name, directory, files, privateFiles: [...sources.privateFiles], ...compiled, notes: sources.notes,
+    variables: sources.variables.names, unset: sources.variables.usedGaps.map(unsetVariableOf)
+  }
 }
 
 /** The boundary follows only from what the user has typed, since a `.env` could name any folder in COMPOSE_FILE. */
@@ -79,7 +83,7 @@ function nameOf (
   documents: readonly Mapping[], options: ReadOptions, directory: string, scope: { sources: Sources, lookup: Lookup }
 ): { readonly name: string, readonly dockerName: string } {
   const tree = documents.findLast(({ entries }) => entries.has('name'))?.entries.get('name')
-  const written = tree && new Value(withVariables(tree, scope), tree, scope.sources, 'name').text()
+  const written = tree && new Value(withVariables(tree, scope), tree, scope.sources, ['name']).text()
   const chosen = options.name || scope.lookup('COMPOSE_PROJECT_NAME') || written || basename(directory)
   const dockerName = chosen.toLowerCase().replace(/[^a-z0-9_-]/g, '').replace(/^[_-]+/, '')
   const name = labelOf(dockerName)

@@ -10,7 +10,7 @@ const SIGNS = [...'ab1 \n\t$$\'"\\{}:-#=/;ä[]']
 const pick = <Item>(random: RandomSource, items: readonly Item[]): Item => items[draw(random, items.length)] as Item
 const textOf = (random: RandomSource): string =>
   Array.from({ length: draw(random, 12) }, () => pick(random, SIGNS)).join('')
-const variables = { lookup: () => undefined, onUnset () {}, spend () {}, file: '.env' }
+const variables = { lookup: () => undefined, onUnset () {}, onRead () {}, onEntry () {}, file: '.env' }
 
 /** @param trial - returns what was read, and what was expected */
 function property (title: string, trial: (random: RandomSource) => readonly [unknown, unknown], rounds = 1_000): void {

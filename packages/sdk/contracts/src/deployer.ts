@@ -41,6 +41,39 @@ const boundedShadowOrder = shadowOrder
 
 export const PREVIEW_SECONDS_MAX = 365 * 86_400
 
+export const VARIABLE_LIMITS = { countMax: 2_000, nameLengthMax: 128 } as const
+
+const variableName = z.string().max(VARIABLE_LIMITS.nameLengthMax)
+const variableList = z.array(variableName).max(VARIABLE_LIMITS.countMax)
+
+/** The variables that the files of a release name: those that had a value, and those that were empty or not set. */
+export const variableNames = z.object({ filled: variableList, blank: variableList })
+export type VariableNames = z.output<typeof variableNames>
+
+/** One use of a variable that is not set and has no default. */
+const unsetVariable = z.strictObject({
+  name: variableName,
+  /** The service that has `field`; absent if any may have it, as with a config. */
+  service: applicationName.optional(),
+  /** What it goes into, as a path in a compiled service such as `private, environment, KEY`; absent if unknown. */
+  field: z.array(z.string().max(256)).min(2).max(3).optional()
+})
+export type UnsetVariable = z.output<typeof unsetVariable>
+
+const volumeName = z.string().min(1).max(100)
+const volumeNames = z.array(volumeName).max(256)
+
+/** What the deployer must know besides the services, so that a release loses no data and no value by mistake. */
+const safeguards = z.strictObject({
+  /** For each key under `volumes` whose `name` may mean another volume of the application, the key of that volume. */
+  volumeAliases: z.record(volumeName, volumeName).default({}),
+  /** The new volumes that may take the place of volumes with data. */
+  empty: volumeNames.default([]),
+  variables: variableNames.optional(),
+  unset: z.array(unsetVariable).max(VARIABLE_LIMITS.countMax).default([])
+})
+export type Safeguards = z.output<typeof safeguards>
+
 /** The input of the ask `app-apply`. In a dry run, the images need not exist yet. */
 export const applyRequest = z.strictObject({
   application: compiledApplication,
@@ -54,7 +87,8 @@ export const applyRequest = z.strictObject({
    * The SHA-256 of each image that the caller has uploaded, by name. The deployer checks them, because any operator
    * could replace an image that is not in use yet.
    */
-  hashes: z.record(z.string().max(63), z.string().regex(/^[0-9a-f]{64}$/)).optional()
+  hashes: z.record(z.string().max(63), z.string().regex(/^[0-9a-f]{64}$/)).optional(),
+  safeguards: safeguards.optional()
 })
 export type ApplyRequest = z.input<typeof applyRequest>
 
@@ -100,10 +134,10 @@ export interface Plan {
   readonly refusals: readonly string[]
   /** The data that the order deletes. */
   readonly losses?: readonly string[]
+  /** The protection that the release will not have, although its author expects it. The command line adds these. */
+  readonly warnings?: readonly string[]
   readonly notes: readonly string[]
 }
-
-const volumeNames = z.array(z.string().min(1).max(100)).max(256)
 
 /** The input of the ask `app-restore`. Volumes are named as in the Compose file, or as in `volume list`. */
 export const restoreRequest = z.strictObject({

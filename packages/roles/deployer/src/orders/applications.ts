@@ -11,6 +11,7 @@ import { scaleNotes } from '../releases/notes.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
 import { scopedScaleRefusals } from '../releases/scope/admission.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
+import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
   type Application, findApplication, findService, type ServiceVersion, scaleMaxOf, servicesOf
 } from '../state/applications.ts'
@@ -20,7 +21,7 @@ import {
 import { inventoryOf } from '../state/inventory.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { orderRelease, type ReleaseRequest, withReplicas } from './new-release.ts'
+import { orderRelease, presentServices, type ReleaseRequest, withReplicas } from './new-release.ts'
 import { changeApp, commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
@@ -32,12 +33,15 @@ export async function apply (
   if (terms.version === undefined && !context.dryRun)
     throw new Error('version: expected that of the plan, which a dry run of this request gives')
   const inventory = inventoryOf(context.view)
-  const wanted = services
-    .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
   const application = inventory.applications.get(app)
+  const { volumeAliases = {}, variables } = terms.safeguards ?? {}
+  const volumes = new VolumeIdentity(app, presentServices(application), new Snapshot(context.view))
+  const wanted = services.map(one => volumes.resolve(one, volumeAliases))
+    .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
   const preview = previewAfter(application, expiresSeconds, now, context.view)
-  const schedules = schedulesIn(preview === undefined ? services : [])
-  const release: ReleaseRequest = { ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview }
+  const schedules = schedulesIn(preview === undefined ? wanted : [])
+  const release: ReleaseRequest =
+    { ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview, variables }
   const plan = await orderRelease(release, inventory, context)
   if (plan.changed || preview === undefined || application === undefined) return plan
   // An unchanged file extends a preview too. That needs the rights of an order, but leaves the version as it is.
@@ -90,10 +94,10 @@ export async function restart (
 /** The request for a release that repeats an earlier one. */
 function repeating (
   release: Release, services: readonly WantedService[], application: Application
-): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules'> {
+): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules' | 'variables'> {
   const present = servicesOf(application, currentRelease(application.app))
   const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
-  return { app: release.app, restores: originalRelease(release), services, schedules }
+  return { app: release.app, restores: originalRelease(release), services, schedules, variables: release.variables }
 }
 
 function refuseJob ({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>): void {

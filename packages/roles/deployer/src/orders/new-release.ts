@@ -4,16 +4,18 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { exposuresOf, type Plan, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
+import { exposuresOf, type Plan, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import {
-  exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
+  exposureRefusals, fittedRelease, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals,
+  sizeRefusals
 } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
 import { type Draft, draftOf, type PrivateParts, type WantedService } from '../releases/draft.ts'
 import { imageVolumeRefusals, lossesOf, withImageVolumes } from '../releases/image-volumes.ts'
+import { journalTagRefusals } from '../releases/journal-tags.ts'
 import { imageVolumeNotes, notesOf, shadowNotes } from '../releases/notes.ts'
 import {
   backupNotes, presentSchedules, type Schedules, scheduleRefusals, spreadStandbys, standbyNotes, withSchedules
@@ -21,6 +23,8 @@ import {
 import { scopeRefusals } from '../releases/scope/admission.ts'
 import { limitNotes, withDefaultLimits } from '../releases/scope/quota.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
+import { unsetVariableRefusals } from '../releases/unset-variables.ts'
+import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
 import { type Application, inStartOrder, ownValue, servicesOf, withDependencies } from '../state/applications.ts'
 import { currentRelease, isUnderway, pastAfter, releaseState } from '../state/history.ts'
@@ -34,11 +38,12 @@ import { readPrivateParts, SecretNames } from './private-parts.ts'
 /** How a release is tried. */
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
 
-export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at'>, Terms {
+export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at' | 'variables'>, Terms {
   /** The new lifetime of a preview. */
   readonly preview?: Preview | undefined
   readonly services: readonly WantedService[]
   readonly schedules: Schedules
+  readonly safeguards?: Safeguards | undefined
   /** The version of the application against which the caller has planned. */
   readonly version?: number | undefined
 }
@@ -56,16 +61,20 @@ function draftFor (request: ReleaseRequest, application: Application | undefined
 const servicesIn = (application: Application | undefined, releasesOf: (app: App) => readonly number[]) =>
   application === undefined ? [] : releasesOf(application.app).flatMap(number => servicesOf(application, number))
 
+/** The services of the release that serves, and of the one that is being rolled out. */
+export const presentServices = (application: Application | undefined) =>
+  servicesIn(application, app => [currentRelease(app), app.serving])
+
 export async function orderRelease (
   request: ReleaseRequest, inventory: Inventory, context: OrderContext
 ): Promise<Plan> {
-  const { services: filed, version, canaryPercent, shadow, preview, schedules: asked, ...head } = request
-  const { view, caller: { scope } } = context
+  const { services: filed, version, canaryPercent, shadow, preview, schedules: asked, safeguards, ...head } = request
+  const { view, caller: { scope, isAdmin } } = context
   const application = inventory.applications.get(head.app)
   const { app } = application ?? {}
 
   // Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks.
-  const present = servicesIn(application, app => [currentRelease(app), app.serving])
+  const present = presentServices(application)
   const mounted = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
   const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
   const isLimited = scope !== undefined || app?.limited === true
@@ -83,11 +92,19 @@ export async function orderRelease (
     (app.canaryPercent ?? canaryPercent) !== canaryPercent
   const changed = draft.changed || movesCanary
 
+  const volumes = new VolumeIdentity(head.app, present, new Snapshot(view))
+  const needsAdmin = adminReasons(application, inventory.running, services)
   const refusals = [
     ...stateRefusals(head.app, inventory),
     ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
     ...draft.changed ? networks.refusals(services, inventory.running) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
+    ...volumes.refusals(services, safeguards),
+    // Somebody who may not change the application learns nothing about its values.
+    ...isAdmin || needsAdmin.length === 0
+      ? unsetVariableRefusals(safeguards?.unset ?? [], services, application, parts)
+      : [],
+    ...head.origin === 'apply' && !isAdmin ? journalTagRefusals(head.app, draft, application) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [conflictMessage(head.app)] : [],
     ...draft.changed ? draftRefusals(head.app, draft, inventory, context) : [],
@@ -98,13 +115,13 @@ export async function orderRelease (
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
-    exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),
+    exposed: exposuresOf(services), needsAdmin,
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
       ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),
       ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
-      ...networks.notes(services),
+      ...networks.notes(services), ...safeguards === undefined ? [] : volumes.notes(services, safeguards),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
     ]
   }, context, async () => {
@@ -166,10 +183,10 @@ function writesFor (
     .map(one => ({ app, service: one.name, number, spec: one.spec, images: one.images, ...names.of(one.private) }))
   const entries = services.map(({ name, keeps = number, replicas }) => [name, { revision: keeps, replicas }] as const)
   return {
-    release: {
+    release: fittedRelease({
       ...head, services: Object.fromEntries(entries), ...Object.keys(backups).length > 0 && { backups },
       ...Object.keys(standbys).length > 0 && { standbys }
-    },
+    }),
     revisions, secrets: names.added,
     revise (before) {
       if (before === undefined) return { version: 1, wanted: number, serving: 0, scale, past: [], ...marks }

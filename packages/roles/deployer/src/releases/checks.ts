@@ -7,7 +7,7 @@ import {
 import { APP, type App, RELEASE, REVISION, type Release, type Revision } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { routesToShadow } from '../rollout/shadows/comparisons.ts'
-import { type Application, type NamedSpec, ownValue, readRow } from '../state/applications.ts'
+import { type Application, type NamedSpec, ownValue, predecessorsOf, readRow } from '../state/applications.ts'
 import { isUnderway, releaseState } from '../state/history.ts'
 import { BUDGET, type Inventory, Usage } from '../state/inventory.ts'
 import type { View } from '../view.ts'
@@ -56,15 +56,11 @@ export function imageRefusals (
 
 /**
  * Refuse to hide a volume behind files. A mounted folder of the project becomes a volume while it is empty, and a copy
- * once it has files, so one stray file would take the data away from a service. A new service may be a renamed one, and
- * is therefore compared with the removed services.
+ * once it has files, so one stray file would take the data away from a service.
  */
 export function hiddenVolumeRefusals (present: readonly NamedSpec[], wanted: readonly NamedSpec[]): string[] {
-  const names = new Set(wanted.map(({ name }) => name))
-  const byName = Map.groupBy(present, ({ name }) => name)
-  const removed = present.filter(({ name }) => !names.has(name))
   return wanted.flatMap(({ name, spec }) => {
-    const volumes = (byName.get(name) ?? removed).flatMap(one => one.spec.volumes)
+    const volumes = predecessorsOf(name, present, wanted).flatMap(one => one.spec.volumes)
     return spec.files.flatMap(({ path }) => {
       const volume = volumes.find(one => one.path === path)?.name
       return volume === undefined ? [] : [`service ${name}: ${path} has the volume ${volume}, and would become a ` +
@@ -84,6 +80,12 @@ export function scaleRefusals (services: ReadonlyArray<{ readonly replicas: numb
 
 export const exposureRefusals = ({ length }: readonly Exposure[]): string[] =>
   length > EXPOSURES_MAX ? [`it has ${length} routes and ports, and at most ${EXPOSURES_MAX} are possible`] : []
+
+/** The names of its variables only make a later check more exact, so a release that lacks the room does without. */
+export function fittedRelease (release: Release): Release {
+  const { variables, ...bare } = release
+  return variables === undefined || bytesOf(release) > DEFINITION_BYTES_MAX ? bare : release
+}
 
 export function sizeRefusals (
   release: Release, revisions: readonly Revision[], { rows, applications }: Inventory

@@ -19,7 +19,7 @@ export interface Schedules {
   readonly standbys: Readonly<Record<string, number>>
 }
 
-const ownMountsOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
+export const ownMountsOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
 
 export function schedulesIn (services: readonly NamedSpec[]): Schedules {

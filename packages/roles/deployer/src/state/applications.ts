@@ -86,6 +86,16 @@ export function findService<Service extends { readonly name: string }> (
   throw notFound(`${app} has no service "${name}"; its services are: ${someOf(services.map(one => one.name)) || 'none'}`)
 }
 
+/** The present versions of a wanted service. A new service may be a renamed one, and so follows the removed ones. */
+export function predecessorsOf<Named extends NamedSpec> (
+  name: string, present: readonly Named[], wanted: readonly NamedSpec[]
+): readonly Named[] {
+  const same = present.filter(one => one.name === name)
+  if (same.length > 0) return same
+  const staying = new Set(wanted.map(one => one.name))
+  return present.filter(one => !staying.has(one.name))
+}
+
 /** Sort services so that each comes after its dependencies. */
 export function inStartOrder<Named extends NamedSpec> (services: readonly Named[]): readonly Named[] {
   const byName = new Map(services.map(one => [one.name, one]))

@@ -39,6 +39,36 @@ t.test('a token cannot take over the requests of other applications', async t =>
   t.same(deployer.role.written, [])
 })
 
+t.test('a token adds no wildcard route, which would get hosts beyond its own, but keeps one that serves', async t => {
+  const deployer = start()
+  for (const host of ['*.pr.test', '*'])
+    await t.rejects(
+      deployer.apply(routed(host), {}, token({ hosts: [host] })),
+      /also gets hosts with more labels/,
+      host
+    )
+  t.strictSame(deployer.role.written, [])
+  const file = (path: string, content: string) =>
+    web({ container: { memoryMiB: 64, diskMiB: 64 }, content, routes: [{ host: '*.pr.test', path, port: 80 }] })
+  await deployer.deploy(file('/shop', 'v1'))
+  await deployer.deploy(file('/shop', 'v2'), CI)
+  await t.rejects(deployer.apply(file('/', 'v2'), {}, CI), /also gets hosts with more labels/)
+})
+
+t.test('only an admin adds a journald tag that imitates the system, and anybody may keep it', async t => {
+  const deployer = start()
+  const tagged = (tag: string, content = 'v1') =>
+    web({ container: { memoryMiB: 64, diskMiB: 64 }, content, runtime: { journald: { tag } } })
+  for (const tag of ['sshd', 'sshd-session', 'sshd:', '/usr/sbin/CRON', 'systemd-logind', 'kernel', 'hivemind']) {
+    for (const caller of [CI, OPERATOR])
+      await t.rejects(deployer.apply(tagged(tag), {}, caller), /is that of a system program/, tag)
+  }
+  for (const tag of ['nginx', 'shop/cron', 'login-page', 'sudoku'])
+    t.strictSame((await deployer.plan(tagged(tag), CI)).refusals, [], tag)
+  await deployer.deploy(tagged('sshd'), ADMIN)
+  t.strictSame(changesIn(await deployer.apply(tagged('sshd', 'v2'), {}, CI)), ['web change: image'])
+})
+
 t.test('ports, pools, imported images and shadows need their grants', async t => {
   for (const [grant, fields, terms] of [
     ['ports', { ports: [{ published: 5_432, target: 5_432 }] }, {}], ['pools', { pool: 'big' }, {}],

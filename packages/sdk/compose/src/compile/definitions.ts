@@ -74,7 +74,7 @@ export const labelOf = (name: string): string => name.toLowerCase().replace(/[._
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 
 /** A long name keeps its beginning, and a digest tells it from others that begin alike. */
-function shortLabelOf (name: string): string {
+export function shortLabelOf (name: string): string {
   const [label, { nameLengthMax }] = [labelOf(name), APPLICATION_LIMITS]
   if (label.length <= nameLengthMax || !/^[a-z0-9-]+$/.test(label)) return label
   return `${labelOf(label.slice(0, nameLengthMax - 7))}-${sha256(label).slice(0, 6)}`

@@ -15,7 +15,8 @@ import {
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/short-forms.ts'
-import { externalNameOf, isExternal, type ProjectContext, sha256 } from './definitions.ts'
+import { externalNameOf, isExternal, labelOf, type ProjectContext, sha256 } from './definitions.ts'
+import { OWN_NAME } from './other-keys.ts'
 import type { SecretFiles } from './private-part.ts'
 import { present, type Value } from './value.ts'
 
@@ -41,6 +42,8 @@ const DATABASE_FOLDER =
 /** These files only keep a folder in Git, which counts as empty in spite of them. */
 const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.placeholder', '.DS_Store']
 
+const VOLUME = serviceDraft.shape.volumes.unwrap().element
+
 const volumeNameOf = (prefix: string, path: string): string => volumeNameAt(prefix, path, sha256)
 
 function examine (path: string): 'missing' | 'empty' | 'folder' | 'file' | Error {
@@ -56,6 +59,8 @@ function examine (path: string): 'missing' | 'empty' | 'folder' | 'file' | Error
 
 /** There is one instance for a whole project, because its services can share folders. */
 export class MountCompiler {
+  /** By the key of a volume, the other volume of the application that its `name` means. */
+  readonly aliases = new Map<string, string>()
   readonly #project: ProjectContext
   /** Paths that some service mounts for writing. */
   readonly #written = new Set<string>()
@@ -123,6 +128,17 @@ export class MountCompiler {
     const extension = definition.get('x-hivemind')
     const concurrent = (extension.get('concurrent').flag() && !target.readOnly) || undefined
     addVolume(mounts, target, source, { ...volumeSettingsOf(extension), concurrent })
+    this.#readName(source, definition.get('name'))
+  }
+
+  /** Compose calls a volume `PROJECT_KEY`. Such a `name` is its way to keep the data when the key changes. */
+  #readName (key: string, name: Value): void {
+    if (!name.isGiven) return
+    const [text, project = ''] = [name.text() ?? '', this.#project.lookup('COMPOSE_PROJECT_NAME')]
+    const prefix = [`${project}_`, `${labelOf(project)}_`].find(one => text.startsWith(one))
+    const { data: other } = VOLUME.shape.name.safeParse(prefix && text.slice(prefix.length))
+    if (other === undefined) name.note(OWN_NAME)
+    else if (other !== key) this.aliases.set(key, other)
   }
 
   #addBind (mounts: Mounts, target: Target, source: string, mayCreate: boolean, image: string): void {
@@ -215,7 +231,7 @@ function standbySecondsOf (standby: Value): number | undefined {
 
 function volumeSettingsOf (extension: Value): VolumeSettings {
   const [size, backup] = [extension.get('size'), extension.get('backup')]
-  const schema = serviceDraft.shape.volumes.unwrap().element.pick({ sizeMiB: true })
+  const schema = VOLUME.pick({ sizeMiB: true })
   const { sizeMiB } = size.checked(schema, { sizeMiB: size.mebibytes() }) ?? {}
   const standbySeconds = standbySecondsOf(extension.get('standby'))
   return { sizeMiB, standbySeconds, backup: backup.checked(backupSchedule, backup.text()) }

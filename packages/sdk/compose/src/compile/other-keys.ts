@@ -6,7 +6,7 @@ import type { Value } from './value.ts'
 type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 const NO_LABELS = 'not used: nothing reads labels here'
-const OWN_NAME = 'not used: in the cluster, its name begins with that of the application'
+export const OWN_NAME = 'not used: in the cluster, its name begins with that of the application'
 const NO_SHARES = 'not used: containers have limits here, but no shares or reservations'
 const ROLLOUT = 'not used: new replicas start before the old ones stop, unless they write to a volume that is not ' +
   '"concurrent", and a release that fails is rolled back'

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import { APPLICATION_LIMITS, type ServiceDraft, serviceDraft } from '@hivemind/contracts'
+import type { Gaps } from '../loading/variable-uses.ts'
 import { readBytes } from '../text-file.ts'
 import type { ProjectContext } from './definitions.ts'
 import { present, type Value } from './value.ts'
@@ -22,7 +23,9 @@ export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string
     const text = variableText(value)
     if (text === undefined) values.delete(name)
     else values.set(name, text)
-    if (!value.isGiven) value.note('it has no value here, in your shell or in .env, and is left out')
+    if (value.isGiven) continue
+    value.lacks([name])
+    value.note('it has no value here, in your shell or in .env, and is left out')
   }
   return Object.fromEntries([...values].sort(([one], [other]) => one < other ? -1 : 1))
 }
@@ -30,16 +33,20 @@ export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string
 export function compileEnvironment (service: Value, project: ProjectContext): Record<string, string> {
   const { sources, directory, lookup } = project
   const own = new Map(service.get('environment').entries())
-  const values = new Map<string, string>()
+  const [values, gaps] = [new Map<string, string>(), new Map<string, Gaps>()]
   const known = (name: string): string | undefined => lookup(name) ?? own.get(name)?.text() ?? values.get(name)
   for (const item of service.get('env_file').items()) {
     const name = item.get('path').text() ?? item.reject('expected the path of a file')
     const [isRequired = true, isRaw] = [item.get('required').flag(), item.get('format').choice({ raw: true })]
     if (name === undefined) continue
     const path = resolve(directory, name)
-    if (existsSync(path)) for (const pair of sources.envFile(path, known, item.place, isRaw)) values.set(...pair)
-    else if (isRequired) item.reject(`there is no file ${sources.shown(path)}`)
+    if (existsSync(path)) {
+      const file = sources.envFile(path, known, item.place, isRaw)
+      for (const pair of file.values) values.set(...pair)
+      for (const [key, names] of file.gaps) if (file.values.has(key) || !values.has(key)) gaps.set(key, names)
+    } else if (isRequired) item.reject(`there is no file ${sources.shown(path)}`)
   }
+  for (const [key, names] of gaps) if (!own.has(key)) service.get('environment').lacks(names, key)
   return variablesOf(service.get('environment'), values)
 }
 
@@ -53,6 +60,7 @@ function contentOf (definition: Value, { sources, directory, lookup }: ProjectCo
   const path = resolve(directory, text)
   const given = key === 'environment' ? lookup(text) : text
   if (given === undefined) return value.reject('this variable needs a value, in your shell or in .env')
+  if (key === 'environment') value.lacks(sources.variables.read(text, given))
   const bytes = key === 'file' ? readBytes(path, APPLICATION_LIMITS.privateBytesMax) : Buffer.from(given)
   if (typeof bytes === 'string') return value.reject(`cannot read ${sources.shown(path)}: ${bytes}`)
   if (key === 'file') {

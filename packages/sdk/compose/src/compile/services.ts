@@ -7,7 +7,7 @@ import {
   type ServiceDraft, type ServiceProblem, serviceDraft
 } from '@hivemind/contracts'
 import * as z from 'zod'
-import type { Build, ProjectService } from '../project.ts'
+import type { Build, Project, ProjectService } from '../project.ts'
 import { refuse } from '../remarks.ts'
 import { compileContainer, compileRights } from './container.ts'
 import { Definitions, type ProjectContext } from './definitions.ts'
@@ -40,7 +40,7 @@ interface Parts { readonly project: ProjectContext, readonly relations: Relation
 /** @throws {RefusedFile} with all reasons */
 export function compileServices (
   root: Value, profiles: readonly string[], given: Pick<ProjectContext, 'sources' | 'directory' | 'lookup'>
-): readonly ProjectService[] {
+): Pick<Project, 'services' | 'volumeAliases'> {
   const of = (key: string): Definitions => new Definitions(root.get(key))
   const shared = { networks: of('networks'), volumes: of('volumes'), secrets: of('secrets'), configs: of('configs') }
   const project = { ...given, ...shared }
@@ -60,7 +60,7 @@ export function compileServices (
   for (const { service, field, message } of [...applicationProblems(services), ...otherProblems(services)])
     originOf(values.get(service) ?? section, field).reject(message)
   given.sources.stopIfRejected()
-  return withSharedBuilds(services)
+  return { services: withSharedBuilds(services), volumeAliases: Object.fromEntries(parts.mounts.aliases) }
 }
 
 function isEnabled (service: Value, profiles: readonly string[]): boolean {

@@ -7,6 +7,7 @@
  */
 import type * as z from 'zod'
 import type { Sources } from '../loading/sources.ts'
+import type { Gaps } from '../loading/variable-uses.ts'
 import type { Place } from '../remarks.ts'
 import { parseMiB, parseSeconds } from '../syntax/short-forms.ts'
 import { childOf, isNull, type Scalar, type Tree } from '../yaml/tree.ts'
@@ -28,16 +29,18 @@ export class Value {
   readonly pattern: string
   /** The file and line of the value; for an absent value, those of the nearest value above it. */
   readonly place: Place
+  readonly #path: readonly string[]
   readonly #tree: Tree | undefined
   readonly #sources: Sources
   readonly #children = new Map<string, Value>()
   #isSettled = false
 
-  constructor (tree: Tree | undefined, place: Place, sources: Sources, key = '', pattern = '') {
+  constructor (tree: Tree | undefined, place: Place, sources: Sources, path: readonly string[] = [], pattern = '') {
     this.#tree = tree === undefined || isNull(tree) ? undefined : tree
     this.place = tree ?? place
     this.#sources = sources
-    this.key = key
+    this.#path = path
+    this.key = path.map(name => name.slice(0, KEY_SHOWN_MAX)).join('.')
     this.pattern = pattern
   }
 
@@ -54,6 +57,9 @@ export class Value {
 
   /** Declare that the value names a file or folder whose content may get into the cluster. */
   uses (path: string): void { this.#sources.use(path, this.place, this.key) }
+
+  /** Declare that variables which are not set are missing from the value, or from one of its entries. */
+  lacks (gaps: Gaps, ...entry: readonly string[]): void { this.#sources.variables.use([...this.#path, ...entry], gaps) }
 
   reject (message: string): undefined {
     this.#sources.reject(this.place, message, this.key)
@@ -76,7 +82,7 @@ export class Value {
   items (): readonly Value[] {
     if (!this.#is('list', 'a list') || this.#tree?.kind !== 'list') return []
     return this.#tree.items.flatMap((tree, index) => {
-      const item = this.#children.get(String(index)) ?? new Value(tree, tree, this.#sources, this.key, this.pattern)
+      const item = this.#children.get(String(index)) ?? new Value(tree, tree, this.#sources, this.#path, this.pattern)
       this.#children.set(String(index), item)
       return item.isGiven ? [item] : item.reject('an entry of the list is empty') ?? []
     })
@@ -91,7 +97,9 @@ export class Value {
   texts (): string[] { return this.items().flatMap(item => item.text() ?? []) }
 
   scalar (): Scalar | undefined {
-    return this.#is('scalar', 'a text or a number') && this.#tree?.kind === 'scalar' ? this.#tree : undefined
+    if (!this.#is('scalar', 'a text or a number') || this.#tree?.kind !== 'scalar') return undefined
+    this.lacks(this.#tree.gaps ?? [])
+    return this.#tree
   }
 
   /** @param parse - throws a `SyntaxError` */
@@ -154,9 +162,8 @@ export class Value {
   }
 
   #child (name: string, tree: Tree | undefined, patternName: string): Value {
-    const join = (path: string, last: string): string => path === '' ? last : `${path}.${last}`
-    const child = this.#children.get(name) ?? new Value(tree, this.place, this.#sources,
-      join(this.key, name.slice(0, KEY_SHOWN_MAX)), join(this.pattern, patternName))
+    const pattern = this.pattern === '' ? patternName : `${this.pattern}.${patternName}`
+    const child = this.#children.get(name) ?? new Value(tree, this.place, this.#sources, [...this.#path, name], pattern)
     this.#children.set(name, child)
     return child
   }

@@ -9,6 +9,7 @@ import { childOf, isNull, type Mapping, mappingAt, plainOf, type Tree } from '..
 import { isRemote, longForms, type Scope } from './long-forms.ts'
 import { merge, mergeFiles, withoutResets } from './merge.ts'
 import { isFile } from './sources.ts'
+import { type Gaps, joinGaps } from './variable-uses.ts'
 
 /** The longest chain of files that include each other, or of services that extend each other. */
 const CHAIN_MAX = 16
@@ -35,15 +36,21 @@ export function withVariables (tree: Tree, scope: Pick<Scope, 'sources' | 'looku
     return { ...tree, entries: new Map([...tree.entries].map(([key, child]) => [key, withVariables(child, scope)])) }
   if (typeof tree.value !== 'string' || !tree.value.includes('$')) return tree
   const variables: string[] = []
+  let gaps: Gaps = []
   const lookup = (name: string): string | undefined => {
     const value = scope.lookup(name)
     scope.sources.spend(value?.length ?? 0, tree)
     if (value !== undefined) variables.push(name)
+    gaps = joinGaps(gaps, scope.sources.variables.read(name, value))
     return value
   }
+  const onUnset = (name: string): void => {
+    scope.sources.noteUnset(name, tree)
+    gaps = joinGaps(gaps, [name])
+  }
   try {
-    const text = interpolate(tree.value, { lookup, onUnset: name => scope.sources.noteUnset(name, tree) })
-    return { ...tree, value: text, text, variables }
+    const text = interpolate(tree.value, { lookup, onUnset })
+    return { ...tree, value: text, text, variables, gaps }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     scope.sources.reject(tree, error.message)

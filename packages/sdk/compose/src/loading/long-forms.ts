@@ -63,9 +63,11 @@ const assignments = listAsMapping(item => {
 
 /** A variable without a value gets the value from the user's shell or from `.env`. */
 const variables = inTurn(assignments, eachEntry(name => (tree, { lookup, sources }) => {
-  const value = isNull(tree) ? lookup(name) : undefined
+  if (!isNull(tree)) return tree
+  const value = lookup(name)
+  const gaps = sources.variables.read(name, value)
   sources.spend(value?.length ?? 0, tree)
-  return value === undefined ? tree : scalarAt(tree, value)
+  return value === undefined ? tree : { ...scalarAt(tree, value), gaps }
 }))
 
 const path: Rewrite = (tree, { directory, projectDirectory }) => {

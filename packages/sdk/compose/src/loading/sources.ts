@@ -8,8 +8,12 @@ import { type Place, RefusedFile, type Remark, refuse } from '../remarks.ts'
 import { parseEnvFile, parseRawEnvFile } from '../syntax/env-file.ts'
 import { readText } from '../text-file.ts'
 import { YAML_LIMITS } from '../yaml/parse.ts'
+import { type Gaps, joinGaps, VariableUses } from './variable-uses.ts'
 
 export type Lookup = (name: string) => string | undefined
+
+/** Both maps have the names of its entries as their keys. */
+export interface EnvFile { readonly values: ReadonlyMap<string, string>, readonly gaps: ReadonlyMap<string, Gaps> }
 
 /** Files name other files, and variables repeat other variables: both could multiply without end. */
 const CHARACTERS_MAX = 8 * 1_048_576
@@ -22,6 +26,7 @@ export const isFile = (path: string): boolean => existsSync(path) && !statSync(p
 export class Sources {
   /** The files that have variables or secrets. */
   readonly privateFiles = new Set<string>()
+  readonly variables = new VariableUses()
   readonly #directory: string
   readonly #boundary: Boundary
   readonly #isConfined: boolean
@@ -81,19 +86,34 @@ export class Sources {
     return text
   }
 
-  envFile (path: string, lookup: Lookup, from?: Place, isRaw = false): Map<string, string> {
+  envFile (path: string, lookup: Lookup, from?: Place, isRaw = false): EnvFile {
     this.privateFiles.add(path)
-    return (isRaw ? parseRawEnvFile : parseEnvFile)(this.text(path, from), {
+    const gaps = new Map<string, Gaps>()
+    let ofEntry: Gaps = []
+    const values = (isRaw ? parseRawEnvFile : parseEnvFile)(this.text(path, from), {
       file: this.shown(path), lookup,
-      onUnset: (name, place) => this.noteUnset(name, place), spend: (count, place) => this.spend(count, place)
+      onUnset: (name, place) => {
+        this.noteUnset(name, place)
+        ofEntry = joinGaps(ofEntry, [name])
+      },
+      onRead: (name, value, place) => {
+        this.spend(value?.length ?? 0, place)
+        ofEntry = joinGaps(ofEntry, this.variables.read(name, value))
+      },
+      onEntry: (name, value) => {
+        if (value !== undefined) this.variables.define(name, value, ofEntry)
+        gaps.set(name, value === undefined ? [name] : ofEntry)
+        ofEntry = []
+      }
     })
+    return { values, gaps }
   }
 
   /** The variables of `outer` take precedence, and then those of later files. */
   withEnvFiles (outer: Lookup, paths: readonly string[], from?: Place): Lookup {
     const values = new Map<string, string>()
     const lookup: Lookup = name => outer(name) ?? values.get(name)
-    for (const path of paths) for (const [name, value] of this.envFile(path, lookup, from)) values.set(name, value)
+    for (const path of paths) for (const pair of this.envFile(path, lookup, from).values) values.set(...pair)
     return lookup
   }
 }

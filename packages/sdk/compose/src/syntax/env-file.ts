@@ -7,8 +7,10 @@ export interface EnvFileInput {
   /** The variables of the surrounding scope, which take precedence over earlier lines of the file. */
   readonly lookup: (name: string) => string | undefined
   readonly onUnset: (name: string, place: Place) => void
-  /** Called with the length of each value that is inserted. */
-  readonly spend: (characters: number, place: Place) => void
+  /** Called for each variable that an entry looks up. */
+  readonly onRead: (name: string, value: string | undefined, place: Place) => void
+  /** Called at the end of each entry. It has no value if it only names a variable that is not set. */
+  readonly onEntry: (name: string, value: string | undefined) => void
 }
 
 const ASSIGNMENT = /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:([=:])[ \t]*|$)/u
@@ -35,7 +37,7 @@ export function parseEnvFile (text: string, input: EnvFileInput): Map<string, st
     const rest = line.slice(start.length)
     const expand = (template: string): string => expandAt(template, place, values, input)
     if (sign === undefined) {
-      const inherited = input.lookup(name)
+      const inherited = inherit(name, place, input)
       if (inherited !== undefined) values.set(name, inherited)
     } else if (/^["']/.test(rest)) {
       const { inside, last } = quoted(rest, lines, place)
@@ -43,8 +45,16 @@ export function parseEnvFile (text: string, input: EnvFileInput): Map<string, st
       values.set(name, rest.startsWith('"') ? expand(unescaped()) : inside.replaceAll("\\'", "'"))
       index = last
     } else values.set(name, expand(rest.split(' #', 1)[0]?.trimEnd() ?? ''))
+    input.onEntry(name, values.get(name))
   }
   return values
+}
+
+/** An entry that is only a name has the value of the surrounding scope. */
+function inherit (name: string, place: Place, { lookup, onRead }: EnvFileInput): string | undefined {
+  const value = lookup(name)
+  onRead(name, value, place)
+  return value
 }
 
 /** A value in quotes may go on in the next lines. `last` is the index of the line where it ends. */
@@ -65,7 +75,7 @@ function quoted (first: string, lines: readonly string[], place: Place): { insid
 function expandAt (template: string, place: Place, earlier: ReadonlyMap<string, string>, input: EnvFileInput): string {
   const lookup = (name: string): string | undefined => {
     const value = input.lookup(name) ?? earlier.get(name)
-    input.spend(value?.length ?? 0, place)
+    input.onRead(name, value, place)
     return value
   }
   try {
@@ -77,9 +87,12 @@ function expandAt (template: string, place: Place, earlier: ReadonlyMap<string, 
 }
 
 /** `format: raw`: no quotes and no variables, as with `docker run --env-file`. */
-export const parseRawEnvFile = (text: string, { lookup }: Pick<EnvFileInput, 'lookup'>): Map<string, string> =>
-  new Map(linesOf(text).filter(line => !isBlank(line)).flatMap(line => {
-    const [name, value = lookup(name)] = splitAssignment(line.trimStart())
+export const parseRawEnvFile = (text: string, input: EnvFileInput): Map<string, string> =>
+  new Map(linesOf(text).flatMap((line, index) => {
+    if (isBlank(line)) return []
+    const place = { file: input.file, line: index + 1 }
+    const [name, value = inherit(name, place, input)] = splitAssignment(line.trimStart())
+    input.onEntry(name, value)
     return value === undefined ? [] : [[name, value]]
   }))
 

@@ -13,14 +13,17 @@ export interface Scalar extends Located {
   readonly text: string
   /** Names of the variables whose values are in it. */
   readonly variables?: readonly string[]
+  /** Names of the variables that are missing from it, because they are not set. */
+  readonly gaps?: readonly string[]
 }
 export interface List extends Located { readonly kind: 'list', readonly items: readonly Tree[] }
 /** The place of an entry is that of its key. */
 export interface Mapping extends Located { readonly kind: 'mapping', readonly entries: ReadonlyMap<string, Tree> }
 export type Tree = Scalar | List | Mapping
 
-export const scalarAt = ({ file, line }: Place, value: Scalar['value']): Scalar =>
-  ({ kind: 'scalar', file, line, value, text: String(value ?? '') })
+/** A scalar that is made from another one has the same gaps. */
+export const scalarAt = ({ file, line, gaps }: Place & Pick<Scalar, 'gaps'>, value: Scalar['value']): Scalar =>
+  ({ kind: 'scalar', file, line, value, text: String(value ?? ''), ...gaps && { gaps } })
 export const listAt = ({ file, line }: Place, items: readonly Tree[]): List => ({ kind: 'list', file, line, items })
 export const mappingAt = ({ file, line }: Place, entries: Iterable<readonly [string, Tree]>): Mapping =>
   ({ kind: 'mapping', file, line, entries: new Map(entries) })

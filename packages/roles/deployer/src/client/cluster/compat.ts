@@ -1,10 +1,11 @@
-/** What the commands about applications do for a cluster whose upgrade from release 0.1.2 is not finished. */
+/** What the commands about applications do for a cluster whose upgrade from release 0.1.2 or 0.1.3 is not finished. */
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, errorOf, usageError } from '@hivemind/command'
+import type { AskOptions } from '@hivemind/command/roles'
 import type { Project, ProjectService } from '@hivemind/compose'
 import {
-  formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, RUNTIME_OPTIONS
+  type ApplyRequest, formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, type Plan, RUNTIME_OPTIONS
 } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import type { Query, Rows, Source } from './log-sources.ts'
@@ -36,6 +37,30 @@ function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectServ
   if (refused.length === 0) return { ...service, spec }
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${service.name} has options that release 0.1.2 does ` +
     `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))
+}
+
+/**
+ * Ask `app-apply`. A deployer of release 0.1.3 declines the field `safeguards`, and is asked again without it. Its
+ * answer tells that, and no capability, so that the safeguards hold as soon as the deployer's node is upgraded.
+ *
+ * @throws {HivemindError} HIVE_CLI_REFUSED if that deployer would drop a volume which the file keeps by its `name`
+ */
+export async function askToApply (context: Context, request: ApplyRequest, options: AskOptions): Promise<Plan> {
+  try {
+    return await askDeployer(context, 'app-apply', request, options)
+  } catch (error) {
+    if (!(error instanceof HivemindError && /Unrecognized key.*"safeguards"/.test(error.message))) throw error
+  }
+  const { safeguards: { volumeAliases = {}, unset = [] } = {}, ...known } = request
+  if (Object.keys(volumeAliases).length > 0) {
+    const { notes } = await askDeployer<Plan>(context, 'app-apply', known, { dryRun: true })
+    const message = 'release 0.1.3 ignores the "name" of a volume: keep its old key until all nodes are upgraded'
+    if (notes.some(note => note.startsWith('these volumes are no longer used')))
+      throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+  }
+  const plan = await askDeployer<Plan>(context, 'app-apply', known, options)
+  const warning = 'until all nodes are upgraded, nothing checks whether the variables that are not set had values'
+  return unset.length === 0 ? plan : { ...plan, warnings: [warning] }
 }
 
 /** Agents of 0.1.2 reject a token with the permission `deployer`, so it would work only on some nodes. */

@@ -13,15 +13,19 @@ import { printable, reasonOption } from '@hivemind/command/output'
 import { askWarnings, withRetries } from '@hivemind/command/roles'
 import type { Project } from '@hivemind/compose'
 import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin, type Plan } from '@hivemind/contracts'
+import { backupWarnings } from '../cluster/backup-warnings.ts'
+import { askToApply } from '../cluster/compat.ts'
 import {
   enableLine, enableRoles, findMissingRoles, httpsNote, isForHttps, type NeededRole
 } from '../cluster/needed-roles.ts'
-import { askDeployer, NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
+import { NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
 import { BUILDERS, chooseBuilder } from '../images/builder.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
-import { canaryOption, expiresOption, parseCanary, parseLifetime, shadowOf, shadowOptions } from './release-options.ts'
+import {
+  canaryOption, emptyOption, expiresOption, parseCanary, parseLifetime, shadowOf, shadowOptions
+} from './release-options.ts'
 
 export const applyCommand = (core: CoreServices) => defineCommand({
   name: 'apply',
@@ -42,6 +46,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
   operands: [],
   options: {
     ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
+    empty: emptyOption,
     builder: {
       kind: 'text', value: 'PROGRAM', choices: BUILDERS,
       about: 'Program that builds images. The default is the first of podman, buildah and docker that is installed.'
@@ -64,19 +69,21 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     const code = await enableRoles(context, project.services, options)
     if (code !== EXIT.ok) return code
     const images = await findImages(context, project, options.pull)
+    const terms = { ...strategy, safeguards: safeguardsOf(project, options.empty) }
+    const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
     // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
     // then cannot overwrite a release that somebody else orders during the builds.
-    const tried = await dryRunOrder(context, { application: images.application, ...strategy })
+    const tried = await dryRunOrder(context, { application: images.application, ...terms })
     throwIfRefused(tried)
     await images.provide(context, options.builder)
-    const request = { application: images.application, hashes: images.hashes, ...strategy, version: tried.version }
+    const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
     await confirmLosses(context, request, options.yes)
     const plan = await sendOrder(context, request, options.reason)
     const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
     const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
     return await followRollout(
       context,
-      { ...plan, notes },
+      withWarnings({ ...plan, notes }, warnings),
       { ...options, wait, mayBeCanary: options.canary !== undefined }
     )
   }
@@ -85,12 +92,15 @@ export const applyCommand = (core: CoreServices) => defineCommand({
 const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>
   (await import('@hivemind/compose')).formatNotes(notes)
 
+const safeguardsOf = (
+  { volumeAliases, variables, unset }: Project, empty: readonly string[] = []
+): ApplyRequest['safeguards'] => ({ volumeAliases, variables, unset, empty: [...empty] })
+
+const withWarnings = (plan: Plan, more: readonly string[]): Plan =>
+  ({ ...plan, warnings: [...plan.warnings ?? [], ...more] })
+
 const dryRunOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
-  await withRetries(
-    context,
-    NOT_ORDERED,
-    async () => await askDeployer(context, 'app-apply', request, { dryRun: true })
-  )
+  await withRetries(context, NOT_ORDERED, async () => await askToApply(context, request, { dryRun: true }))
 
 /** On a terminal, ask before an order deletes data. A script gets the warning of the plan. */
 async function confirmLosses (context: Context, request: ApplyRequest, yes: boolean): Promise<void> {
@@ -106,10 +116,10 @@ async function sendOrder (
   const { version, ...wanted } = request
   const hint = `The cluster may have the order: hivemind app history ${request.application.name}.`
   return await withRetries(context, hint, async isRepeated => {
-    const now = isRepeated ? await askDeployer<Plan>(context, 'app-apply', wanted, { dryRun: true }) : null
+    const now = isRepeated ? await askToApply(context, wanted, { dryRun: true }) : null
     // The version has moved on and nothing is left to change, so the first attempt succeeded and its answer was lost.
     if (now !== null && now.version !== version && !now.changed) return { ...now, changed: true }
-    return await askDeployer<Plan>(context, 'app-apply', request, { reason })
+    return await askToApply(context, request, { reason })
   })
 }
 
@@ -127,7 +137,7 @@ export const planCommand = (core: CoreServices) => defineCommand({
   operands: [],
   options: {
     ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
-    prune: pruneOption
+    empty: emptyOption, prune: pruneOption
   },
   async run ({ options }, context) {
     const shadow = shadowOf(options)
@@ -138,14 +148,16 @@ export const planCommand = (core: CoreServices) => defineCommand({
       canaryPercent: parseCanary(options.canary), shadow, expiresSeconds: parseLifetime(options.expires)
     }
     const project = await readComposeProject(context, options)
+    const terms = { ...strategy, safeguards: safeguardsOf(project, options.empty) }
     const missing = await findMissingRoles(context, project.services)
     const found = missing.some(({ name }) => name === DEPLOYER)
       ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
-      : await requestPlan(context, project, options.pull, strategy)
-    const warnings = (await askWarnings(await context.client(), 'placement'))
+      : await requestPlan(context, project, options.pull, terms)
+    const advice = (await askWarnings(await context.client(), 'placement'))
       .map(({ cause, remedy }) => `${cause}. ${remedy}`)
-    const notes = [...(await projectNotes(project)), ...found.notes, ...warnings, ...missing.map(roleNote)]
-    showPlan(context, { ...found, notes })
+    const notes = [...(await projectNotes(project)), ...found.notes, ...advice, ...missing.map(roleNote)]
+    const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
+    showPlan(context, withWarnings({ ...found, notes }, warnings))
     return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
   }
 })
@@ -154,10 +166,10 @@ const roleNote = (role: NeededRole): string =>
   isForHttps(role) ? httpsNote(role) : `apply offers an admin to enable a role: ${enableLine(role)}`
 
 async function requestPlan (
-  context: Context, project: Project, pull: boolean, strategy: Omit<ApplyRequest, 'application'>
+  context: Context, project: Project, pull: boolean, terms: Omit<ApplyRequest, 'application'>
 ): Promise<Plan> {
   const images = await findImages(context, project, pull)
-  const found = await dryRunOrder(context, { application: images.application, ...strategy })
+  const found = await dryRunOrder(context, { application: images.application, ...terms })
   return { ...found, notes: [...images.notes, ...found.notes] }
 }
 

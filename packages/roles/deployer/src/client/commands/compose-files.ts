@@ -41,7 +41,7 @@ const DEFAULT_FILES = ['hivemind.yaml', 'hivemind.yml']
 const COMPOSE_FILE = /^(docker-)?compose\.ya?ml$/
 const COMPOSE_OPTIONS = [
   'name', 'env-file', 'profile', 'allow-outside', 'canary', 'shadow', 'expires', 'pull', 'builder', 'agree-terms',
-  'detach'
+  'detach', 'empty'
 ]
 
 export const pruneOption = {

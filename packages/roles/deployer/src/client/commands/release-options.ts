@@ -1,8 +1,11 @@
-/**
- * The options of `plan` and `apply` that make a release a canary, a preview or a shadow, and their validation. Pure.
- */
+/** The options of `plan` and `apply` that set the terms of a release, such as a canary, and their validation. Pure. */
 import { usageError, type Values } from '@hivemind/command'
 import { type ApplyRequest, applyRequest, PREVIEW_SECONDS_MAX } from '@hivemind/contracts'
+
+export const emptyOption = {
+  kind: 'text', value: 'VOLUME', repeats: true,
+  about: 'Let this new volume begin empty at a path that has another volume today, which keeps its data.'
+} as const
 
 export const canaryOption = {
   kind: 'text', value: 'PERCENT', about: 'Give the new release only that share of the requests, until it is promoted.'

@@ -91,7 +91,7 @@ const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
   { add: 'green', change: 'yellow', scale: 'yellow', run: 'yellow', keep: 'dim', remove: 'red' }
 
 export function planText (plan: Plan, style: Style): string {
-  const { app, release, changed, services, exposed, needsAdmin, refusals, notes, losses = [] } = plan
+  const { app, release, changed, services, exposed, needsAdmin, refusals, notes, losses = [], warnings = [] } = plan
   const columns = ['SERVICE', 'ACTION', 'REPLICAS', 'CHANGES'].map(title => ({ title }))
   const rows = services.map(({ service, action, replicas, changes }) =>
     [service, { text: action, paint: PAINTS[action] }, replicas, changes.join(', ')])
@@ -103,7 +103,7 @@ export function planText (plan: Plan, style: Style): string {
     ...lines('exposed', 'bold', exposed.map(({ at, service, port, to }) =>
       `${at} ${sign(style, 'arrow')} ${service}:${port}, to ${to}`)),
     ...lines('note', 'dim', notes),
-    ...lines('warning', 'yellow', losses.map(loss => `this deletes ${loss}`)),
+    ...lines('warning', 'yellow', [...losses.map(loss => `this deletes ${loss}`), ...warnings]),
     ...lines('needs an admin', 'yellow', needsAdmin),
     ...lines('refused', 'red', refusals)
   ].join('\n')

@@ -1,0 +1,41 @@
+/**
+ * Refuses a release that would lose a value because a variable is not set, as when CI lacks the `.env` of a laptop.
+ *
+ * A release records which variables had a value. It may not know a variable: release 0.1.3 recorded none, and moving a
+ * value from the file into `.env` makes no new release. Such a variable is taken to have had a value if the field that
+ * it goes into would get shorter. Only lengths are compared, so that dry runs cannot spell out a secret. Pure.
+ */
+import type { UnsetVariable } from '@hivemind/contracts'
+import { someOf } from '../lists.ts'
+import { type Application, ownValue, predecessorsOf, servicesOf } from '../state/applications.ts'
+import type { PrivateParts, WantedService } from './draft.ts'
+
+/** The number of characters in all texts at a path, without the padding of Base64. */
+function lengthAt (value: unknown, [key, ...rest]: readonly string[]): number {
+  if (typeof value === 'string') return value.replace(/==?$/, '').length
+  if (typeof value !== 'object' || value === null) return 0
+  return key === undefined
+    ? Object.values(value).reduce((sum: number, child) => sum + lengthAt(child, []), 0)
+    : lengthAt(ownValue(value as Record<string, unknown>, key), rest)
+}
+
+export function unsetVariableRefusals (
+  unset: readonly UnsetVariable[], wanted: readonly WantedService[], application: Application | undefined,
+  parts: PrivateParts
+): string[] {
+  const release = application?.releases.get(application.app.serving)
+  if (application === undefined || release === undefined) return []
+  const serving = servicesOf(application, release.number)
+    .map(({ name, spec, secret }) => ({ name, spec, private: parts.get(secret) }))
+  const successions = wanted.map(after => ({ after, before: predecessorsOf(after.name, serving, wanted)[0] }))
+  const shrinks = ({ service, field }: UnsetVariable): boolean => field !== undefined &&
+    successions.some(({ before, after }) =>
+      after.name === (service ?? after.name) && lengthAt(after, field) < lengthAt(before, field))
+  const [filled, blank] = [new Set(release.variables?.filled), new Set(release.variables?.blank)]
+  const lost = unset.filter(one => filled.has(one.name) || (!blank.has(one.name) && shrinks(one)))
+  const names = [...new Set(lost.map(({ name }) => name))].sort()
+  return names.length === 0 ? [] : [
+    `release ${release.number} has values that would be lost, because these variables are not set: ${someOf(names)}. ` +
+    `Set them in your shell, in .env or with --env-file. To empty one on purpose, set it to nothing: ${names[0]}=`
+  ]
+}

@@ -1,0 +1,112 @@
+/** Goal: a release loses neither a volume nor the value of a variable by mistake, and nothing else is refused. */
+import t from 'tap'
+import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
+
+/** A deployer whose first release serves. Without safeguards, that release is like one of 0.1.3. */
+async function serving (services: Services, safeguards?: object): Promise<Deployer> {
+  const deployer = new Deployer().finishUpgrade()
+  await deployer.apply(services, { safeguards }, ADMIN)
+  deployer.end('succeeded')
+  return deployer
+}
+
+const mounting = (name: string, fields = {}) => ({ volumes: [{ name, path: '/data', ...fields }] })
+const leaveVolume = (deployer: Deployer, key: string, app = 'shop'): void =>
+  deployer.put('vm', `volume.shop_${key}`, {}, { 'hivemind-app': app })
+const NAMED = { safeguards: { volumeAliases: { mysql: 'dbdata' } } }
+const REPLACES = /\/data has the volume shop_dbdata, and would get the new, empty volume shop_mysql/
+
+t.test('a new key keeps the volume that it names, with its schedule', async t => {
+  const deployer = await serving({ db: mounting('dbdata', { backup: 'daily' }) })
+  t.equal((await deployer.apply({ db: mounting('mysql', { backup: 'daily' }) }, NAMED)).changed, false)
+})
+
+t.test('a key that has a volume keeps it, whatever it names', async t => {
+  const deployer = await serving({ db: mounting('mysql') })
+  leaveVolume(deployer, 'dbdata')
+  t.equal((await deployer.apply({ db: mounting('mysql') }, NAMED)).changed, false)
+})
+
+t.test('an unused volume of a key does not silently replace the one that the key names', async t => {
+  const deployer = await serving({ db: mounting('dbdata') })
+  leaveVolume(deployer, 'mysql')
+  await t.rejects(deployer.apply({ db: mounting('mysql') }, NAMED), /which the key mysql has had before/)
+  t.strictSame(changesIn(await deployer.apply({ db: mounting('mysql') })), ['db change: volumes'])
+})
+
+t.test('a name reaches a volume that a removed application has left, but no volume of another one', async t => {
+  for (const [owner, expected] of [['shop', 'dbdata'], ['bank', 'mysql']] as const) {
+    const deployer = new Deployer().finishUpgrade()
+    leaveVolume(deployer, 'dbdata', owner)
+    await deployer.apply({ db: mounting('mysql', { backup: 'daily' }) }, NAMED)
+    t.strictSame(deployer.rows('hivemind-release')[0]?.definition['backups'], { [expected]: 'daily' })
+  }
+})
+
+t.test('a new volume replaces a used one only if the order names it, also in a renamed service', async t => {
+  for (const [service, name] of [['db', 'mysql'], ['maria', 'shop_mysql']] as const) {
+    const [deployer, file] = [await serving({ db: mounting('dbdata') }), { [service]: mounting('mysql') }]
+    await t.rejects(deployer.apply(file), REPLACES)
+    await t.rejects(deployer.apply(file, { safeguards: { empty: ['dbdata'] } }), REPLACES)
+    t.equal((await deployer.apply(file, { safeguards: { empty: [name] } })).changed, true)
+    t.equal((await deployer.apply(file)).changed, false)
+  }
+})
+
+t.test('a rollback does not create a deleted volume anew in the place of a used one', async t => {
+  const deployer = await serving({ db: mounting('mysql') })
+  await deployer.apply({ db: mounting('dbdata') }, { safeguards: { empty: ['dbdata'] } })
+  deployer.end('succeeded')
+  await t.rejects(deployer.order('rollback'), REPLACES)
+  leaveVolume(deployer, 'mysql')
+  t.equal((await deployer.order('rollback')).changed, true)
+})
+
+t.test('a new volume at another path, or of another service, replaces nothing', async t => {
+  const deployer = await serving({ db: mounting('dbdata'), dump: mounting('dbdata') })
+  leaveVolume(deployer, 'dbdata')
+  for (const file of [
+    { db: mounting('logs', { path: '/logs' }) },
+    { db: mounting('dbdata'), cache: mounting('cache') }
+  ])
+    t.strictSame((await deployer.plan(file)).refusals, [])
+})
+
+const withUrl = (URL: string, fields = {}) => ({ web: { environment: { URL }, ...fields } })
+const [FILLED, BLANK] = [{ filled: ['KEY'], blank: [] }, { filled: [], blank: ['KEY'] }]
+const UNSET = { variables: BLANK, unset: [{ name: 'KEY', service: 'web', field: ['private', 'environment', 'URL'] }] }
+const LOSES = /these variables are not set: KEY\./
+
+t.test('a variable that is not set is refused only if it had a value', async t => {
+  for (const [variables, before, after, isRefused] of [
+    [FILLED, 'x:key@db', 'x:@a-longer-name', true],
+    [BLANK, 'x:@a-longer-name', 'x:@db', false],
+    [undefined, 'key', '', true],
+    [undefined, 'x:key@db', 'x:@db', true],
+    [undefined, 'x:@db', 'x:@db', false],
+    [undefined, 'x:@db', 'x:@a-longer-name', false],
+    [{ filled: [], blank: [] }, 'x:key@db', 'x:@db', true]
+  ] as const) {
+    const deployer = await serving(withUrl(before), { variables })
+    const order = deployer.apply(withUrl(after, { content: 'v2' }), { safeguards: UNSET })
+    await (isRefused ? t.rejects(order, LOSES, `${before} to ${after}`) : t.resolves(order, `${before} to ${after}`))
+  }
+})
+
+t.test('a restart keeps the knowledge of which variables had values', async t => {
+  const deployer = await serving(withUrl(''), { variables: FILLED })
+  await deployer.order('restart')
+  deployer.end('succeeded')
+  await t.rejects(deployer.apply(withUrl(''), { safeguards: { unset: [{ name: 'KEY' }] } }), LOSES)
+})
+
+t.test('a release with too many variables to record is accepted, and is protected', async t => {
+  const filled = Array.from({ length: 2_000 }, (_, index) => `VARIABLE_${index}`)
+  const deployer = await serving(withUrl('key'), { variables: { filled, blank: [] } })
+  await t.rejects(deployer.apply(withUrl(''), { safeguards: UNSET }), LOSES)
+})
+
+t.test('an operator learns nothing about the values of an admin-only application', async t => {
+  const deployer = await serving(withUrl('key', { rights: { privileged: true } }))
+  await t.rejects(deployer.apply(withUrl(''), { safeguards: UNSET }), /only an admin may change shop: [^;]*$/)
+})

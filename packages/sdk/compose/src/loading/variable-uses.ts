@@ -1,0 +1,57 @@
+/**
+ * Follows the variables of a project to the values that they go into. A variable that is not set and has no default
+ * leaves a *gap* in a value. The deployer refuses a release that has a gap where the serving one has a value. Pure.
+ */
+import { VARIABLE_LIMITS, type VariableNames } from '@hivemind/contracts'
+
+/** The names of the variables that are missing from a value. */
+export type Gaps = readonly string[]
+
+export interface UsedGap {
+  readonly name: string
+  /** The keys that lead to the value, such as `services, web, command`. */
+  readonly path: readonly string[]
+}
+
+/** A value inherits the gaps of its variables, which could multiply without end. */
+const GAPS_MAX = 32
+const { countMax, nameLengthMax } = VARIABLE_LIMITS
+
+export const joinGaps = (some: Gaps, more: Gaps): Gaps =>
+  more.length === 0 ? some : [...new Set([...some, ...more])].slice(0, GAPS_MAX)
+
+export class VariableUses {
+  readonly #filled = new Set<string>()
+  readonly #blank = new Set<string>()
+  readonly #defined = new Map<string, { readonly value: string, readonly gaps: Gaps }>()
+  readonly #used = new Map<string, UsedGap>()
+
+  /** Included files have variables of their own. A name that has a value in only some files is in neither list. */
+  get names (): VariableNames {
+    const only = (names: ReadonlySet<string>, others: ReadonlySet<string>): string[] =>
+      [...names].filter(name => !others.has(name) && name.length <= nameLengthMax).sort().slice(0, countMax)
+    return { filled: only(this.#filled, this.#blank), blank: only(this.#blank, this.#filled) }
+  }
+
+  get usedGaps (): readonly UsedGap[] { return [...this.#used.values()] }
+
+  /** Record a line of an env file, whose value may be made of other variables. */
+  define (name: string, value: string, gaps: Gaps): void {
+    if (gaps.length > 0) this.#defined.set(name, { value, gaps })
+  }
+
+  /** Record that a variable was looked up. @returns the gaps in its value */
+  read (name: string, value: string | undefined): Gaps {
+    const [names, defined] = [value ? this.#filled : this.#blank, this.#defined.get(name)]
+    names.add(name)
+    return defined !== undefined && defined.value === value ? defined.gaps : []
+  }
+
+  /** Record that a value becomes part of the release, unlike one that is overridden or ignored. */
+  use (path: readonly string[], gaps: Gaps): void {
+    for (const name of gaps) {
+      if (this.#used.size < countMax && name.length <= nameLengthMax)
+        this.#used.set([name, ...path].join('\n'), { name, path })
+    }
+  }
+}

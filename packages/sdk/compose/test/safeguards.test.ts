@@ -1,0 +1,56 @@
+/** Goal: a project tells where its unset variables go, and which volumes its keys name. */
+import t from 'tap'
+import { type Files, read, web } from './project.ts'
+
+const unsetIn = (files: Files | string, environment = {}): string[] => read(files, { environment }).unset
+  .map(({ name, service = '-', field = ['-'] }) => `${name} ${service} ${field.join('.')}`)
+
+const CHAINED = { 'compose.yaml': web('environment: [URL]'), '.env': 'LOGIN=x:$KEY\nURL=$LOGIN@db' }
+
+t.test('a variable that is not set is followed on every way into a service', async t => {
+  for (const [files, expected] of [
+    [web('environment: { URL: "x:$KEY@db" }'), 'web private.environment.URL'],
+    [web('environment: [URL=$KEY]'), 'web private.environment.URL'],
+    [web('environment: [KEY]'), 'web private.environment.KEY'],
+    [CHAINED, 'web private.environment.URL'],
+    [{ 'compose.yaml': web('env_file: a'), 'a': 'URL=$KEY\nMODE=1' }, 'web private.environment.URL'],
+    [{ 'compose.yaml': web('env_file: a'), 'a': 'KEY' }, 'web private.environment.KEY'],
+    [{ 'compose.yaml': web('env_file: [{ path: a, format: raw }]'), 'a': 'KEY' }, 'web private.environment.KEY'],
+    [web('command: serve --key=$KEY'), 'web spec.container.command'],
+    [web('volumes: ["/srv/$KEY:/data"]'), 'web spec.rights.hostPaths'],
+    [web('configs: [c]', 'configs: { c: { content: key=$KEY } }'), '- private.secrets.config.c'],
+    [
+      { ...CHAINED, 'compose.yaml': web('secrets: [s]', 'secrets: { s: { environment: URL } }') },
+      '- private.secrets.s'
+    ],
+    [{ 'compose.yaml': web('build: { context: ., args: [KEY] }'), 'Dockerfile': '' }, '- -']
+  ] as const) {
+    t.strictSame([...new Set(unsetIn(files))], [`KEY ${expected}`], JSON.stringify(files))
+    t.strictSame(unsetIn(files, { KEY: '' }), [])
+    t.ok(read(files, { environment: { KEY: 'key' } }).variables?.filled.includes('KEY'))
+  }
+})
+
+t.test('a variable does not count if it has a default, or if its value is not used', async t => {
+  for (const files of [
+    web(`environment: { A: "\${KEY:-}", B: "\${KEY:+on}" }`),
+    web('labels: [commit=$KEY]'),
+    web('', '  debug: { image: app, profiles: [debug], command: $KEY }'),
+    { 'compose.yaml': web('command: $KEY'), 'compose.override.yaml': web('command: serve') },
+    { 'compose.yaml': web('env_file: a\nenvironment: [URL=db]'), 'a': 'URL=$KEY' },
+    { ...CHAINED, 'compose.yaml': web('') }
+  ]) t.strictSame(unsetIn(files), [], JSON.stringify(files))
+  t.strictSame(unsetIn(CHAINED, { URL: 'db' }), [])
+})
+
+t.test('a variable that has a value in only some places counts neither as filled nor as blank', async t => {
+  const files = { 'compose.yaml': web('command: $A $B $C'), '.env': 'A=x$B\nB=1\nC=' }
+  t.strictSame(read(files).variables, { filled: ['A'], blank: ['C'] })
+})
+
+t.test('the name of a volume counts if it begins with that of the project, in either spelling', async t => {
+  const aliasesOf = (name: string) =>
+    read(web('volumes: ["new:/data"]', `volumes: { new: { name: ${name} } }`), { name: 'my_shop' }).volumeAliases
+  for (const name of ['my_shop_old', 'my-shop_old']) t.strictSame(aliasesOf(name), { new: 'old' })
+  for (const name of ['old', 'bank_old', 'my_shop_new', 'my_shop_']) t.strictSame(aliasesOf(name), {})
+})

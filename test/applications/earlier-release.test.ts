@@ -1,0 +1,52 @@
+/**
+ * Goal: today's `apply` works with a deployer of release 0.1.3, and after the upgrade it protects the volumes and
+ * variables of a release that this deployer has made. Method: one real agent, which is upgraded.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { rmSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { MarkedShop } from './marked-shop.ts'
+
+const old = oldRelease(RELEASES['0.1.3'])
+const skip = appsUnavailable() || (old === null && 'the history does not have release 0.1.3')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup, undefined, old?.hivemind)
+t.teardown(() => cleanup.run())
+
+const shop = new MarkedShop(cluster)
+
+t.test('a deployer of 0.1.3 takes a file, unless it would drop the volume that a new key names', async t => {
+  await shop.start()
+  shop.write('mysql', 'name: shop_dbdata, x-hivemind: { size: 64M }')
+  t.match(await shop.apply(), { code: 6, stderr: /release 0\.1\.3 ignores the "name" of a volume/ })
+  t.equal(await shop.marker(), 'orders\n')
+})
+
+t.test('its release is protected as soon as the node is upgraded', async t => {
+  await cluster.fleet.kill('a')
+  await cluster.fleet.start('a')
+  t.match(await shop.apply(), { code: 0, stdout: /release 1: nothing changes/ })
+  shop.write('mysql', 'x-hivemind: { size: 64M }')
+  t.match(await shop.apply(), { code: 6, stderr: /would get the new, empty volume shop_mysql/ })
+  t.equal(await shop.marker(), 'orders\n')
+  shop.write('dbdata', 'x-hivemind: { size: 64M }')
+  rmSync(shop.pathOf('.env'))
+  t.match(await shop.apply(), { code: 6, stderr: /not set: STRIPE_KEY/ })
+  t.equal(await shop.inside('echo "$STRIPE_KEY"'), 'live\n')
+})
+
+t.test('a release that records its variables can be ordered before the upgrade is finished', async t => {
+  writeFileSync(shop.pathOf('.env'), 'STRIPE_KEY=rotated\n')
+  t.match(await shop.apply(), { code: 0, stdout: /release 2 of shop serves/ })
+})

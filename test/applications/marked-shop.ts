@@ -1,0 +1,57 @@
+/** A project whose one service has a marker file in its volume, and a key from `.env`. It runs on the node `a`. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
+import type { AppHosts } from '../support/app-hosts.ts'
+import { type CommandResult, expectOk, run } from '../support/fleet.ts'
+
+export class MarkedShop {
+  readonly #cluster: AppHosts
+
+  constructor (cluster: AppHosts) { this.#cluster = cluster }
+
+  pathOf (name: string): string { return join(this.#cluster.fleet.directory, name) }
+
+  /** Start the node, and deploy the volume `dbdata` with the marker `orders` and the key `live`. */
+  async start (): Promise<void> {
+    await this.#cluster.fleet.init('a')
+    writeFileSync(this.pathOf('box.tar'), dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] },
+      [[{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]]))
+    await this.#cluster.hivemind('role', 'enable', 'hypervisor')
+    await this.#cluster.hivemind('image', 'import', 'box', this.pathOf('box.tar'))
+    writeFileSync(this.pathOf('.env'), 'STRIPE_KEY=live\n')
+    this.write('dbdata', 'x-hivemind: { size: 64M }')
+    expectOk(await this.apply())
+    await this.inside('echo orders > /data/marker')
+  }
+
+  write (key: string, definition: string): void {
+    writeFileSync(this.pathOf('compose.yaml'), `name: shop
+services:
+  db:
+    image: box
+    stop_grace_period: 1s
+    storage_opt: { size: 64M }
+    environment: { STRIPE_KEY: $STRIPE_KEY }
+    volumes: ["${key}:/data"]
+volumes: { ${key}: { ${definition} } }
+`)
+  }
+
+  /** This uses today's command line, whichever release the agent has. */
+  async type (words: readonly string[], last: readonly string[] = []): Promise<CommandResult> {
+    return await run([...words, '--data-dir', this.#cluster.living.dataDir, '--timeout', '60s', ...last])
+  }
+
+  async plan (): Promise<CommandResult> { return await this.type(['plan', '-f', this.pathOf('compose.yaml')]) }
+
+  async apply (...words: readonly string[]): Promise<CommandResult> {
+    return await this.type(['apply', '-f', this.pathOf('compose.yaml'), '--yes', ...words])
+  }
+
+  async inside (script: string): Promise<string> {
+    return expectOk(await this.type(['app', 'exec', 'shop', 'db'], ['--', '/bin/sh', '-c', script])).stdout
+  }
+
+  async marker (): Promise<string> { return await this.inside('cat /data/marker || true') }
+}

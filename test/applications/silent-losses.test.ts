@@ -1,0 +1,74 @@
+/**
+ * Goal: `apply` loses no volume, no variable and no backup without saying so. Method: one real agent runs a service
+ * with a marker file in its volume, and a key from `.env`.
+ *
+ * Roles: backup, deployer, hypervisor.
+ */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { MarkedShop } from './marked-shop.ts'
+
+const skip = appsUnavailable() || unavailable('restic', 'btrfs')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+t.teardown(() => cleanup.run())
+
+const shop = new MarkedShop(cluster)
+const backupProblems = async (): Promise<string[]> => (await cluster.living.client.call('problem-list')).items
+  .filter(({ type }) => type === 'backups-stopped').map(({ severity, cause }) => `${severity}: ${cause}`)
+
+t.before(async () => await shop.start())
+
+t.test('a new key keeps the volume that it names', async t => {
+  shop.write('mysql', 'name: shop_dbdata, x-hivemind: { size: 64M }')
+  t.match(await shop.apply(), { code: 0, stdout: /release 1: nothing changes/ })
+  t.equal(await shop.marker(), 'orders\n')
+})
+
+t.test('a variable that had a value must be set, if only to nothing', async t => {
+  rmSync(shop.pathOf('.env'))
+  t.match(await shop.plan(), { code: 6, stdout: /^refused: .* not set: STRIPE_KEY\. .* STRIPE_KEY=$/m })
+  t.match(await shop.apply(), { code: 6, stderr: /not set: STRIPE_KEY/ })
+  t.equal(await shop.inside('echo "$STRIPE_KEY"'), 'live\n')
+  writeFileSync(shop.pathOf('.env'), 'STRIPE_KEY=\n')
+  expectOk(await shop.apply())
+  t.equal(await shop.inside('echo "$STRIPE_KEY"'), '\n')
+  t.equal(await shop.marker(), 'orders\n', 'the new replica has the named volume')
+  rmSync(shop.pathOf('.env'))
+  t.equal((await shop.plan()).code, 0)
+})
+
+t.test('a new volume takes the place of a used one only with --empty', async t => {
+  shop.write('fresh', 'x-hivemind: { size: 64M, backup: hourly }')
+  t.match(await shop.plan(), { code: 6, stdout: /^refused: .*"name: shop_dbdata".* hivemind apply --empty fresh$/m })
+  t.match(await shop.apply(), { code: 6, stderr: /would get the new, empty volume shop_fresh/ })
+  t.equal(await shop.marker(), 'orders\n')
+  expectOk(await shop.apply('--empty', 'fresh'))
+  t.equal(await shop.marker(), '')
+})
+
+t.test('a backup schedule is a warning and a problem until backups are enabled', async t => {
+  for (const result of [await shop.plan(), await shop.apply()])
+    t.match(result, { code: 0, stdout: /^warning: nothing backs up fresh: backups are not enabled/m })
+  await until('the problem', async () => (await backupProblems()).length > 0)
+  t.strictSame(await backupProblems(),
+    ['warning: role hivemind-backup is disabled, so nobody serves 1 backup schedule: volume.shop_fresh'])
+  await cluster.hivemind('role', 'enable', 'hivemind-backup')
+  t.match(await shop.apply(), { code: 0, stdout: /^warning: nothing backs up fresh: .*there is no repository/m })
+  const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
+  const repository = shop.pathOf('repository')
+  mkdirSync(repository)
+  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
+  t.notMatch(expectOk(await shop.apply()).stdout, /warning:/)
+  await until('the end of the problem', async () => (await backupProblems()).length === 0)
+})
