@@ -36,7 +36,13 @@ and the routes under \`/v1/prometheus\`.
 
 ## Requests and responses
 
-Send bodies as \`application/json\`, up to ${API_LIMITS.bodyBytesMax / 2 ** 20} MiB. A JSON response has \`apiVersion\`,
+Send bodies as \`application/json\`, up to ${API_LIMITS.bodyBytesMax / 2 ** 20} MiB and
+${API_LIMITS.bodyValuesMax.toLocaleString('en')} JSON values. Each object, list and scalar counts as one value.
+An append to the log may have ${API_LIMITS.appendValuesMax.toLocaleString('en')}.
+A larger request gets \`HIVE_API_TOO_LARGE\`, and a token that exceeds its
+[budget of pending calls](security.md#budgets-of-a-token) gets \`HIVE_BUSY\`.
+
+A JSON response has \`apiVersion\`,
 \`kind\`, the result in \`item\` or \`items\`, and \`meta\`. \`meta.stale\` is true if the agent has had no recent
 contact with a leader, so that the data may be out of date. Health checks, the routes for Prometheus and the OpenAPI
 document have formats of their own.

@@ -7,6 +7,10 @@ export const API_LIMITS = {
   batchBytesMax: 1024 * 1024,
   /** Body of a request: the largest event or a full batch, with JSON escapes. */
   bodyBytesMax: 4 * 1024 * 1024,
+  /** JSON values in a request: 256 services, the most of an application, can have over 500 settings each. */
+  bodyValuesMax: 150_000,
+  /** The same for an append. A value takes two bytes at least, so the largest event or a full batch always fits. */
+  appendValuesMax: 600_000,
   /** Bodies that an agent reads at the same time. */
   bodyBytesPendingMax: 128 * 1024 * 1024,
   /** Concurrent streams of an agent. Each one needs a socket and a page of entries. */

@@ -24,6 +24,7 @@ import type { HttpsPort } from './listeners/https-port.ts'
 import { ReadIndexBatcher } from './read-index-batching.ts'
 import { logAccess, requestIdOf } from './routing/access-log.ts'
 import { auditError, detailsOf } from './routing/failed-calls.ts'
+import { checkValueCount, countValues } from './routing/json-limit.ts'
 import { LOAD_LIMITS, type Load, limitLoad } from './routing/load-limits.ts'
 import { RpcServer } from './routing/ndjson-rpc.ts'
 import { addRoutes, carryOut, parseDeadline } from './routing/router.ts'
@@ -136,10 +137,12 @@ function parseJsonBodies (app: FastifyInstance): void {
   const parseChecked = app.getDefaultJsonParser('error', 'error') // Rejects keys that would change a prototype.
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, (request, body: Buffer, done) => {
     try {
-      const text = decodeText(body)
+      const text = decodeText(body) // It may be UTF-16, so the values are counted in the decoded text.
+      checkValueCount(countValues(Buffer.from(text)), request.routeOptions.config.route)
       if (text !== '') parseJson(text)
       void parseChecked(request, text, done)
     } catch (cause) {
+      if (cause instanceof HivemindError) return done(cause)
       done(new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `body: ${(cause as Error).message}`)))
     }
   })
@@ -162,6 +165,7 @@ async function answerDelegated (
   if (holder.permission !== null) uses.note(String(token), holder.actor)
   const caller = { ...holder, token: '' }
   checkAccess(caller, route)
+  checkValueCount(countValues(Buffer.from(JSON.stringify(body ?? null))), route)
   const request = { id: requestIdOf({ headers: {} }), headers: { accept: String(accept) } }
   const reply = { code: () => undefined, header: () => undefined }
   const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, service.tickMs), request, reply }

@@ -223,3 +223,13 @@ t.test('an agent without NDJSON RPC is always called over HTTP', async t => {
   for (let count = 0; count < 40; count++) await client.status()
   t.equal(asked.filter(path => path === CALLS_PATH).length, 1)
 })
+
+t.test('a line with too many JSON values is refused, and the connection stays', async t => {
+  const socket = await openRpc(await startServer(t))
+  t.teardown(() => socket.destroy())
+  for (const id of [1_300_000, 200_000]) {
+    const line = { id, call: 'role-ask', params: { name: 'x', ask: 'x' }, body: { input: Array(id).fill({}) } }
+    const [answer] = await answers(socket, `${JSON.stringify(line)}\n`, 1)
+    t.strictSame([answer?.id, answer?.status], [id, 413])
+  }
+})

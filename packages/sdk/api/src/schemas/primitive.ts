@@ -1,6 +1,7 @@
 /** Schemas that the routes of many nouns share: numbers, names, times, and the most common parts of requests. */
 import { LIMITS, NAMES, type NameForm, tagProblem } from '@hivemind/base'
 import * as z from 'zod'
+import { valueFlaw } from '../json-values.ts'
 
 export const index = z
   .int()
@@ -42,6 +43,13 @@ export const session = named(NAMES.identifier)
 
 /** A whole number in a query string. */
 export const queryNumber = (min: number, max: number) => z.coerce.number<number>().int().min(min).max(max)
+
+const JSON_LEVELS_MAX = 1_000
+type JsonValue = z.output<ReturnType<typeof z.json>>
+
+/** Any JSON value in a request. `z.json()` would try six schemas on each value in it, which can take seconds. */
+export const jsonValue = z.unknown().refine(value => valueFlaw(value, '', JSON_LEVELS_MAX) === null,
+  `expected JSON of at most ${JSON_LEVELS_MAX} levels`) as z.ZodType<JsonValue, JsonValue>
 
 export const strings = z.array(z.string())
 

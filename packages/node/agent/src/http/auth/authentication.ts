@@ -11,7 +11,7 @@ import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
 import { parsePeerAddress, type TokenScope } from '@hivemind/base'
 import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
-import { accountActor } from '../../audit/actors.ts'
+import { accountActor, LOCAL_TCP_ACTOR } from '../../audit/actors.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import { isWithin, networksOf } from '../listeners/https-settings.ts'
 
@@ -48,7 +48,7 @@ declare module 'fastify' {
 
 export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
 const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
-const BEARER: Caller = { name: 'tcp', actor: 'token:tcp', permission: 'admin', token: '', isLocal: true }
+const BEARER: Caller = { name: 'tcp', actor: LOCAL_TCP_ACTOR, permission: 'admin', token: '', isLocal: true }
 
 export interface AuthenticationOptions {
   /** Which listener a request came from. */

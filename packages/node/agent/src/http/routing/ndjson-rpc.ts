@@ -30,6 +30,7 @@ import type { Handlers, ReplyHead, Service } from '../call/call.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
+import { checkValueCount, countValues } from './json-limit.ts'
 import { admitCall, type Load, type LoadLimits } from './load-limits.ts'
 import { carryOut, parseDeadline } from './router.ts'
 
@@ -132,7 +133,8 @@ class RpcConnection {
 
   async #take (bytes: Buffer): Promise<void> {
     const text = bytes.toString()
-    const line = parseRequest(text)
+    const values = countValues(bytes)
+    const line = values > API_LIMITS.appendValuesMax ? parseHead(text) : parseRequest(text)
     const caller = this.#callerOf()
     if (line === null || !Number.isSafeInteger(line.id)) return this.cut() // An answer needs the id.
     const began = performance.now()
@@ -143,6 +145,7 @@ class RpcConnection {
     const head = { code: (given: number): void => { status = given }, header: () => undefined }
     let outcome: string
     try {
+      checkValueCount(values, name ?? undefined)
       checkUnchanged(bytes, text, line)
       outcome = `"answer":${JSON.stringify(await this.#answer(name, caller, line, bytes.length, { id: req, head }))}`
     } catch (error) {
@@ -174,7 +177,7 @@ class RpcConnection {
     checkAccess(caller, name)
     if (service.stopping.aborted)
       throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
-    const done = admitCall(load, limits, line.body === undefined ? 0 : bytes)
+    const done = admitCall(load, limits, caller.actor, line.body === undefined ? 0 : bytes)
     try {
       const { params, query = {}, body } = line
       const deadlineMs = parseDeadline(line.deadlineMs, service.tickMs)
@@ -216,6 +219,12 @@ function parseRequest (text: string): RpcRequest | null {
   } catch {
     return null
   }
+}
+
+/** A line with too many values for any route is not parsed. Its refusal needs only the id, which clients send first. */
+function parseHead (text: string): RpcRequest | null {
+  const [, id, call] = /^\{\s*"id":\s*(\d+)\s*,(?:\s*"call":\s*"([a-z-]+)")?/.exec(text.slice(0, 200)) ?? []
+  return id === undefined ? null : { id: Number(id), call }
 }
 
 /**

@@ -33,8 +33,13 @@ export function addRoutes (
         const { caller } = request
         const given = { ...partsOf(request), caller, deadlineMs, request, reply }
         const answer = await carryOut(name, service, handlers, given)
-        if (answer instanceof Streamed) return await send(answer, service, reply, openStream(load, limits))
-        return answer
+        if (!(answer instanceof Streamed)) return answer
+        try {
+          return await send(answer, service, reply, openStream(load, limits, caller.actor))
+        } catch (error) {
+          answer.pieces(AbortSignal.abort()) // Tell its source, such as a role, that nobody will read the stream.
+          throw error
+        }
       }
     })
   }

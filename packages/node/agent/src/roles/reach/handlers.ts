@@ -12,6 +12,7 @@ import {
 import { authorAt, callerIn } from '../../audit/actors.ts'
 import type { AuditLog } from '../../audit/audit-log.ts'
 import type { CallHandler } from '../../calls/peer-calls.ts'
+import { ROLE_BUDGETS, TokenBudget } from '../../calls/token-budget.ts'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS, impliedPermission, withoutNewCommands } from '../../compat.ts'
 import { parseFacts } from '../../facts/observations.ts'
 import type { ProgramOutput } from '../footprint/programs.ts'
@@ -56,12 +57,53 @@ const askHandler = ({ roles, self, control, audit }: RoleReachOptions): CallHand
   }
 )
 
+/** The three names of an ask share the budgets. They count at the role, through whichever nodes a token calls. */
+function askHandlers (options: RoleReachOptions): Readonly<Record<string, CallHandler>> {
+  const answer = askHandler(options)
+  const requests = new TokenBudget(ROLE_BUDGETS.requests, 'unanswered requests')
+  const streams = new TokenBudget(ROLE_BUDGETS.streams, 'open streams')
+  const handler: CallHandler = async function * (given, from, signal) {
+    const request = readAsk(given)
+    const { role, author = '' } = request
+    const endRequest = requests.take(author, `role ${role}`)
+    let endStream: (() => void) | undefined
+    const end = (): void => {
+      signal.removeEventListener('abort', end)
+      endRequest()
+      endStream?.()
+    }
+    try {
+      for await (const part of answer(given, from, signal)) {
+        try {
+          if ('values' in (part as AnswerPart)) endStream ??= streams.take(author, `role ${role}`)
+        } catch (error) { throw withinStream(error, request) }
+        // A caller that has left never resumes this generator. Until the role has answered, its request still counts.
+        if (signal.aborted) end()
+        else signal.addEventListener('abort', end)
+        yield part
+      }
+    } finally { end() }
+  }
+  return { 'role-ask': handler, [ASK_WITH_TERMS]: handler, [ASK_WITH_SCOPE]: handler }
+}
+
+/** Callers who want the commands of a role at the same time share one request, and so cannot fill its queue. */
+function commandsHandler ({ roles, control }: RoleReachOptions): CallHandler {
+  const pending = new Map<string, Promise<unknown>>()
+  const list = async (role: string): Promise<unknown> =>
+    await (await roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS)
+  return async function * (input) {
+    const { role } = input as AboutRole
+    if (!pending.has(role)) pending.set(role, list(role).finally(() => pending.delete(role)))
+    yield withoutNewCommands(control().roles.get(role), await pending.get(role) as readonly RoleCommand[])
+  }
+}
+
 export const roleCallHandlers = (
   options: RoleReachOptions
 ): Readonly<Record<string, CallHandler>> => ({
-  'role-ask': askHandler(options),
-  [ASK_WITH_TERMS]: askHandler(options),
-  [ASK_WITH_SCOPE]: askHandler(options),
+  ...askHandlers(options),
+  'role-commands': commandsHandler(options),
 
   /**
    * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.
@@ -74,12 +116,6 @@ export const roleCallHandlers = (
     yield status !== null && withPrograms === true && mayRead
       ? { ...status, programs: roles.programOutput(role) }
       : status
-  },
-
-  async * 'role-commands' (input) {
-    const { role } = input as AboutRole
-    const commands = await (await options.roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS) as readonly RoleCommand[]
-    yield withoutNewCommands(options.control().roles.get(role), commands)
   },
 
   async * 'role-facts' (input) {

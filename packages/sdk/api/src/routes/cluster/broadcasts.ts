@@ -2,7 +2,7 @@
 import { NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { one } from '../../schemas/envelope.ts'
-import { count, named, nodeId, time } from '../../schemas/primitive.ts'
+import { count, jsonValue, named, nodeId, time } from '../../schemas/primitive.ts'
 import type { Routes } from '../../schemas/route.ts'
 
 const topic = named(NAMES.word)
@@ -25,7 +25,7 @@ export const routes = {
     about: 'Send a value to all nodes on a topic. It may be lost.',
     method: 'POST', path: '/v1/broadcasts',
     permission: 'operator', needsNoVoter: true,
-    body: z.strictObject({ topic, value: z.json().default(null) }),
+    body: z.strictObject({ topic, value: jsonValue.default(null) }),
     response: one('BroadcastSent', sent),
     errors: ['HIVE_BUSY', 'HIVE_API_TOO_LARGE']
   },

@@ -2,11 +2,11 @@
 import { NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
-import { dryRun, index, named, reason, reasonQuery, time } from '../../schemas/primitive.ts'
+import { dryRun, index, jsonValue, named, reason, reasonQuery, time } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 export const kind = named(NAMES.word)
-const schema = z.record(z.string(), z.json())
+const schema = z.record(z.string(), jsonValue)
 const kindParams = z.strictObject({ name: kind })
 
 const kindShown = z.object({

@@ -6,8 +6,8 @@ import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { API_LIMITS } from '../../limits.ts'
 import { list, one, problem, written } from '../../schemas/envelope.ts'
-import {
-  count, dryRun, index, label, milliseconds, named, nodeId, reason, tags, time
+import {count, dryRun, index,
+  jsonValue, label, milliseconds, named, nodeId, reason, tags, time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { key } from './keys.ts'
@@ -17,7 +17,7 @@ import { kind } from './kinds.ts'
 const resourceRef = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}(\/[A-Za-z0-9][A-Za-z0-9._-]{0,126})?$/)
 
 const name = named(NAMES.resource)
-const definition = z.record(z.string(), z.json())
+const definition = z.record(z.string(), jsonValue)
 const keys = z.array(key).max(LIMITS.resourceKeysMax)
 
 /** The parent of a resource: a member or another resource. Empty for none. */

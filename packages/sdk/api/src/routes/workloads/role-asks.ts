@@ -2,7 +2,7 @@
 import { NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { one, problem, written } from '../../schemas/envelope.ts'
-import { dryRun, named, reason } from '../../schemas/primitive.ts'
+import { dryRun, jsonValue, named, reason } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { roleName } from './roles.ts'
 
@@ -55,7 +55,7 @@ export const routes = {
     permission: 'operator', openToDeployers: true,
     params: askParams,
     body: z.strictObject({
-      input: z.json().default({}), on, reason: reason.optional(), dryRun: dryRun.optional()
+      input: jsonValue.default({}), on, reason: reason.optional(), dryRun: dryRun.optional()
     }),
     response: one('RoleAnswer', roleAnswer),
     stream: { media: 'application/x-ndjson', row: roleAnswerRow, when: 'accepted' },

@@ -2,11 +2,22 @@
 import { NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
-import { count, dryRun, index, milliseconds, named, nodeId, reason, strings, time } from '../../schemas/primitive.ts'
+import {
+  count,
+  dryRun,
+  index,
+  jsonValue,
+  milliseconds,
+  named,
+  nodeId,
+  reason,
+  strings,
+  time
+} from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 export const roleName = named(NAMES.role)
-const settings = z.record(z.string(), z.json())
+const settings = z.record(z.string(), jsonValue)
 
 const source = z.object({
   type: z.enum(['path', 'package', 'archive']).meta({

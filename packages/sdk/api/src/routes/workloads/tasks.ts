@@ -2,13 +2,24 @@
 import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
-import { byId, count, index, label, named, queryNumber, reason, reasonBody, time } from '../../schemas/primitive.ts'
+import {
+  byId,
+  count,
+  index,
+  jsonValue,
+  label,
+  named,
+  queryNumber,
+  reason,
+  reasonBody,
+  time
+} from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { ledgerRow, targetState } from './ledger.ts'
 
 const word = named(NAMES.role)
 const queueName = named(NAMES.queue)
-const input = z.record(z.string(), z.json())
+const input = z.record(z.string(), jsonValue)
 const taskState = z.enum(['open', 'done', 'failed', 'cancelled'])
 
 export const taskBody = z.strictObject({
