@@ -1,5 +1,5 @@
 /** Makes the reference pages of the shipped roles and of their kinds from the catalogue. Pure. */
-import type { Property, ShippedRole } from '@hivemind/catalogue'
+import { operatorRightsOf, type Property, type ShippedRole } from '@hivemind/catalogue'
 import { code, page, table } from './markdown.ts'
 
 const NOTE = '<!-- Made by `npm run docs -- --fix` from the code of the roles; edit there. -->'
@@ -39,18 +39,21 @@ export const rolesPage = (roles: readonly ShippedRole[]): string => page(
   ])
 )
 
-function adminNote (kind: string, protectedOnes: readonly string[]): string {
-  if (protectedOnes.includes(kind)) return ' Only admins write it.'
-  const fields = protectedOnes.filter(one => one.startsWith(`${kind}.`)).map(one => code(one.slice(kind.length + 1)))
-  return fields.length === 0 ? '' : ` Only admins set ${fields.join(', ')}.`
+function rightsNote (kind: string): string {
+  const { operations, fields } = operatorRightsOf(kind)
+  if (operations.length === 0) return 'Only admins write it.'
+  const verbs = (['create', 'change', 'remove'] as const).filter(verb => operations.includes(verb))
+  return `Operators may ${new Intl.ListFormat('en-GB').format(verbs)} it, ` +
+    (fields.length === 0 ? 'but set no field.' : `and set only ${fields.map(field => code(field)).join(', ')}.`)
 }
 
 export const kindsPage = (roles: readonly ShippedRole[]): string => page(
   '# Kinds of resources', NOTE,
   'What the shipped roles keep in the log. Their commands write it for you; `hivemind resource list KIND` and ' +
-    '`hivemind resource show` read it.',
-  ...roles.flatMap(({ name: role, kinds, protects }) => kinds.flatMap(({ name, fields }) => [
-    `## ${name}`, `Defined by the role [${role}](role-settings.md#${role}).${adminNote(name, protects.admin)}`,
+    '`hivemind resource show` read it. The rights below are those for ' +
+    '[writing a resource directly](security.md#resources-of-shipped-roles).',
+  ...roles.flatMap(({ name: role, kinds }) => kinds.flatMap(({ name, fields }) => [
+    `## ${name}`, `Defined by the role [${role}](role-settings.md#${role}). ${rightsNote(name)}`,
     ...fields.length === 0 ? [] : [propertyTable('field', fields)]
   ]))
 )

@@ -62,7 +62,7 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     roleStatus: name => parts.roles.status(name), roleCleanupProblem: name => parts.roles.cleanupProblem(name),
     examineRole: role => parts.roles.examine(role), roleCode: parts.roles.code,
     describeRole: async (...args) => await parts.roles.describe(...args),
-    checkResource: async (resource, isAdmin) => await parts.roles.checkResource(resource, isAdmin),
+    checkResource: async (resource, terms) => await parts.roles.checkResource(resource, terms),
     roleReach: async () => await parts.roles.reach(),
     askVoter: parts.secrets.ask, handOverSecrets: async () => await parts.secrets.handOver(),
     processOutput: (id, lines) => parts.processes.output(id, lines),

@@ -8,6 +8,7 @@ import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'
 
 export { OLD_WORDS } from './compat.ts'
+export { isOperatorsTag, type Operation, operatorRightsOf } from './operator-rights.ts'
 export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
 export type { Property, Served, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }
@@ -21,6 +22,10 @@ export function shippedRoleOf (name: string, source: Parameters<typeof shippedRo
   const found = shippedRoleAt(source)
   return found?.name === name ? found : undefined
 }
+
+/** The kinds that a role owns, including those that have no schema in the log. */
+export const kindsOf = ({ kinds, protects: { reserved, privileged } }: ShippedRole): readonly string[] =>
+  [...new Set([...kinds.map(({ name }) => name), ...reserved, ...privileged])]
 
 /** The command that enables a shipped role; undefined for any other name. */
 export function enableCommandOf (role: string): string | undefined {

@@ -70,6 +70,11 @@ export const errors = defineErrors({
     hint: 'Do as the message says.',
     exit: 1, status: 409, changed: 'unknown', retry: 'yes'
   },
+  HIVE_ROLE_UNCHECKED: {
+    about: 'The shipped role that owns the kind must check the write of an operator, and cannot do that now.',
+    hint: 'Try again in a moment. If it lasts, see whether the role is enabled and works: hivemind role list',
+    exit: 1, status: 503, changed: 'no', retry: 'yes'
+  },
   HIVE_ROLE_ELSEWHERE: {
     about: 'The role does not work on this node now.',
     hint: 'Find its holders: hivemind role list. Commands and requests choose one with --on NODE. ' +

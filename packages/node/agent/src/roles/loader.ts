@@ -16,6 +16,7 @@ import type { CodeUsage, RoleCode } from './code/role-code.ts'
 import { hasRecords } from './footprint/cleanup-records.ts'
 import { hasPrograms } from './footprint/program-file.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
+import type { CheckTerms } from './inspection/shipped-kinds.ts'
 import { applyJoinTags } from './join-tags.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
@@ -178,10 +179,10 @@ export class RoleLoader {
   }
 
   /** Ask the roles that watch its kind about a resource. @throws {HivemindError} as `Roles.checkResource` */
-  async checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']> {
-    const watching = [...this.#node.control().roles.values()]
+  async checkResource (resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
+    const isChecked = terms.guard !== undefined || [...this.#node.control().roles.values()]
       .some(({ watches }) => watches.resources.includes(resource.kind))
-    return watching ? await (await this.#load()).checkResource(resource, isAdmin) : resource.definition
+    return isChecked ? await (await this.#load()).checkResource(resource, terms) : resource.definition
   }
 
   readonly code: CodeAccess = {

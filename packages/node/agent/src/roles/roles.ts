@@ -11,8 +11,10 @@ import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
 import type { ProgramOutput } from './footprint/programs.ts'
 import { RoleFootprint } from './footprint/role-footprint.ts'
+import { ResourceChecks } from './inspection/resource-checks.ts'
 import { RoleInspection } from './inspection/role-inspection.ts'
-import { ResourceChecks, StandbyProcesses } from './inspection/standby-process.ts'
+import type { CheckTerms } from './inspection/shipped-kinds.ts'
+import { StandbyProcesses } from './inspection/standby-process.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import { type NodeServices, roleDirectory } from './process/node-services.ts'
 import type { RoleReach } from './reach/role-reach.ts'
@@ -86,7 +88,7 @@ export class Roles {
       control, topics: node.topics, requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
     })
-    this.#checks = new ResourceChecks(node, this.#supervisors, this.#standby)
+    this.#checks = new ResourceChecks(control, this.#supervisors, this.#standby)
     this.#footprint = new RoleFootprint(node, role => this.#supervisorOptions(role))
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(node.broadcasts), ...this.#footprint.handlers,
@@ -167,12 +169,12 @@ export class Roles {
     return await this.#standby.of(role, true).ask(ask, input, true, deadlineMs)
   }
 
-  /** Ask the roles that watch its kind whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED */
-  async checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']> {
+  /** Ask the roles whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED */
+  async checkResource (resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
     this.reconcile() // Send earlier writes to the roles first.
-    const verdict = await this.#checks.check(resource, isAdmin)
+    const verdict = await this.#checks.check(resource, terms)
     if (typeof verdict !== 'string') return verdict
-    const message = `cannot write ${resource.kind}/${resource.name}: ${verdict}`
+    const message = `cannot ${terms.isRemoval ? 'remove' : 'write'} ${resource.kind}/${resource.name}: ${verdict}`
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
   }
 

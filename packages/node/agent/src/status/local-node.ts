@@ -12,6 +12,7 @@ import type { ObjectEntries } from '../history/object-index.ts'
 import type { Matches, Search } from '../history/search-index.ts'
 import type { Monitor } from '../monitoring/monitor.ts'
 import type { RoleDescription, RoleExamination } from '../roles/inspection/role-inspection.ts'
+import type { CheckTerms } from '../roles/inspection/shipped-kinds.ts'
 import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/process/local-status.ts'
 import type { RoleReach } from '../roles/reach/role-reach.ts'
@@ -114,9 +115,9 @@ export interface LocalNode {
    * Ask roles whether they can use a resource, before it is written.
    *
    * @returns the definition to write, which the role of its kind may have amended
-   * @throws {HivemindError} HIVE_ROLE_DECLINED
+   * @throws {HivemindError} HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED
    */
-  checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']>
+  checkResource (resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']>
   /** Sends requests to roles, here and on other nodes. */
   roleReach (): Promise<Pick<RoleReach, 'askAny' | 'askSoon' | 'askAll' | 'askNode' | 'askStandby' | 'query'>>
   /** Ask a voter about secrets, this node first if it votes. @throws {HivemindError} HIVE_SECRET_* */

@@ -13,8 +13,7 @@ import {
 } from '../shared/network.ts'
 import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
 import { actions } from './actions.ts'
-import { applicationProblem } from './checks/applications.ts'
-import { resourceProblem } from './checks/resources.ts'
+import { directWriteProblem } from './checks/direct-writes.ts'
 import { ADMIN_FIELDS } from './commands/definition-options.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
 import { archiveAsks } from './commands/disks/archives.ts'
@@ -84,7 +83,7 @@ export const role = defineRole({
   config,
   checkConfig,
   track: trackPlacement,
-  checkResource: (row, view) => resourceProblem(row, view) ?? applicationProblem(row, view),
+  checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, Date.now())),
   problems: context => [...placementProblems(context.view, Date.now()), ...placement.fencing.problems(context)],

@@ -46,6 +46,8 @@ export async function runAction (
 export interface ResourceWrite {
   /** Whether an admin writes the resource. The log does not keep that. */
   readonly isAdmin?: boolean | undefined
+  /** Whether the resource is to be removed. Only shipped roles are asked about that. */
+  readonly isRemoval?: boolean | undefined
   /** The definition that it replaces; absent for a new resource. */
   readonly before?: ResourceRow['definition'] | undefined
 }

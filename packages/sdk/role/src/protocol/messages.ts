@@ -63,7 +63,10 @@ export const resource = z.object({
 })
 /** The input of `CHECK_RESOURCE`. Earlier releases neither send nor read `write`. */
 export const checkedResource = resource.extend({
-  write: z.object({ isAdmin: z.boolean(), before: resource.shape.definition }).partial().default({})
+  write: z.object({ isAdmin: z.boolean(), isRemoval: z.boolean(), before: resource.shape.definition })
+    .partial().default({}),
+  /** Whether the write depends on this answer, so that the role must not accept it unseen. */
+  isGuard: z.boolean().default(false)
 })
 const feed = z.object({
   topic, origin: id, boot: index, seq: index, at: z.number(), facts: z.record(z.string(), z.unknown())

@@ -144,12 +144,21 @@ export class Runner {
   /**
    * Check a resource that somebody wants to write. A process that only checks has no fence, and selects its view here.
    *
+   * @param isGuard - whether to judge by the newest view, even if `reconcile` is still at work or has failed
    * @returns the verdict of the role; null when it does not work yet; false when it checks none
    */
-  async checkResource (resource: ResourceRow, write?: ResourceWrite): Promise<ResourceVerdict | false> {
+  async checkResource (
+    resource: ResourceRow,
+    write?: ResourceWrite,
+    isGuard = false
+  ): Promise<ResourceVerdict | false> {
     const { checkResource } = this.#role
     const { self, config } = this.#host
     if (checkResource === undefined) return false
+    if (isGuard) {
+      const newest = this.#view ?? { value: this.#tracker.view({ self, degraded: false }) }
+      return checkResource(resource, newest.value, config, write)
+    }
     while (this.#reconciled === null && this.#reconciling !== null && performance.now() < this.#startingUntil)
       await pause(POLL_MS)
     const view = this.#input === null ? { value: this.#tracker.view({ self, degraded: false }) } : this.#reconciled

@@ -3,12 +3,9 @@
  * answers queries and checks resources before they are written. It ends after a minute without requests.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import {
-  CHECK_RESOURCE, type FromRole, type ResourceRow, type ResourceVerdict, type ResourceWrite, roleErrorOf
-} from '@hivemind/role/protocol'
+import { type FromRole, roleErrorOf } from '@hivemind/role/protocol'
 import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls } from '../process/pending-calls.ts'
 import type { RoleProcess, RoleProcessOptions } from '../process/role-process.ts'
@@ -129,65 +126,4 @@ class StandbyProcess {
   }
 
   stop (): void { void this.#process.then(process => process.kill('nobody asks it any more'), () => {}) }
-}
-
-const CHECK_MS = 5_000
-const BUSY_MS = 5
-/** With more resources, a process that only checks does not compare a new one with them. */
-const COMPARED_MAX = 10_000
-
-/** The roles that run on this node, by name. */
-type RunningRoles = ReadonlyMap<string, Pick<StandbyProcess, 'ask'>>
-
-/** A role that only watches a kind must not get to write it with the rights of a caller. */
-const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
-  kinds.some(({ kind }) => kind === name) && proposes.resources.includes(name)
-
-/**
- * Asks the roles that watch a kind whether they can use a resource, before it is written. If a role cannot be asked,
- * because its first `reconcile` fails or it does not answer in time, the resource is written unchecked, and the log
- * checks only its form.
- */
-export class ResourceChecks {
-  readonly #node: NodeServices
-  readonly #running: RunningRoles
-  readonly #standby: StandbyProcesses
-  /** Roles, with their revision, whose code checks no resources. */
-  readonly #withoutCheck = new Set<string>()
-
-  constructor (node: NodeServices, running: RunningRoles, standby: StandbyProcesses) {
-    this.#node = node
-    this.#running = running
-    this.#standby = standby
-  }
-
-  /** @returns why a role could not use it, or the definition to write */
-  async check (resource: ResourceRow, isAdmin: boolean): Promise<string | ResourceRow['definition']> {
-    const write = { isAdmin, before: this.#node.control().resources.get(resource.id)?.definition }
-    let { definition } = resource
-    for (const role of this.#node.control().roles.values()) {
-      const key = `${role.id}@${role.revision}`
-      if (!role.watches.resources.includes(resource.kind) || this.#withoutCheck.has(key)) continue
-      const verdict = await this.#ask(role, { ...resource, definition, write }).catch(() => null)
-      if (typeof verdict === 'string') return `${role.id}: ${verdict}`
-      if (verdict === false) this.#withoutCheck.add(key)
-      else if (ownsKind(role, resource.kind)) definition = verdict?.definition ?? definition
-    }
-    return definition
-  }
-
-  async #ask (role: Role, resource: ResourceRow & { readonly write: ResourceWrite }): Promise<ResourceVerdict | false> {
-    const { control } = this.#node
-    const end = performance.now() + CHECK_MS
-    for (;;) {
-      const asked = this.#running.get(role.id) ?? this.#standby.of(role, control().resources.size <= COMPARED_MAX)
-      try {
-        return await asked.ask(CHECK_RESOURCE, resource, true, CHECK_MS) as ResourceVerdict | false
-      } catch (error) {
-        const isBusy = error instanceof HivemindError && error.code === 'HIVE_BUSY'
-        if (!isBusy || performance.now() > end) throw error
-        await sleep(BUSY_MS)
-      }
-    }
-  }
 }

@@ -42,6 +42,17 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
       'hivemind vm define'
 }
 
+/** Why an operator may not change or remove a resource by hand: it is a volume that an application has or mounts. */
+export function ownedVolumeProblem ({ id }: ResourceRow, view: View): string | null {
+  const volume = view.vms.get(id)
+  if (volume === undefined || !isVolume(volume)) return null
+  const owner = ownersIn(view).get(`volume ${volume.volumeName}`)
+  return owner === undefined
+    ? null
+    : `the volume ${volume.volumeName} belongs to the application ${owner}; only an admin writes its resource, so ` +
+      'use hivemind volume define or hivemind volume remove'
+}
+
 /** Another schedule could end the backups or standbys of an application, or stop its replicas to convert the volume. */
 function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: Vm, view: View): string | null {
   const isSame = backup === next.backup && standbySeconds === next.standbySeconds

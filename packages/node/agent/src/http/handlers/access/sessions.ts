@@ -3,14 +3,14 @@ import {
   type CallerAccess, errorOf, PATHS, permissionOf, type RouteName, readAccessToken, readLogin
 } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import {
+import {adminsPartOf,
   type Control, checkVoterOnly, checkWriter, endOfToken, fenceOf, findLogin, readToken, TOKEN_KIND
 } from '@hivemind/control'
 import { missingRight } from '@hivemind/role/protocol'
 import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
 import { timeText } from '../../../os/time.ts'
 import { type Caller, localTokenHolder } from '../../auth/authentication.ts'
-import { askerOf, CUT_OFF, checkAccess, checkDraft } from '../../auth/authorisation.ts'
+import { askerOf, CUT_OFF, checkAccess, checkOperation, requirePermission } from '../../auth/authorisation.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
 import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -107,8 +107,12 @@ function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): Non
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
 function checkRoute (call: AccessCall, caller: Caller, route: RouteName): void {
   checkAccess(caller, route)
-  if (permissionOf(route) === 'operator' && call.query.kind !== undefined)
-    checkDraft(caller, call.node.control(), trialCreation(call))
+  const [control, { kind }] = [call.node.control(), call.query]
+  if (permissionOf(route) !== 'operator' || kind === undefined) return
+  const part = adminsPartOf(control, trialCreation(call))
+  if (part !== null) requirePermission(caller, 'admin', part)
+  const operation = (['create', 'change', 'remove'] as const).find(one => route === `resource-${one}`)
+  if (operation !== undefined) checkOperation(caller, control, kind, operation)
 }
 
 /** Why this node may not make the write without a voter; null if it may. */

@@ -4,23 +4,22 @@ import {
   canonical, type ErrorDetails, HivemindError, type Index, type NodeId, parseSelector, selects, type Tags
 } from '@hivemind/base'
 import {
-  allTokens, type Control, type Draft, type EntryBodies, endOfToken, PERSON_KIND, type Resource
+  allTokens, type Control, endOfToken, PERSON_KIND, type Resource
 } from '@hivemind/control'
+import { ROLE_BUDGETS } from '../../../calls/token-budget.ts'
 import { timeText } from '../../../os/time.ts'
 import { problemOf } from '../../../status/problem-details.ts'
-import { askerOf, checkDraft } from '../../auth/authorisation.ts'
+import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { findMember, resourceNamed } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
+import { admitRemoval, admitWrite, type ResourceDraft } from '../../call/resource-admission.ts'
 import {
   catchUp, checkOne, draft, newResourceId, propose, proposeOne, proposeRepeatable, waitForApplied
 } from '../../call/write-commands.ts'
 
 /** How often a write is repeated after a version conflict. */
 const CONFLICTS_MAX = 5
-
-/** How many resources of a batch the roles check at a time. A role accepts only a limited number of requests. */
-const CHECKS_MAX = 32
 
 export const handlers: HandlersOf<'resources'> = {
   'resource-list' (call) {
@@ -41,8 +40,9 @@ export const handlers: HandlersOf<'resources'> = {
 
   async 'resource-create' (call) {
     const { id = newResourceId(), kind, name, definition, tags, parent, keys, dryRun, reason } = call.body
+    if (call.body.id !== undefined) checkOperation(call.caller, call.node.control(), kind, 'choose-id')
     const fact = { id, kind, name, definition, tags, parent: await findParentId(call, parent), keys }
-    const entry = await checkedByRoles(call, kind, draft(call, 'resource-created', fact, { reason }))
+    const entry = await admitWrite(call, kind, draft(call, 'resource-created', fact, { reason }))
     const written =
       dryRun === true
         ? await checkOne(call, entry)
@@ -63,7 +63,7 @@ export const handlers: HandlersOf<'resources'> = {
         parent: parent === undefined ? before.parent : parentId(call, parent),
         ...dropUndefined(changes)
       }
-      const entry = await checkedByRoles(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
+      const entry = await admitWrite(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
       const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
       await waitForApplied(call, written.index)
       const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }
@@ -73,9 +73,11 @@ export const handlers: HandlersOf<'resources'> = {
 
   async 'resource-remove' (call) {
     const { version, reason } = call.query
-    return await writeLatest(call, call.params.name, version, async ({ id, kind, name, version: now }) => {
-      const from = version ?? now
-      const written = await proposeOne(call, draft(call, 'resource-removed', { id, from }, { reason }))
+    return await writeLatest(call, call.params.name, version, async before => {
+      const { id, kind, name } = before
+      const from = version ?? before.version
+      const entry = await admitRemoval(call, before, draft(call, 'resource-removed', { id, from }, { reason }))
+      const written = await proposeOne(call, entry)
       await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, name, written.index) : written.index)
       return one(call, 'ResourceRemoved', { ...written, resource: { id, kind, name, version: from } }, 'linearizable')
     })
@@ -128,23 +130,6 @@ function inheritedTags ({ resources, members }: Pick<Control, 'resources' | 'mem
     return tags
   }
   return tagsOf
-}
-
-type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
-
-/**
- * Admission control: the roles may refuse a resource or amend its definition.
- *
- * @returns the entry with the accepted definition
- * @throws {HivemindError} HIVE_ROLE_DECLINED
- */
-async function checkedByRoles<Entry extends ResourceDraft> (
-  call: Pick<AnyCall, 'node' | 'caller'>, kind: string, entry: Entry
-): Promise<Entry> {
-  const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
-  const version = 'from' in body ? body.from + 1 : 1
-  const definition = await call.node.checkResource({ ...body, kind, version }, askerOf(call).permission === 'admin')
-  return { ...entry, body: { ...body, definition } }
 }
 
 /** The fields that a caller sets, as canonical text, by which a repeated request is recognised. */
@@ -273,10 +258,11 @@ async function checkAll (call: BatchCall): Promise<{ steps: Array<Step | null>, 
   const steps: Array<Step | null> = resources.map(() => null)
   const errors: Array<ErrorDetails | null> = resources.map(() => null)
   const left = resources.entries()
-  await Promise.all(Array.from({ length: CHECKS_MAX }, async () => {
+  await Promise.all(Array.from({ length: ROLE_BUDGETS.checks }, async () => {
     for (const [at, given] of left) {
       try { steps[at] = await checkedStep(call, given) } catch (error) {
-        if (!(error instanceof HivemindError)) throw error
+        // Missing rights, or a role that cannot check, fail the whole batch.
+        if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_DECLINED') throw error
         errors[at] = error.details
       }
     }
@@ -288,7 +274,7 @@ async function checkedStep (call: BatchCall, given: BatchItem): Promise<Step | n
   const before = resourceNamed(call.node.control(), given.kind, given.name)
   const step = stepOf(call, given, before)
   if (step === null) return null
-  const checked = await checkedByRoles(call, given.kind, step.draft)
+  const checked = await admitWrite(call, given.kind, step.draft)
   // The given definition may have lacked only the fields that its role adds.
   const isSame = before !== undefined && canonical(before.definition) === canonical(checked.body.definition)
   return isSame ? null : { ...step, draft: checked }

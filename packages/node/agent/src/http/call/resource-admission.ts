@@ -1,0 +1,45 @@
+/** Admission control for every resource that a caller creates, changes or removes: first its rights, then the roles. */
+import { operatorRightsOf } from '@hivemind/catalogue'
+import type { Draft, EntryBodies, Resource } from '@hivemind/control'
+import { type CheckTerms, shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
+import { askerOf, checkDraft } from '../auth/authorisation.ts'
+import type { AnyCall } from './call.ts'
+
+export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
+
+/**
+ * The roles may refuse a resource or amend its definition.
+ *
+ * @returns the entry with the accepted definition
+ * @throws {HivemindError} HIVE_API_FORBIDDEN, HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED
+ */
+export async function admitWrite<Entry extends ResourceDraft> (
+  call: AnyCall, kind: string, entry: Entry
+): Promise<Entry> {
+  const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
+  const [control, terms] = [call.node.control(), termsOf(call, kind)]
+  if (terms.guard !== undefined) {
+    // The role may put back fields that the caller has left out. `propose` judges those, in the final entry.
+    const kept = 'from' in body ? control.resources.get(body.id)?.definition : {}
+    checkDraft(call.caller, control, { ...entry, body: { ...body, definition: { ...kept, ...body.definition } } })
+  }
+  const version = 'from' in body ? body.from + 1 : 1
+  const definition = await call.node.checkResource({ ...body, kind, version }, terms)
+  return { ...entry, body: { ...body, definition } }
+}
+
+/** @throws {HivemindError} as `admitWrite` */
+export async function admitRemoval (call: AnyCall, resource: Resource, entry: Draft): Promise<Draft> {
+  checkDraft(call.caller, call.node.control(), entry)
+  const terms = termsOf(call, resource.kind)
+  if (terms.guard !== undefined && operatorRightsOf(resource.kind).checksRemoval === true)
+    await call.node.checkResource(resource, { ...terms, isRemoval: true })
+  return entry
+}
+
+function termsOf (call: AnyCall, kind: string): CheckTerms {
+  const { caller: { permission, actor }, node, deadlineMs } = call
+  // An admin must be able to repair the resource that keeps a role from working.
+  const guard = permission === 'admin' ? undefined : shippedOwnerOf(node.control(), kind)
+  return { isAdmin: askerOf(call).permission === 'admin', guard, isRemoval: false, actor, deadlineMs }
+}

@@ -1,0 +1,114 @@
+/**
+ * Goal: an operator cannot read the volume of an admin-only application. Method: one real agent with runc. The
+ * application writes a marker file, and the image of the operator prints that file if it finds it.
+ *
+ * Roles: deployer, host, hypervisor.
+ */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Client, connect } from '@hivemind/api'
+import { sendSignal } from '@hivemind/system'
+import t from 'tap'
+import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
+import { AppHosts, appsUnavailable } from '../../support/app-hosts.ts'
+import { Cleanup } from '../../support/cleanup.ts'
+import { until } from '../../support/fleet.ts'
+import { enterOwnNetwork } from '../../support/host-network.ts'
+import { freePort } from '../../support/ports.ts'
+import { codeOf } from '../permission-cluster.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup, 'a')
+const VOLUME = { params: { name: 'vm/volume.bank_data' } }
+const PATIENT = { deadlineMs: 60_000 }
+let operator: Client
+t.teardown(() => {
+  operator?.close()
+  cleanup.run()
+})
+
+const hivemind = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
+const write = (name: string, content: string | Buffer): string => {
+  writeFileSync(join(cluster.fleet.directory, name), content)
+  return join(cluster.fleet.directory, name)
+}
+const reader = (name: string, volume: string) => ({
+  kind: 'vm', name,
+  definition: { driver: 'container', image: 'box', memoryMiB: 32, volumes: [{ name: volume, path: '/data' }] }
+})
+
+/** Start a guest. @returns what it finds in the marker file */
+async function readBy (guest: string): Promise<string> {
+  await hivemind(`vm start ${guest}`)
+  return await until(`the output of ${guest}`, async () => /found (\w+)/.exec(await hivemind(`vm logs ${guest}`))?.[1])
+}
+
+t.test('an admin-only application writes a marker into its volume', async t => {
+  await cluster.fleet.init('a')
+  await hivemind('role enable hypervisor --set reservedMiB=0')
+  await until('the hypervisor', async () => /container/.test(await hivemind('role facts hypervisor -o json')))
+  const script = 'echo found $(/bin/busybox cat /data/marker || echo nothing); exec /bin/busybox sleep 999'
+  await hivemind(`image import box ${write('box.tar', dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', script] }, [[
+    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }
+  ]]))}`)
+  const { client } = cluster.living
+  const { item: box } = await client.call('resource-show', { params: { name: 'image/box' } })
+  const { code } = await cluster.apply(write('compose.yaml', `name: bank
+services:
+  db:
+    image: box@sha256:${box.definition['sha256']}
+    command: [/bin/busybox, sh, -c, "echo gold > /data/marker; exec /bin/busybox sleep 999"]
+    cap_add: [NET_ADMIN]
+    mem_limit: 32M
+    stop_grace_period: 1s
+    storage_opt: { size: 64M }
+    volumes: [data:/data]
+volumes:
+  data: { x-hivemind: { size: 64M } }
+`), ['--yes'])
+  t.equal(code, 0)
+  const { item } = await client.call('https-set', { body: { on: true, listen: `127.0.0.1:${await freePort()}` } })
+  const token = (await hivemind('access-token create o --permission operator')).trim()
+  operator = connect({ addr: item.url, certificate: item.certificate, token })
+})
+
+t.test('an operator does not mount it while the queue of placement is full', async t => {
+  const { client } = cluster.living
+  const query = { role: 'placement', ask: 'vm-disks', reads: true, ...PATIENT }
+  await client.askRole(query)
+  const pid = Number((await client.call('role-show', { params: { name: 'placement' } })).item.here?.pid ?? NaN)
+  sendSignal(pid, 'SIGSTOP')
+  const queue = Array.from({ length: 65 }, () => codeOf(client.askRole(query)))
+  t.equal(await Promise.race(queue), 'HIVE_BUSY')
+  const code = await codeOf(
+    operator.call('resource-create', { body: reader('early', 'bank_data') }, { deadlineMs: 6_000 })
+  )
+  sendSignal(pid, 'SIGCONT')
+  await Promise.all(queue)
+  t.equal(code === 'ok' ? await readBy('early') : code, 'HIVE_ROLE_UNCHECKED')
+})
+
+t.test('an operator does not get its disk by removing the resource and creating it again', async t => {
+  const { item: { id, parent, definition } } = await operator.call('resource-show', VOLUME)
+  t.equal(await codeOf(operator.call('resource-remove', VOLUME, PATIENT)), 'HIVE_ROLE_DECLINED')
+  await hivemind('app remove bank --yes')
+  await hivemind('volume remove bank_data')
+  const body = { id, parent, kind: 'vm', name: 'volume.mine', definition: { ...definition, adopted: 'x' } }
+  t.equal(await codeOf(operator.call('resource-create', { body }, PATIENT)), 'HIVE_API_FORBIDDEN')
+  await hivemind('volume define mine --size 64M')
+  await operator.call('resource-create', { body: reader('thief', 'mine') }, PATIENT)
+  t.equal(await readBy('thief'), 'nothing')
+})
+
+t.test('an admin still finds the marker', async t => {
+  await hivemind('vm adopt volume.bank_data')
+  await hivemind('vm define heir --driver container --image box --memory 32M --volume bank_data:/data')
+  t.equal(await readBy('heir'), 'gold')
+})
