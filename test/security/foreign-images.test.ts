@@ -130,10 +130,10 @@ t.test('a runc with known escapes is a warning, and a problem while there is an 
 })
 
 t.test('containers run with the runc of the setting, or with that of the system if it is missing', async t => {
-  await onVoter('role', 'update', 'hypervisor', '--set', `runc=${runcThatSays('1.2.8')}`)
+  await onVoter('role', 'update', 'hypervisor', '--set', `runc=${runcThatSays('1.4.3')}`)
   await until('no warning', async () => !(await onVoter('doctor')).includes('known escapes'))
   await onVoter('vm', 'start', 'box')
-  t.ok(existsSync(path('used-1.2.8')))
+  t.ok(existsSync(path('used-1.4.3')))
   await onVoter('role', 'update', 'hypervisor', '--set', `runc=${path('misspelt')}`)
   await until('the problem', async () => (await problemsOf('runc-unusable')).length === 2)
   t.match(await fleet.run('a', ['vm', 'stop', 'box']), { code: 0 })

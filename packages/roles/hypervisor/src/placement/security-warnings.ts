@@ -51,7 +51,7 @@ export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly
     return {
       type: 'runc-escapes', object: `runc/${version}`, severity: 'warning', adminOnly: true,
       cause: `${found}, so a prepared image may become root on ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,
-      remedy: 'Put runc 1.3.3 or later from https://github.com/opencontainers/runc/releases on each hypervisor as ' +
+      remedy: 'Put runc 1.4.3 or later from https://github.com/opencontainers/runc/releases on each hypervisor as ' +
         '/usr/local/sbin/runc, make it executable, and run: hivemind role update hypervisor --set ' +
         'runc=/usr/local/sbin/runc'
     }

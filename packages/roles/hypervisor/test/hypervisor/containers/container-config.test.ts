@@ -43,9 +43,7 @@ t.test('a system may only shut itself down if it cannot load a kernel with that 
 
 t.test('the tmpfs mounts for systemd do not hide a volume', async t => {
   const binds = [{ source: '/volume', path: '/run/uploads', readOnly: false }]
-  const config = runtimeConfig({ ...input, binds, systemdGroup: '/group' }) as {
-    mounts: Array<{ destination: string }>
-  }
+  const config = runtimeConfig({ ...input, binds, systemdGroup: '/group' })
   t.match(config.mounts.map(({ destination }) => destination).join(' '), /^\/run .* \/run\/uploads \/proc /)
 })
 

@@ -129,6 +129,10 @@ t.test('a container whose start was interrupted is stopped, and started afresh',
   writeRun(guest, { ...NEW_RUN, run: 1 })
   const pid = await createContainer(guest)
   t.match(await container.status(guest), { process: 'incoming' })
+  for (const known of [0, pid]) {
+    writeRun(guest, { ...NEW_RUN, run: 1, pid: known })
+    t.throws(() => container.execute?.(guest, { command: ['/bin/sh'] }), /has not started/, 'nothing runs beside runc')
+  }
   await container.stop(guest)
   t.notOk(existsSync(`/proc/${pid}`))
   await begin(guest)

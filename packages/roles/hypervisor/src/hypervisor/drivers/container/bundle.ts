@@ -3,26 +3,26 @@
  * untrusted, so no link in that directory is followed to a file of the node.
  *
  * runc 1.1 follows a link at `/dev` as root of the node, and replaces files at its target (CVE-2026-41579). So no mount
- * point for the kernel's file systems may be a link of the image.
+ * point for the kernel's file systems may be a link of the image, and every mount passes `resolveMounts`.
  */
-import {
-  chmodSync, lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, unlinkSync, writeFileSync
-} from 'node:fs'
-import { basename, dirname, isAbsolute, join } from 'node:path'
+import { chmodSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import * as z from 'zod'
 import { sizeOf } from '../../../shared/volume.ts'
 import type { Guest, GuestPlace } from '../../driver.ts'
 import { unlessFull } from '../../os/files.ts'
 import { cgroupOf } from './cgroup-paths.ts'
 import { isForClient } from './exec/attach.ts'
+import { copyIdleProcess } from './exec/idle-process.ts'
 import { effectiveCheck, servedPorts } from './health/rules.ts'
+import { KERNEL_DIRECTORIES, resolveMounts } from './mounts/destinations.ts'
 import { cloneRights, mountPrivate, mountProject } from './mounts/replica.ts'
 import { type ContainerFiles, mountFiles } from './mounts/root.ts'
 import { mountVolumes } from './mounts/volumes.ts'
 import { writeEtc } from './network/etc-files.ts'
 import { findNamespace, ownedGroup } from './network/namespace.ts'
 import { findTini, hasSeccomp, openFilesMax } from './node-check.ts'
-import { bundleOf, directoryInside, existsInside, LINKS_MAX, readInside } from './paths.ts'
+import { bundleOf, directoryInside, existsInside, pathInside, readInside } from './paths.ts'
 import { type Supervision, supervision } from './run-record.ts'
 import { findRights } from './spec/rights.ts'
 import { commandOf, configText, runtimeConfig } from './spec/runtime-config.ts'
@@ -37,7 +37,8 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const bundle = bundleOf(guest)
   const runtime = vm.replica?.runtime
   const network = findNamespace(guest)
-  const tini = runtime?.init && !isForClient(guest) ? findTini() : undefined
+  const idle = isForClient(guest) ? await copyIdleProcess(guest) : undefined
+  const tini = runtime?.init && idle === undefined ? findTini() : undefined
   const mounted = await mountFiles(guest)
   const { path: files, config: image } = mounted
   ensureMountPoints(files)
@@ -49,14 +50,15 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const isConfined = runtime?.unconfined !== true || vm.replica?.isClone === true
   const config = runtimeConfig({
     vm: { ...vm, environment: { ...vm.environment, ...secret?.environment } }, image, files,
-    ...await writeEtc(guest, network), network, tini, ids: idsOf(guest, mounted),
+    ...await writeEtc(guest, network), network, tini, idle, ids: idsOf(guest, mounted),
     init, systemdGroup, cgroup: cgroupOf(guest), filesMax: openFilesMax(),
     rights: vm.replica?.isClone === true ? await cloneRights(guest, mounted) : findRights(vm.replica),
     binds: [...await mountVolumes(guest, files), ...await mountProject(guest, mounted), ...secret?.binds ?? []],
     hasDiskLimit: sizeOf(vm) > 0, seccomp: isConfined && await hasSeccomp() ? process.arch : null
   })
+  const mounts = resolveMounts(files, config.mounts)
   rmSync(join(bundle, CONFIG), { force: true })
-  writeFileSync(join(secret?.directory ?? bundle, CONFIG), configText(config))
+  writeFileSync(join(secret?.directory ?? bundle, CONFIG), configText({ ...config, mounts }))
   if (secret !== null) symlinkSync(join(secret.directory, CONFIG), join(bundle, CONFIG))
   writeFileSync(
     join(bundle, SUPERVISION),
@@ -90,15 +92,13 @@ const written = z.object({ root: z.object({ path: z.string() }) })
 export const filesOf = (place: Pick<GuestPlace, 'directory'>): string =>
   written.parse(JSON.parse(readFileSync(join(bundleOf(place), CONFIG), 'utf8'))).root.path
 
-const MOUNT_POINTS = ['dev', 'proc', 'sys']
-
 /**
  * Replace links and files at the mount points.
  *
  * @param files - the root of a stopped container, which cannot undo that
  */
 function ensureMountPoints (files: string): void {
-  for (const path of MOUNT_POINTS.map(name => join(files, name))) {
+  for (const path of KERNEL_DIRECTORIES.map(name => join(files, name))) {
     if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== false) continue // runc makes a missing one.
     unlinkSync(path)
     mkdirSync(path)
@@ -107,14 +107,9 @@ function ensureMountPoints (files: string): void {
 }
 
 /** Follows links as the container would, for which `root` is `/`. @returns an empty text if there is no such file */
-function readInRoot (root: string, path: string, links = 0): string {
-  const directory = directoryInside(root, dirname(path))
-  if (directory === null || links > LINKS_MAX) return ''
-  const file = join(directory, basename(path))
-  if (lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() !== true)
-    return readInside(directory, basename(path)) ?? ''
-  const target = readlinkSync(file)
-  return readInRoot(root, isAbsolute(target) ? target : `${dirname(path)}/${target}`, links + 1)
+function readInRoot (root: string, path: string): string {
+  const file = pathInside(root, path)
+  return file === null ? '' : readInside(dirname(file), basename(file)) ?? ''
 }
 
 const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined

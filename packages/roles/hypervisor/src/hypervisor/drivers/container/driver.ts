@@ -12,7 +12,7 @@ import { unlessFull } from '../../os/files.ts'
 import { exists, ownEntries } from '../../os/untrusted-paths.ts'
 import { readSupervision, writeBundle } from './bundle.ts'
 import { cgroupOf } from './cgroup-paths.ts'
-import { attach, endIfAbandoned, isForClient } from './exec/attach.ts'
+import { attach, endIfAbandoned, expectProgram, isForClient } from './exec/attach.ts'
 import { ContainerConsole } from './exec/console.ts'
 import { execute } from './exec/exec.ts'
 import { HealthChecks } from './health/checks.ts'
@@ -88,17 +88,20 @@ async function start (guest: Guest): Promise<void> {
   const pid = await createContainer(guest)
   keepOutput(guest)
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
+  try {
+    // runc has found the namespace by its owner's pid, which another process may have got meanwhile.
+    if (hasLostOwner(record)) throw new Error('the service whose network it uses has just ended')
+    if (isForClient(guest)) expectProgram(guest, pid)
+  } catch (error) {
+    await stop(guest)
+    throw error
+  }
   await connect(guest, pid, record)
-  if (!isForClient(guest)) await startContainer(guest)
+  await startContainer(guest, pid)
   writeRun(guest, { ...record, startedAt: Date.now(), pid, ticks: statOf(pid)?.start ?? '' })
 }
 
 async function connect (guest: Guest, pid: number, record: RunRecord): Promise<void> {
-  // runc has found the namespace by its owner's pid, which another process may have got meanwhile.
-  if (hasLostOwner(record)) {
-    await stop(guest)
-    throw new Error('the service whose network it uses has just ended')
-  }
   if (record.networkOwner !== undefined || findNamespace(guest).type !== 'own') return
   await attachLinks(pid, guest.links)
   if (guest.vm.replica?.runtime !== undefined) await redirectResolver(pid, guest.links)
@@ -119,6 +122,8 @@ async function shutdown (place: GuestPlace): Promise<void> {
   const last = readRun(place)
   if (last === null || (await status(place)).process !== 'running') return
   unlessFull(() => writeRun(place, { ...last, isAsked: true }))
+  // The idle process handles no signal, and passes none on.
+  if (isForClient(place)) return void await signalContainer(place, constants.signals.SIGKILL)
   if (last.isSystem && last.stopSignal === '') return await executeInside(place, 'poweroff')
   // Many programs take a second signal as the order to end at once, or no longer handle it.
   if (last.isSignalled === true) return

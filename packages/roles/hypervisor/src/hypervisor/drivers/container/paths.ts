@@ -5,7 +5,7 @@ import { basename, dirname, join, sep } from 'node:path'
 import type { GuestPlace } from '../../driver.ts'
 
 const TEXT_MAX = 4_194_304
-export const LINKS_MAX = 40
+const LINKS_MAX = 40
 
 /** The bundle of runc, with all files of the current run. conmon also puts its sockets there. */
 export const bundleOf = ({ directory }: Pick<GuestPlace, 'directory'>): string => join(directory, 'container')
@@ -46,24 +46,48 @@ export function readInside (directory: string, name: string): string | null {
   return path !== null && found?.isFile() === true && found.size <= TEXT_MAX ? readFileSync(path, 'utf8') : null
 }
 
-/** Follows links as the container would, for which `root` is `/`. @returns null if that is no directory */
-export function directoryInside (root: string, path: string): string | null {
+/** @returns the target of a link; null if something else is there, or nothing */
+export function linkAt (path: string): string | null {
+  try { return readlinkSync(path) } catch (error) {
+    if (['EINVAL', 'ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return null
+    throw error
+  }
+}
+
+/**
+ * Follows the links in a path of a container, never above its root. Parts that do not exist stay as they are.
+ *
+ * @param targetAt - reads the link at a path of the container whose directories are no links
+ * @returns an absolute path without links; null if there are too many
+ */
+export function resolveLinks (path: string, targetAt: (path: string) => string | null): string | null {
   const ahead = path.split('/')
-  let passed: string[] = []
+  let passed = '/'
   let links = 0
   for (let name = ahead.shift(); name !== undefined; name = ahead.shift()) {
-    if (name === '..') passed.pop()
-    if (name === '' || name === '.' || name === '..') continue
-    const found = lstatSync(join(root, ...passed, name), { throwIfNoEntry: false })
-    if (found?.isDirectory() === true) passed.push(name)
-    else if (found?.isSymbolicLink() !== true || ++links > LINKS_MAX) return null
+    const next = join(passed, name)
+    const target = ['', '.', '..'].includes(name) ? null : targetAt(next)
+    if (target === null) passed = next
+    else if (++links > LINKS_MAX) return null
     else {
-      const target = readlinkSync(join(root, ...passed, name))
-      if (target.startsWith('/')) passed = []
+      if (target.startsWith('/')) passed = '/'
       ahead.unshift(...target.split('/'))
     }
   }
-  return join(root, ...passed)
+  return passed
+}
+
+/** Follows links as the container would, for which `root` is `/`. @returns the path on the node, if it exists */
+export function pathInside (root: string, path: string): string | null {
+  const found = resolveLinks(path, inner => linkAt(join(root, inner)))
+  if (found === '/') return root
+  return found !== null && existsSync(join(root, found)) ? join(root, found) : null
+}
+
+/** @returns null if the container has no directory at that path */
+export function directoryInside (root: string, path: string): string | null {
+  const found = pathInside(root, path)
+  return found !== null && lstatSync(found).isDirectory() ? found : null
 }
 
 /** Whether a container has an entry at a path. A link there counts, since its target may be in a volume. */

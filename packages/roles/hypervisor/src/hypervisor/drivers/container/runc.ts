@@ -79,10 +79,11 @@ async function changelogOf (path: string): Promise<string> {
   } catch { return '' }
 }
 
-/** Each entry has the first fixed release of each line. CVE-2026-41579 is absent, because `bundle.ts` prevents it. */
+/** Each entry has the first fixed release of each line. */
 const ESCAPES = [
   { names: ['CVE-2024-21626'], fixedIn: ['1.1.12'] },
-  { names: ['CVE-2025-31133', 'CVE-2025-52565', 'CVE-2025-52881'], fixedIn: ['1.2.8', '1.3.3', '1.4.0-rc.3'] }
+  { names: ['CVE-2025-31133', 'CVE-2025-52565', 'CVE-2025-52881'], fixedIn: ['1.2.8', '1.3.3', '1.4.0-rc.3'] },
+  { names: ['CVE-2026-41579'], fixedIn: ['1.3.6', '1.4.3', '1.5.0-rc.3'] }
 ] as const
 
 /** Numbers that sort as the releases do. Debian writes `1.1.5+ds1` and `1.0.0~rc93`. */

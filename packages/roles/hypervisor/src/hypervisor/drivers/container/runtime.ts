@@ -13,13 +13,15 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
 import { isReplica } from '../../../shared/vm.ts'
-import type { GuestPlace } from '../../driver.ts'
+import type { Guest, GuestPlace } from '../../driver.ts'
 import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import { bundleOf, containerIdOf, journalMarkOf } from './paths.ts'
+import { readRun } from './run-record.ts'
 import { hasTerminal } from './spec/runtime-config.ts'
 
 const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000
+const POLL_MS = 10
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -103,7 +105,31 @@ function parse (json: string): unknown {
   try { return JSON.parse(json) } catch { return null }
 }
 
-export const startContainer = async (place: Place): Promise<unknown> => await runc(place, ['start'])
+/** The flag in /proc/PID/stat of a process that has not called execve(2) since it was forked. */
+const PF_FORKNOEXEC = 0x40
+
+/** Whether the first process of a container is still runc. Unlike with its name, no program can pretend that. */
+function isRunc (pid: number): boolean {
+  try {
+    const [state, , , , , , flags] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? []
+    return state !== 'Z' && (Number(flags) & PF_FORKNOEXEC) !== 0
+  } catch { return false } // The process has ended.
+}
+
+/** Resolves when the program has replaced runc, which may be a moment after `runc start` has ended. */
+export async function startContainer (guest: Guest, pid: number): Promise<void> {
+  await runc(guest, ['start'])
+  while (isRunc(pid)) await delay(POLL_MS, undefined, { signal: guest.signal })
+}
+
+/**
+ * Call this before another program enters a container. runc also enters one that it has only created, whose first
+ * process has threads with all capabilities and no filter of system calls.
+ */
+export function expectStarted (place: Place): void {
+  const pid = readRun(place)?.pid ?? 0
+  if (pid === 0 || isRunc(pid)) throw new Error('the container has not started; try again')
+}
 
 export const resumeContainer = async (place: Place): Promise<unknown> => await runc(place, ['resume'])
 
@@ -127,6 +153,7 @@ export const signalContainer = async (place: Place, signal: number): Promise<unk
  * @param program - in the container, without options
  */
 export async function executeInside (place: Place, program: string): Promise<void> {
+  expectStarted(place)
   await run('runc', [...runcOptions(place), 'exec', containerIdOf(place), program], { timeoutMs: EXECUTE_MS }).catch(
     (error: ProgramError) => { if (error.code !== 'ETIMEDOUT') throw failureOf(error) }
   )
@@ -136,7 +163,7 @@ export async function executeInside (place: Place, program: string): Promise<voi
 export async function removeContainer (place: Place): Promise<void> {
   if (existsSync(stateOf(place))) await runc(place, ['delete', '--force'])
   while (hasMonitor(place)) {
-    await delay(10)
+    await delay(POLL_MS)
     await runc(place, ['delete', '--force'])
   }
 }

@@ -1,26 +1,46 @@
 /**
  * The container of `hivemind app run`, whose program belongs to a client.
  *
- * Such a container is created, and never started: its first process is that of runc, which waits and keeps the
- * namespaces. The program runs beside it once the client has come, like one of `app exec`. So it has the client's
- * terminal from its first byte, runs only as fast as the client reads, and leaves no secrets in the node's logs.
+ * Its first process only keeps the namespaces (`idle-process.ts`). The program runs beside it once the client has come,
+ * like one of `app exec`. So it has the client's terminal from its first byte, runs only as fast as the client reads,
+ * and leaves no secrets in the node's logs.
  */
+import { lstatSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { sendSignal } from '@hivemind/system'
 import type { GuestPlace, Program, TerminalSize } from '../../../driver.ts'
 import { unlessFull } from '../../../os/files.ts'
+import { pathInside } from '../paths.ts'
 import { isAlive, type RunRecord, readRun, writeRun } from '../run-record.ts'
-import { execute } from './exec.ts'
+import { expectStarted } from '../runtime.ts'
+import { execute, readMainProgram } from './exec.ts'
 
 /** How long the container waits for its client. */
 const ATTACH_MS = 60_000
 
 export const isForClient = ({ vm }: Pick<GuestPlace, 'vm'>): boolean => vm.replica?.attachHash !== undefined
 
+/**
+ * runc looks only for the program of the first process, but a run without its program must fail to start too.
+ *
+ * @param pid - the first process of the container, through which its mounts are seen
+ */
+export function expectProgram (place: GuestPlace, pid: number): void {
+  const { args: [program = ''], cwd, env } = readMainProgram(place)
+  const searchPath = env.find(line => line.startsWith('PATH='))?.slice('PATH='.length) ?? ''
+  const isFound = (program.includes('/') ? [''] : searchPath.split(':'))
+    .flatMap(directory => pathInside(`/proc/${pid}/root`, resolve(cwd, directory, program)) ?? [])
+    .map(path => lstatSync(path))
+    .some(found => found.isFile() && (found.mode & 0o111) !== 0)
+  if (!isFound) throw new Error(`the container has no executable file "${program}"`)
+}
+
 /** Run the program, and end the container with it. @throws if that has been done before */
 export function attach (place: GuestPlace, terminal: TerminalSize | undefined): Program {
   const run = readRun(place)
   if (run === null || !isAlive(run) || run.attachedBy !== undefined)
     throw new Error(`${place.vm.name} does not wait for a client`)
+  expectStarted(place)
   writeRun(place, { ...run, attachedBy: process.pid })
   const program = execute(place, { terminal })
   program.exit.then(programCode => {

@@ -64,7 +64,12 @@ export class ContainerConsole extends Duplex implements GuestConsole {
   override _read (): void { (this.#shell ?? this.#follower).stdout.resume() }
 
   override _write (typed: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
-    if (this.#shell === null && this.#hasShell) this.#shell = this.#openShell()
+    try {
+      if (this.#shell === null && this.#hasShell) this.#shell = this.#openShell()
+    } catch (error) {
+      done(error as Error)
+      return
+    }
     if (this.#shell === null) done()
     else this.#shell.stdin.write(typed, () => done()) // If the shell has ended, its exit code says so.
   }

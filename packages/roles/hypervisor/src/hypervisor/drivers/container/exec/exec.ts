@@ -14,7 +14,7 @@ import { type Readable, Transform } from 'node:stream'
 import { processIds, run, sendSignal, statOf } from '@hivemind/system'
 import type { GuestPlace, Program, ProgramRequest, TerminalSize } from '../../../driver.ts'
 import { bundleOf, containerIdOf } from '../paths.ts'
-import { runcOptions } from '../runtime.ts'
+import { expectStarted, runcOptions } from '../runtime.ts'
 import { configText, TERM } from '../spec/runtime-config.ts'
 
 /** Time between SIGHUP and SIGKILL. */
@@ -95,14 +95,25 @@ function hangUp (child: ChildProcess, findRunc: () => readonly number[]): void {
   }, HANG_UP_MS).unref()
 }
 
-/** What runc is told about the program. */
-export function processOf (place: Place, { command, user, terminal }: ProgramRequest): string {
-  const { process: first } = JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8')) as {
-    readonly process: {
-      readonly env: readonly string[]
-      readonly capabilities: { readonly bounding: readonly string[] }
-    }
+interface MainProgram {
+  readonly args: readonly string[]
+  readonly cwd: string
+  readonly env: readonly string[]
+  readonly capabilities: { readonly bounding: readonly string[] }
+}
+
+export function readMainProgram (place: Place): MainProgram {
+  const config = JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8')) as {
+    readonly process: MainProgram
+    readonly clientProcess?: MainProgram
   }
+  return config.clientProcess ?? config.process
+}
+
+/** What runc is told about the program. @throws unless the container has started */
+export function processOf (place: Place, { command, user, terminal }: ProgramRequest): string {
+  expectStarted(place)
+  const first = readMainProgram(place)
   const effective = user?.uid === 0 ? first.capabilities.bounding : []
   const lacksTerm = terminal !== undefined && !first.env.some(line => line.startsWith('TERM='))
   return configText({

@@ -143,7 +143,8 @@ export async function seedVolume (point: string, root: string, path: string, sig
   const [content, seed, partial] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
   if (!exists('directory', seed)) {
     const source = directoryInside(root, path)
-    if (source === null || readdirSync(content).length > 0) return
+    // A mount at the root will be refused, and must leave the volume empty.
+    if (source === null || source === root || readdirSync(content).length > 0) return
     try {
       await rm(partial, { recursive: true, force: true })
       await run('cp', ['--archive', '--', source, partial], { signal })

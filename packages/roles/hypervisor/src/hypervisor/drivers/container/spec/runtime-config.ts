@@ -9,6 +9,8 @@ import { PIDS_DEFAULT, UNLIMITED } from '@hivemind/contracts'
 import type { RunFields } from '../../../../shared/run-options.ts'
 import type { Vm } from '../../../../shared/vm.ts'
 import type { ImageConfig } from '../../../images/formats/image-config.ts'
+import type { IdleProcess } from '../exec/idle-process.ts'
+import type { Mount } from '../mounts/destinations.ts'
 import type { Namespace } from '../network/namespace.ts'
 import type { BindMount } from '../paths.ts'
 import { NO_RIGHTS, type Rights } from './rights.ts'
@@ -30,6 +32,8 @@ export interface ContainerInput {
   readonly network: Namespace
   /** Path of tini on the node, if that is to be the first process. */
   readonly tini?: string | undefined
+  /** The first process of a container whose program is started later, for a client. */
+  readonly idle?: IdleProcess | undefined
   /** Whether the size of the container's changes is limited. */
   readonly hasDiskLimit?: boolean
   /** Its volumes, and the files of its project and its secret. */
@@ -73,9 +77,11 @@ export const hasTerminal = ({ replica }: Pick<Vm, 'replica'>): boolean =>
 export const configText = (config: object): string =>
   JSON.stringify(config).replace(new RegExp(`(?<="(?:soft|hard)":)${Number(RLIM_INFINITY)}`, 'g'), `${RLIM_INFINITY}`)
 
-export const runtimeConfig = (input: ContainerInput): object => ({
+interface RuntimeConfig { readonly mounts: readonly Mount[], readonly [property: string]: unknown }
+
+export const runtimeConfig = (input: ContainerInput): RuntimeConfig => ({
   ociVersion: '1.0.2',
-  process: processOf(input),
+  ...processesOf(input),
   root: { path: input.files, ...input.vm.replica?.readOnly === true && { readonly: true } },
   hostname: input.hostname,
   // A later mount hides earlier ones. In this order a volume can be in /run, and no link of an image can put a volume
@@ -126,6 +132,13 @@ function capabilitiesOf ({ vm, seccomp, rights: { added } = NO_RIGHTS }: Contain
   return [...new Set([...kept, ...added])].map(name => `CAP_${name}`)
 }
 
+/** runc ignores the property `clientProcess`. Variables such as LD_PRELOAD are not meant for the idle process. */
+function processesOf (input: ContainerInput): object {
+  const main = processOf(input)
+  if (input.idle === undefined) return { process: main }
+  return { process: { ...main, args: input.idle.args, env: [] }, clientProcess: main }
+}
+
 function processOf (input: ContainerInput): object {
   const { vm, image, ids, hostname, tini } = input
   const runtime = vm.replica?.runtime
@@ -165,11 +178,11 @@ function mergeEnvironment (lines: readonly string[], own: Vm['environment']): re
   return [...values.values()]
 }
 
-const bindOf = ({ source, path, readOnly }: BindMount, options: readonly string[]) =>
+const bindOf = ({ source, path, readOnly }: BindMount, options: readonly string[]): Mount =>
   ({ destination: path, type: 'bind', source, options: [...options, readOnly ? 'ro' : 'rw'] })
 
 /** A tmpfs counts as memory of the container. Of two options that contradict each other, the later one holds. */
-function tmpfsMounts ({ replica, memoryMiB }: ContainerInput['vm']): ReadonlyArray<{ readonly destination: string }> {
+function tmpfsMounts ({ replica, memoryMiB }: ContainerInput['vm']): readonly Mount[] {
   const { tmpfs = [], runtime, sharesMemory } = replica ?? {}
   return tmpfs.map(({ path, sizeMiB = sharesMemory ? undefined : memoryMiB }) => ({
     destination: path, type: 'tmpfs', source: 'tmpfs',
@@ -181,14 +194,14 @@ function tmpfsMounts ({ replica, memoryMiB }: ContainerInput['vm']): ReadonlyArr
 }
 
 /** The mounts that the definition asks for, outer paths before inner ones. */
-const chosenMounts = ({ vm, binds = [], rights = NO_RIGHTS }: ContainerInput): readonly object[] =>
+const chosenMounts = ({ vm, binds = [], rights = NO_RIGHTS }: ContainerInput): readonly Mount[] =>
   [
     ...binds.map(bind => bindOf(bind, ['bind', 'rprivate', 'nodev'])),
     ...rights.hostPaths.map(bind => bindOf(bind, ['rbind', 'rprivate'])),
     ...tmpfsMounts(vm)
   ].sort((one, other) => one.destination.length - other.destination.length)
 
-function mountsOf ({ vm, etc, tini, systemdGroup, hasDiskLimit, rights }: ContainerInput): readonly object[] {
+function mountsOf ({ vm, etc, tini, idle, systemdGroup, hasDiskLimit, rights }: ContainerInput): readonly Mount[] {
   const access = rights?.isPrivileged === true ? 'rw' : 'ro'
   const shmSize = `size=${vm.shmMiB ?? SHM_MIB}m`
   const safe = ['nosuid', 'noexec', 'nodev']
@@ -205,6 +218,7 @@ function mountsOf ({ vm, etc, tini, systemdGroup, hasDiskLimit, rights }: Contai
     },
     { destination: '/dev/shm', type: 'tmpfs', source: 'shm', options: [...safe, 'mode=1777', shmSize] },
     { destination: '/dev/mqueue', type: 'mqueue', source: 'mqueue', options: safe },
+    ...idle === undefined ? [] : [bindOf(idle.files, ['bind', 'rprivate', 'nosuid', 'nodev'])],
     { destination: '/sys', type: 'sysfs', source: 'sysfs', options: [...safe, access] },
     systemdGroup === undefined
       ? { destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: [...safe, 'relatime', access] }

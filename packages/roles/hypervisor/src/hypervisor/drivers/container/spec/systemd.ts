@@ -6,6 +6,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Mount } from '../mounts/destinations.ts'
 import { findInside } from '../paths.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
@@ -33,12 +34,12 @@ export function findSystemdGroup (files: string, program: string | undefined, cg
     'boot it with the kernel parameter systemd.unified_cgroup_hierarchy=1')
 }
 
-export const SYSTEMD_MOUNTS: readonly object[] = Object.entries({ '/run': '755', '/run/lock': '1777', '/tmp': '1777' })
+export const SYSTEMD_MOUNTS: readonly Mount[] = Object.entries({ '/run': '755', '/run/lock': '1777', '/tmp': '1777' })
   .map(([destination, mode]) =>
     ({ destination, type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'nodev', `mode=${mode}`] }))
 
 /** A writable mount of the container's own group. Containers without systemd get a read-only one. */
-export const systemdGroupMount = (group: string): object =>
+export const systemdGroupMount = (group: string): Mount =>
   ({ destination: CGROUPS, type: 'bind', source: group, options: ['bind', 'rprivate', 'nosuid', 'noexec', 'nodev'] })
 
 /**
