@@ -45,7 +45,8 @@ const write = (directory: string, counts: Incidents): void =>
 export function recordStart ({ vm, directory }: Place): void {
   if (!isReplica(vm)) return
   const known = read(directory)
-  write(directory, { ...known, starts: known.starts + 1 })
+  // Each start has a new control group, which after a boot may get the identity of the last one.
+  write(directory, { ...known, starts: known.starts + 1, group: '' })
 }
 
 /** Record a kill by the role itself, which the kernel does not count. */

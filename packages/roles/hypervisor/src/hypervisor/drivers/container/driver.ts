@@ -26,7 +26,7 @@ import { endLine, keepOutput, limitOutput, outputFiles } from './output.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 import { endPause } from './pause.ts'
 import { exitFactOf, isFinished, planRestart } from './restart.ts'
-import { type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, writeRun } from './run-record.ts'
+import { type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, writeRun } from './run-record.ts'
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
@@ -79,7 +79,7 @@ async function start (guest: Guest): Promise<void> {
   if (problem !== '') guest.log('warn', `${name}: ${problem}`)
   forgetExit(guest) // This comes first, so that the old exit code cannot count for the new start.
   const record = {
-    run, failures, startedAt: Date.now(), pid: 0, ticks: '', isAsked: false, ...readSupervision(guest),
+    run, failures, startedAt: Date.now(), pid: 0, ticks: '', boot: THIS_BOOT, isAsked: false, ...readSupervision(guest),
     exit: last === null || exit === null ? last?.exit : exitFactOf(last, exit)
   }
   writeRun(guest, record)

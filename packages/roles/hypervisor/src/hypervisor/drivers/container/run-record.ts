@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { replaceFileSync, statOf } from '@hivemind/system'
+import { identityOf, replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
 import type { GuestPlace } from '../../driver.ts'
@@ -19,11 +19,17 @@ const processId = z.object({
   /** The main process of a container; 0 while it has not begun. */
   pid: z.int().default(0),
   /** When that process began, in ticks since the boot of the node: a later process can have the same pid. */
-  ticks: z.string().default('')
+  ticks: z.string().default(''),
+  /** The boot of the node, after which both numbers repeat. Release 0.1.3 did not record it. */
+  boot: z.string().optional()
 })
 export type ProcessId = z.output<typeof processId>
 
-export const isAlive = ({ pid, ticks }: ProcessId): boolean => pid > 0 && statOf(pid)?.start === ticks
+export const THIS_BOOT = identityOf(process.pid)?.boot
+
+export const isOfThisBoot = ({ boot = THIS_BOOT }: ProcessId): boolean => boot === THIS_BOOT
+
+export const isAlive = (id: ProcessId): boolean => id.pid > 0 && isOfThisBoot(id) && statOf(id.pid)?.start === id.ticks
 
 /** How a container is supervised, as its definition and its image said when it was started. */
 export const supervision = z.object({

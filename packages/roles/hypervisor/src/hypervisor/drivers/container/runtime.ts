@@ -4,19 +4,19 @@
  */
 
 import { spawn } from 'node:child_process'
-import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
-import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/system'
+import { commandLineOf, findProgram, type ProgramError, readIfAny, run } from '@hivemind/system'
 import * as z from 'zod'
 import { isReplica } from '../../../shared/vm.ts'
 import type { Guest, GuestPlace } from '../../driver.ts'
 import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import { bundleOf, containerIdOf, journalMarkOf } from './paths.ts'
-import { readRun } from './run-record.ts'
+import { isOfThisBoot, readRun } from './run-record.ts'
 import { hasTerminal } from './spec/runtime-config.ts'
 
 const OUTPUT_BYTES_MAX = 1_048_576
@@ -30,8 +30,20 @@ export const outputBytesMax = ({ vm }: GuestPlace): number => isReplica(vm) ? SE
 const stateOf = (place: Place): string => join(bundleOf(place), 'runc')
 export const runcOptions = (place: Place): readonly string[] => ['--root', stateOf(place)]
 
+/**
+ * runc expects its state to end with a boot, but ours is on a disk. After a power cut the file may be empty, and then
+ * fails every command of runc. If it is whole, it names a pid that another process may have by now.
+ */
+function dropStaleState (place: Place): void {
+  const text = readIfAny(join(stateOf(place), containerIdOf(place), 'state.json'))
+  if (text === null || hasMonitor(place)) return
+  const last = readRun(place) // The record is written before the state, and removed after it.
+  if (last === null || !isOfThisBoot(last) || parse(text) === null) rmSync(stateOf(place), { recursive: true })
+}
+
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
 async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
+  dropStaleState(place)
   const { stdout } = await run('runc', [...runcOptions(place), ...command, containerIdOf(place), ...after])
     .catch((error: ProgramError) => { throw failureOf(error) })
   return stdout

@@ -14,8 +14,9 @@ import { chmodSync, chownSync, mkdirSync, realpathSync, renameSync, statSync, wr
 import { chmod, chown, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type PrivatePart, privatePart } from '@hivemind/contracts'
-import { run } from '@hivemind/system'
+import { run, syncFile } from '@hivemind/system'
 import type { Guest, ImageFile } from '../../../driver.ts'
+import { syncTree } from '../../../os/tar.ts'
 import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
 import { UnpackedImages } from '../images/unpack.ts'
 import { type BindMount, findInside, mountsOf, unpackedOf } from '../paths.ts'
@@ -52,6 +53,7 @@ async function projectCopy (guest: Guest, image: ImageFile, own: string): Promis
   const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)
   await rm(`${own}.new`, { recursive: true, force: true })
   await run('cp', ['--archive', '--reflink=auto', '--', files, `${own}.new`], { signal: guest.signal })
+  await syncTree(`${own}.new`)
   renameSync(`${own}.new`, own)
   return own
 }
@@ -123,6 +125,7 @@ async function viewOf (guest: Guest, source: string, own: string, name: string):
   if (exists('file', file)) return file
   await rm(`${file}.new`, { recursive: true, force: true }) // cp would write through a link.
   await run('cp', ['--dereference', '--preserve=all', '--', source, `${file}.new`], { signal: guest.signal })
+  await syncFile(`${file}.new`)
   renameSync(`${file}.new`, file)
   return file
 }

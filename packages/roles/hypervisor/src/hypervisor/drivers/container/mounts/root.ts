@@ -3,15 +3,14 @@
  * on some network file systems, it has a complete copy.
  */
 
-import {
-  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
-} from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { run } from '@hivemind/system'
+import { replaceFileSync, run } from '@hivemind/system'
 import * as z from 'zod'
 import type { Guest, GuestPlace, ImageFile } from '../../../driver.ts'
 import { type ImageConfig, readImageConfig } from '../../../images/formats/image-config.ts'
+import { syncTree } from '../../../os/tar.ts'
 import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
 import { NoWhiteoutsError, stackLayers } from '../images/stack.ts'
 import { UnpackedImages } from '../images/unpack.ts'
@@ -42,7 +41,7 @@ export async function createDisk (guest: Guest): Promise<void> {
   const disk = diskOf(guest)
   for (const name of ['upper', 'work']) mkdirSync(join(disk, name), { recursive: true })
   chmodSync(join(disk, 'upper'), 0o755) // The mode of the root directory, whatever the umask of the agent is.
-  writeFileSync(join(disk, ORIGIN), JSON.stringify({ sha256: image.sha256, filesImage: guest.filesImage?.sha256 }))
+  replaceFileSync(join(disk, ORIGIN), JSON.stringify({ sha256: image.sha256, filesImage: guest.filesImage?.sha256 }))
   try {
     await tryOverlay(guest, lower)
   } catch (error) {
@@ -50,6 +49,7 @@ export async function createDisk (guest: Guest): Promise<void> {
     for (const name of ['upper', 'work']) rmSync(join(disk, name), { recursive: true })
     const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, signal)
     await run('cp', ['--archive', '--reflink=auto', '--', files, join(disk, COPY)], { signal })
+    await syncTree(disk)
   }
 }
 

@@ -31,7 +31,7 @@ export function findNamespace ({ vm: { replica }, directory: own }: GuestPlace):
   for (const directory of readdirSync(dirname(own)).map(name => join(dirname(own), name))) {
     const run = readRun({ directory })
     if (run?.networkGroup === groupOf(replica) && !run.isAsked && isAlive(run))
-      return { type: 'joined', owner: { pid: run.pid, ticks: run.ticks }, directory }
+      return { type: 'joined', owner: { pid: run.pid, ticks: run.ticks, boot: run.boot }, directory }
   }
   throw new WaitingError(`it waits for the service ${networkOf}, whose network it uses`)
 }
