@@ -6,7 +6,7 @@
  *
  * Both roles load this file, so it imports neither. That keeps `fetchWholeFileSystem` in `transfer/disks.ts`.
  */
-import { existsSync, rmSync } from 'node:fs'
+import { chmodSync, chownSync, existsSync, rmSync, statSync } from 'node:fs'
 import { GUEST_NETWORKS, REPLICAS_FEATURE } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
@@ -94,4 +94,12 @@ export function migrateOutputFiles (paths: readonly string[], addToLog: (path: s
     addToLog(path)
     rmSync(path)
   }
+}
+
+/** Release 0.1.3 let every account read the files of a resolver. Its dnsmasq goes on, so its group keeps that right. */
+export function closeResolverDirectory (directory: string, pid: number): void {
+  const { mode, uid } = statSync(directory)
+  if ((mode & 0o007) === 0) return
+  chownSync(directory, uid, statSync(`/proc/${pid}`).gid)
+  chmodSync(directory, 0o750)
 }

@@ -35,6 +35,15 @@ export async function limitMemory (group: string, bytes: number): Promise<boolea
   })
 }
 
+/** Let a group swap out as much as its limit of memory, as Docker does. A kernel that counts no swap lacks the file. */
+export function limitSwap (group: string, memoryBytes: number): void {
+  // Version 1 limits the sum of memory and swap.
+  const [file, bytes] = isVersion2()
+    ? ['memory.swap.max', memoryBytes]
+    : ['memory.memsw.limit_in_bytes', 2 * memoryBytes]
+  if (read(group, file) !== '') writeFileSync(join(directoryOf(group), file), String(bytes))
+}
+
 function createGroup (directory: string): void {
   mkdirSync(directory, { recursive: true })
   if (isVersion2())

@@ -12,7 +12,7 @@ import {
 import { nameRecords } from '../../../src/hypervisor/networks/resolver/records.ts'
 import { hostsFile, localDomainOptions } from '../../../src/hypervisor/networks/resolver/scopes.ts'
 import { trackView } from '../../../src/hypervisor/view.ts'
-import { type Network, readNetwork } from '../../../src/shared/network.ts'
+import { NETWORK_KIND, type Network, readNetwork } from '../../../src/shared/network.ts'
 import { readVm, type Vm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 
@@ -87,6 +87,17 @@ function names (
 t.test('only guests that run have names, and only their own node can say so', async t => {
   const [one, two] = [row(1, 'a'), row(2, 'b')]
   t.same(names([one, two], { a: [one, two], b: [] }), ['10.20.0.1 pool', '10.20.0.1 web-1'])
+})
+
+t.test('a node cannot report its guest in the network of another application', async t => {
+  const network = (name: string) =>
+    ({ ...row(0, ''), kind: NETWORK_KIND, name, definition: { subnet: '10.20.0.0/24' } })
+  const networks = [{ network: 'blog.default', address: '10.30.0.1' }]
+  const reportedIn = (name: string, more = {}): string[] =>
+    names([network(name), row(1, 'b', { ...more, networks })], { b: [row(1, 'b', more)] })
+  t.strictSame(reportedIn('shop.default', { replica: replicaOf({}, { application: 'blog' })['replica'] }), [])
+  t.strictSame(reportedIn('shop.default'), [])
+  t.strictSame(reportedIn('lan'), ['10.20.0.1 pool', '10.20.0.1 web-1'], 'a redefined guest keeps its names')
 })
 
 t.test('the name of a service leads to its ready replicas, and to the others only while it has none', async t => {

@@ -7,8 +7,8 @@ import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { isJob, isReplica } from '../../../shared/vm.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../../driver.ts'
-import { cgroupUsage } from '../../os/cgroups.ts'
-import { unlessFull } from '../../os/files.ts'
+import { cgroupUsage, limitSwap } from '../../os/cgroups.ts'
+import { MIB, unlessFull } from '../../os/files.ts'
 import { exists, ownEntries } from '../../os/untrusted-paths.ts'
 import { readSupervision, writeBundle } from './bundle.ts'
 import { cgroupOf } from './cgroup-paths.ts'
@@ -87,6 +87,7 @@ async function start (guest: Guest): Promise<void> {
   limitOutput(guest)
   const pid = await createContainer(guest)
   keepOutput(guest)
+  if (guest.vm.replica?.sharesMemory !== true) limitSwap(cgroupOf(guest), guest.vm.memoryMiB * MIB)
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
   try {
     // runc has found the namespace by its owner's pid, which another process may have got meanwhile.

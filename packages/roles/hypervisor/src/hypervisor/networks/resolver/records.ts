@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import type { NamedGuest } from '@hivemind/contracts'
 import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
+import { contains, type Network } from '../../../shared/network.ts'
 import { hasNode, readVm, type Vm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
 import { type Applications, type ChosenServers, composeName, type NameRecord } from './scopes.ts'
@@ -44,11 +45,22 @@ function claimantsIn (vms: readonly Vm[]): Claimants {
 }
 
 /**
+ * Whether a node may report its guest at an address. A guest of `vm define` keeps its addresses until it restarts, even
+ * if the log has others by now. But only the log puts a guest into the network of an application, such as `shop.back`.
+ */
+function isCredible (address: string, vm: Vm, networks: readonly Network[]): boolean {
+  if (vm.networks.some(card => card.address === address)) return true
+  return vm.replica === undefined && !networks.some(network => network.name.includes('.') && contains(network, address))
+}
+
+/**
  * The log decides which guests should run, where, and with which names, so no node can claim other names. The nodes
  * report whether the guests do run. Guests outlive the agent, so those of a silent node are still answered, unless
  * another guest has the name.
  */
-export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: RoleState['self']): readonly NameRecord[] {
+export function nameRecords (
+  { vms, net, networks }: Pick<View, 'vms' | 'net' | 'networks'>, self: RoleState['self']
+): readonly NameRecord[] {
   const reachable = new Set(net.members.filter(one => one.reachable || one.id === self.id).map(({ id }) => id))
   const reported = new Map([...net.reports].map(([node, { guests }]) =>
     [node, new Map<string, NamedGuest>(guests.map(guest => [guest.id, guest]))]))
@@ -59,7 +71,8 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
     const report = reported.get(vm.parent)
     const guest = report?.get(vm.id)
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
-    const addresses = guest?.addresses ?? vm.networks.map(({ address }) => address).filter(one => one !== '')
+    const addresses = guest?.addresses.filter(address => isCredible(address, vm, networks)) ??
+      vm.networks.map(({ address }) => address).filter(one => one !== '')
     const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
     const namesAt = (address: string): string[] => [...namesOf(vm), ...replicaNames(vm, address, claimants)]
     return addresses.flatMap(address => namesAt(address).map((name): NameRecord => ({

@@ -9,10 +9,16 @@ import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
+import { closeResolverDirectory } from '../../../compat.ts'
 import { localDomainOptions, RESOLVER_PORTS, resolverOptions, type Scope, visitingApplication } from './scopes.ts'
 
 /** The files are not in the data directory, which dnsmasq cannot read after it has dropped its rights. */
 const RESOLVERS_DIRECTORY = '/run/hivemind-resolvers'
+/**
+ * Only this group enters the directory of a resolver, whose files name the guests of its networks. Every Linux has the
+ * group, and no person is in it. The group `root` would also open the socket of the agent.
+ */
+const GROUP = 'daemon'
 const START_MS = 10_000
 /** The exit code of dnsmasq when it cannot listen. */
 const NETWORK_FAILURE = 2
@@ -53,7 +59,9 @@ export class Resolvers {
       const directory = join(RESOLVERS_DIRECTORY, name)
       try {
         writeHosts(directory, hostsOf(scope))
-        running.push({ scope, directory, port: findProcess(directory)?.port ?? await start(directory, scope) })
+        const found = findProcess(directory)
+        if (found !== null) closeResolverDirectory(directory, found.pid)
+        running.push({ scope, directory, port: found?.port ?? await start(directory, scope) })
       } catch (error) { failures.set(scope, `its guests have no resolver: ${explain(error as ProgramError)}`) }
     }
     this.#running = running
@@ -72,8 +80,8 @@ const explain = ({ code, message }: ProgramError): string =>
 function writeHosts (directory: string, text: string): void {
   const file = join(directory, 'hosts')
   if (existsSync(file) && readText(file) === text) return
-  mkdirSync(directory, { recursive: true })
-  for (const path of [RESOLVERS_DIRECTORY, directory]) chmodSync(path, 0o755)
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  chmodSync(RESOLVERS_DIRECTORY, 0o755)
   replaceFileSync(file, text, { durable: false, mode: 0o644 })
   const found = findProcess(directory)
   if (found !== null) sendSignal(found.pid, 'SIGHUP')
@@ -81,9 +89,11 @@ function writeHosts (directory: string, text: string): void {
 
 /** dnsmasq goes into the background when it listens. @returns the first port that was free */
 async function start (directory: string, scope: Scope): Promise<number> {
+  await run('chgrp', [GROUP, directory])
+  chmodSync(directory, 0o750)
   const options = [
     ...resolverOptions(scope), ...localDomainOptions(scope), pidOption(directory),
-    `--addn-hosts=${join(directory, 'hosts')}`
+    `--addn-hosts=${join(directory, 'hosts')}`, `--group=${GROUP}`
   ]
   const [first, last] = RESOLVER_PORTS
   for (let port: number = first; ; port++) {
