@@ -33,7 +33,10 @@ const DOCKER_RIGHTS = 'CapBnd:\t00000000a80425fb\nCapPrm:\t00000000a80425fb\nSec
 
 const COMPOSE = `name: box
 x-base: &base
-  { image: tools, mem_limit: 64M, storage_opt: { size: 64M }, stop_grace_period: 1s, volumes: ["${path('seen')}:/seen"] }
+  image: tools
+  mem_limit: 64M
+  storage_opt: { size: 64M }
+  volumes: ["${path('seen')}:/seen"]
 services:
   job: { <<: *base, command: sh -c 'rights > /seen/job' }
   main:
@@ -91,8 +94,8 @@ t.test('no program sees a thread with more rights than its container', async t =
 t.test('a limit of memory also limits swap', async t => {
   const script = 'cd /sys/fs/cgroup; grep -s . memory.swap.max memory/memory.memsw.limit_in_bytes; true'
   const found = await inService('exec', 'main', 'sh', '-c', script)
-  if (found === '') return t.pass('', { skip: 'needs a kernel that counts swap' })
-  t.match(found, /(swap\.max:67108864|memsw\.limit_in_bytes:134217728)\n$/)
+  if (found === '') t.pass('', { skip: 'needs a kernel that counts swap' })
+  else t.match(found, /(swap\.max:67108864|memsw\.limit_in_bytes:134217728)\n$/)
 })
 
 t.test('the resolver reads the names of guests, and other accounts of the node do not', async t => {

@@ -29,6 +29,12 @@ export function statOf (pid: number): ProcessStat | null {
   return { parent: Number(parent), group: Number(group), start }
 }
 
+const PF_FORKNOEXEC = 0x40
+
+/** Whether a process runs, and has not called execve(2) since it was forked. No program can set that flag again. */
+export const isBeforeExec = (pid: number): boolean =>
+  (Number(statFields(pid)[6]) & PF_FORKNOEXEC) !== 0 && statOf(pid) !== null
+
 /** USER_HZ, which is the same on all architectures that Node runs on. */
 const TICKS_A_SECOND = 100
 

@@ -26,7 +26,9 @@ import { endLine, keepOutput, limitOutput, outputFiles } from './output.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 import { endPause } from './pause.ts'
 import { exitFactOf, isFinished, planRestart } from './restart.ts'
-import { type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, writeRun } from './run-record.ts'
+import {
+  type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, writeRun
+} from './run-record.ts'
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'

@@ -99,4 +99,12 @@ export function existsInside (root: string, path: string): boolean {
 /** A directory of the node at a path of the container. */
 export interface BindMount { readonly source: string, readonly path: string, readonly readOnly: boolean }
 
+/** A mount in the format of runc's configuration. */
+export interface Mount {
+  readonly destination: string
+  readonly type: string
+  readonly source: string
+  readonly options: readonly string[]
+}
+
 export const mountsOf = (place: Pick<GuestPlace, 'directory'>): string => join(bundleOf(place), 'mounts')

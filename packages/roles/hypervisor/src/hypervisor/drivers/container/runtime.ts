@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
-import { commandLineOf, findProgram, type ProgramError, readIfAny, run } from '@hivemind/system'
+import { commandLineOf, findProgram, isBeforeExec, type ProgramError, readIfAny, run } from '@hivemind/system'
 import * as z from 'zod'
 import { isReplica } from '../../../shared/vm.ts'
 import type { Guest, GuestPlace } from '../../driver.ts'
@@ -117,21 +117,10 @@ function parse (json: string): unknown {
   try { return JSON.parse(json) } catch { return null }
 }
 
-/** The flag in /proc/PID/stat of a process that has not called execve(2) since it was forked. */
-const PF_FORKNOEXEC = 0x40
-
-/** Whether the first process of a container is still runc. Unlike with its name, no program can pretend that. */
-function isRunc (pid: number): boolean {
-  try {
-    const [state, , , , , , flags] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? []
-    return state !== 'Z' && (Number(flags) & PF_FORKNOEXEC) !== 0
-  } catch { return false } // The process has ended.
-}
-
 /** Resolves when the program has replaced runc, which may be a moment after `runc start` has ended. */
 export async function startContainer (guest: Guest, pid: number): Promise<void> {
   await runc(guest, ['start'])
-  while (isRunc(pid)) await delay(POLL_MS, undefined, { signal: guest.signal })
+  while (isBeforeExec(pid)) await delay(POLL_MS, undefined, { signal: guest.signal })
 }
 
 /**
@@ -140,7 +129,7 @@ export async function startContainer (guest: Guest, pid: number): Promise<void> 
  */
 export function expectStarted (place: Place): void {
   const pid = readRun(place)?.pid ?? 0
-  if (pid === 0 || isRunc(pid)) throw new Error('the container has not started; try again')
+  if (pid === 0 || isBeforeExec(pid)) throw new Error('the container has not started; try again')
 }
 
 export const resumeContainer = async (place: Place): Promise<unknown> => await runc(place, ['resume'])

@@ -6,12 +6,11 @@ import { chmod, copyFile, mkdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
 import type { GuestPlace } from '../../../driver.ts'
-import { type BindMount, bundleOf } from '../paths.ts'
+import { bundleOf } from '../paths.ts'
+import type { IdleProcess } from '../spec/runtime-config.ts'
 
 /** `/dev` is a new tmpfs, so this hides nothing of the image, and leaves nothing on its disk. */
 const INSIDE = '/dev/.hivemind'
-
-export interface IdleProcess { readonly files: BindMount, readonly args: readonly string[] }
 
 export async function copyIdleProcess (place: GuestPlace): Promise<IdleProcess> {
   const sleep = findProgram('sleep') ?? '/bin/sleep'

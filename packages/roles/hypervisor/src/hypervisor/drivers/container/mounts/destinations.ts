@@ -6,15 +6,7 @@
  * Another container can still put a link into a shared volume after this check. Only a current runc is safe from that.
  */
 import { join } from 'node:path'
-import { linkAt, resolveLinks } from '../paths.ts'
-
-/** A mount in the format of runc's configuration. */
-export interface Mount {
-  readonly destination: string
-  readonly type: string
-  readonly source: string
-  readonly options: readonly string[]
-}
+import { linkAt, type Mount, resolveLinks } from '../paths.ts'
 
 /** Where the kernel's file systems are mounted. */
 export const KERNEL_DIRECTORIES = ['/dev', '/proc', '/sys'] as const

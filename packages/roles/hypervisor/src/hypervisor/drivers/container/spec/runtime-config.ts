@@ -9,14 +9,14 @@ import { PIDS_DEFAULT, UNLIMITED } from '@hivemind/contracts'
 import type { RunFields } from '../../../../shared/run-options.ts'
 import type { Vm } from '../../../../shared/vm.ts'
 import type { ImageConfig } from '../../../images/formats/image-config.ts'
-import type { IdleProcess } from '../exec/idle-process.ts'
-import type { Mount } from '../mounts/destinations.ts'
 import type { Namespace } from '../network/namespace.ts'
-import type { BindMount } from '../paths.ts'
+import type { BindMount, Mount } from '../paths.ts'
 import { NO_RIGHTS, type Rights } from './rights.ts'
 import { seccompProfile } from './system-calls.ts'
 import { isInit, LIMIT_FILES, SYSTEMD_MOUNTS, systemdGroupMount } from './systemd.ts'
 import type { Ids } from './users.ts'
+
+export interface IdleProcess { readonly files: BindMount, readonly args: readonly string[] }
 
 export interface ContainerInput {
   readonly vm: Pick<Vm, 'cpus' | 'memoryMiB' | 'command' | 'environment' | 'replica'> & RunFields

@@ -6,8 +6,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Mount } from '../mounts/destinations.ts'
-import { findInside } from '../paths.ts'
+import { findInside, type Mount } from '../paths.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
 const PROGRAMS = ['/lib/systemd/systemd', '/usr/lib/systemd/systemd']
