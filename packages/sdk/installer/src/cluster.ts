@@ -22,7 +22,7 @@ export interface KnownCluster {
 export interface Cluster {
   readonly id: string
   readonly members: readonly Member[]
-  /** A member whose agent answers. */
+  /** A voter whose agent answers. */
   readonly seed: Machine
   /** The members that ssh has reached. */
   readonly machines: readonly Machine[]
@@ -31,6 +31,7 @@ export interface Cluster {
 }
 
 export const isUp = ({ condition }: Member): boolean => condition !== 'unreachable' && condition !== 'unknown'
+export const isVoter = ({ wanted }: Member): boolean => wanted === 'voter'
 export const isOfPool = ({ tags }: Member): boolean => tags?.['pool'] !== undefined
 export const hostsOf = ({ addresses }: Member): string[] => addresses.map(address => parseHostPort(address).host)
 
@@ -41,40 +42,106 @@ export const listMembers = async (machine: Machine): Promise<Member[]> =>
   (await machine.ask(['member', 'list'], z.object({ items: z.array(member) }))).items
 
 /**
- * Survey the members beside those that the user has named, except the machines of pools. A member counts by the ID on
- * its disk, since an address may have gone to another machine.
+ * Survey the members beside those that the user has named, except the machines of pools. A plain node may have been
+ * broken into, so the list of members comes from a voter.
  *
- * @throws {HivemindError} HIVE_INSTALL_REFUSED when no member answers
+ * @throws {HivemindError} HIVE_INSTALL_REFUSED when no voter answers, or a named machine is the copy of a member
  */
 export async function findCluster (known: KnownCluster, named: readonly Machine[], tools: Tools): Promise<Cluster> {
-  const { id, destinations } = known
-  const isMember = ({ survey: { agent } }: Machine): boolean => agent?.cluster === id && agent.node !== ''
-  const [machines, failures]: [Machine[], string[]] = [named.filter(isMember), []]
-  const tried = new Set(named.map(({ destination }) => destination))
-  const visit = async (destination: string): Promise<Machine[]> => {
-    const found = await surveyMachines(tried.has(destination) ? [] : [destination], tools)
-    tried.add(destination)
-    machines.push(...found.machines.filter(isMember))
-    failures.push(...found.failures)
-    return found.machines.filter(isMember)
+  const search = new MemberSearch(known, named, tools)
+  const { seed, members } = await search.askVoter()
+  const machines: Machine[] = []
+  for (const member of members) {
+    const machine = await search.find(member, members)
+    if (machine !== undefined) machines.push(machine)
   }
-  const missing = (members: readonly Member[]): string[] =>
-    members.filter(one => machineOf(one, machines) === undefined)
-      .flatMap(one => destinations[one.id] ?? (isOfPool(one) ? [] : asRoot(one)))
-  async function* seeds (): AsyncGenerator<Machine> {
-    yield* named.filter(isMember)
-    for (const destination of [...missing(known.members), ...Object.values(destinations)])
-      yield* await visit(destination)
+  const copies = members.flatMap(member => named
+    .filter(one => claims(one, member) && one.survey.identity !== machineOf(member, machines)?.survey.identity)
+    .map(({ destination }) => `${destination}: it has the identity of node ${member.name}, which is at ` +
+      `${member.addresses.join(', ')}; if it is a clone, run hivemind agent stop --guests and ` +
+      'hivemind agent reset --yes there'))
+  if (copies.length > 0) throw refusal(...copies)
+  return { id: known.id, members, seed, machines, failures: search.failures }
+}
+
+const claims = ({ survey }: Surveyed, { id }: Member): boolean => survey.agent?.node === id
+
+/** Finds the machines of members over ssh, and logs in to each destination once. */
+class MemberSearch {
+  readonly failures: string[] = []
+  readonly #known: KnownCluster
+  readonly #named: readonly Machine[]
+  readonly #tools: Tools
+  readonly #visited: Map<string, Machine | undefined>
+
+  constructor (known: KnownCluster, named: readonly Machine[], tools: Tools) {
+    this.#known = known
+    this.#named = named
+    this.#tools = tools
+    this.#visited = new Map(named.map(machine => [machine.destination, machine]))
   }
-  const silent: string[] = []
-  for await (const seed of seeds()) {
-    const members = await listMembers(seed).catch(({ message }: Error) => void silent.push(message))
-    if (members === undefined) continue
-    for (const destination of missing(members)) await visit(destination)
-    return { id, members, seed, machines, failures }
+
+  /** Named voters come first, because a new context leads to the voter that answers. */
+  async askVoter (): Promise<Pick<Cluster, 'seed' | 'members'>> {
+    const listed = await this.#firstList()
+    const named = this.#named.flatMap(machine => listed.filter(member => claims(machine, member)))
+    for (const voter of [...new Set([...named, ...listed.filter(isUp), ...listed])].filter(isVoter)) {
+      const seed = await this.find(voter, listed)
+      const members = seed && await this.#list(seed)
+      if (seed !== undefined && members !== undefined) return { seed, members }
+    }
+    throw refusal(...new Set(this.failures), `no voter of the cluster ${this.#known.id} answers over ssh; name one as ` +
+      'well, or, if that cluster is gone, remove its context with hivemind context remove')
   }
-  throw refusal(...failures, ...silent, `no node of the cluster ${id} answers over ssh; name one as well, or, if that ` +
-    'cluster is gone, remove its context with hivemind context remove')
+
+  /**
+   * A member counts by the ID on its disk, since an address may have gone to another machine. But a clone has that ID
+   * too, and any machine can claim it. So the machine at the member's usual destination goes before a named one.
+   */
+  async find (member: Member, members: readonly Member[]): Promise<Machine | undefined> {
+    const ofPlainNodes = members.filter(one => !isVoter(one)).map(one => this.#destinationOf(one))
+    const named = this.#named
+      .filter(one => claims(one, member) && !(isVoter(member) && ofPlainNodes.includes(one.destination)))
+    const usual = await this.#visit(this.#destinationOf(member))
+    const first = named.find(({ survey }) => survey.identity === usual?.survey.identity) ?? usual
+    const candidates = first !== undefined && claims(first, member) ? [...new Set([first, ...named])] : named
+    const atAddress = candidates.find(({ survey }) => hostsOf(member).some(host => survey.addresses.includes(host)))
+    if (atAddress !== undefined || !isUp(member)) return atAddress ?? candidates[0]
+    // Behind NAT no machine has the member's address. The agent of a refused copy does not run.
+    for (const machine of candidates) if (await this.#list(machine) !== undefined) return machine
+    return undefined
+  }
+
+  /** Who votes, according to the context, or else to the machine that this computer has known longest. */
+  async #firstList (): Promise<readonly Member[]> {
+    const { id, members, destinations } = this.#known
+    if (members.length > 0) return members
+    for (const destination of new Set([...Object.values(destinations), ...this.#visited.keys()])) {
+      const machine = await this.#visit(destination)
+      const agent = machine?.survey.agent
+      const listed = machine !== undefined && agent?.cluster === id && agent.node !== '' && await this.#list(machine)
+      if (listed) return listed
+    }
+    return []
+  }
+
+  #destinationOf (member: Member): string | undefined {
+    return this.#known.destinations[member.id] ?? (isOfPool(member) ? undefined : asRoot(member))
+  }
+
+  async #list (machine: Machine): Promise<Member[] | undefined> {
+    return await listMembers(machine).catch(({ message }: Error) => void this.failures.push(message))
+  }
+
+  async #visit (destination: string | undefined): Promise<Machine | undefined> {
+    if (destination === undefined) return undefined
+    if (!this.#visited.has(destination)) {
+      const { machines: [machine], failures } = await surveyMachines([destination], this.#tools)
+      this.#visited.set(destination, machine)
+      this.failures.push(...failures)
+    }
+    return this.#visited.get(destination)
+  }
 }
 
 /** The default ssh destination of a member. It has no port, so that the user's configuration of ssh decides. */

@@ -1,5 +1,5 @@
 /** Looks at the machines, their cluster and the package, and makes the plan. It changes nothing. */
-import { type Cluster, findCluster, isUp, type KnownCluster } from '../cluster.ts'
+import { type Cluster, findCluster, isUp, isVoter, type KnownCluster, machineOf } from '../cluster.ts'
 import {
   type Checkout,
   checkoutPackage,
@@ -54,15 +54,16 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   // Behind a jump host the context does not answer either, but its node is up.
   const needsContext = request.needsContext ||
     (silentGateway !== undefined && cluster?.members.some(one => one.id === silentGateway && isUp(one)) === false)
+  const gateway = cluster?.seed ?? first
   const source = packageFile === undefined
     ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))
-    : await givenPackage(packageFile, first)
+    : await givenPackage(packageFile, gateway)
   tools.reporter.step('testing whether the machines reach each other')
   const inventory = { named, cluster, source, packages, needsContext, links: await probeCluster(named, cluster) }
   const plan = planSetup<Machine>(inventory)
   if (plan.refusals.length > 0) throw refusal(...plan.refusals)
   const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
-  return { request: { ...request, needsContext }, inventory, plan, gateway: cluster?.seed ?? first, needsNewKey }
+  return { request: { ...request, needsContext }, inventory, plan, gateway, needsNewKey }
 }
 
 export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {
@@ -72,7 +73,10 @@ export async function probeCluster (named: readonly Machine[], cluster: Cluster 
   return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isUp) ?? [])
 }
 
-/** The cluster's package, or else the checkout's, or else one that a new machine has already. */
+/**
+ * A voter's package, or else the checkout's, or else one that a new machine has already. The files of a plain node are
+ * never copied: whoever has broken into it would become root on the new machines.
+ */
 function findPackage (
   named: readonly Machine[],
   cluster: Cluster | null,
@@ -81,6 +85,7 @@ function findPackage (
   const installedOn = (machines: readonly Machine[]): PackageSource[] =>
     machines.filter(({ survey }) => survey.packages.has('hivemind') && !survey.isUpgrading).map(installedPackage)
   const empty = named.filter(({ survey }) => survey.agent === null)
-  const sources = [...installedOn(cluster?.machines ?? []), ...built === null ? [] : [built], ...installedOn(empty)]
+  const voters = cluster?.members.filter(isVoter).flatMap(voter => machineOf(voter, cluster.machines) ?? []) ?? []
+  const sources = [...installedOn(voters), ...built === null ? [] : [built], ...installedOn(empty)]
   return sources.find(({ architecture }) => architecture === empty[0]?.survey.architecture) ?? sources[0] ?? null
 }

@@ -1,0 +1,82 @@
+/** Goal: `setup` and `upgrade run` believe only voters, and take no clone for its original. Method: a scripted ssh. */
+import t from 'tap'
+import type { KnownCluster, Member } from '../src/cluster.ts'
+import type { Tools } from '../src/machine/machine.ts'
+import { SURVEY_SCRIPT } from '../src/machine/survey.ts'
+import { prepareSetup } from '../src/setup/prepare.ts'
+import { prepareUpgrade } from '../src/upgrade/rolling-upgrade.ts'
+import { member } from './machines.ts'
+
+const idOf = (name: string): string => name.padEnd(16, '0')
+const MEMBERS = [member('a', { id: idOf('a') }), member('e', { id: idOf('e'), wanted: 'member' })]
+const KNOWN: KnownCluster = { id: idOf('ours'), members: MEMBERS, destinations: { [idOf('a')]: 'a', [idOf('e')]: 'e' } }
+
+/** `lists` is what its agent answers, if that runs. */
+interface Host { readonly address: string, readonly node?: string, readonly lists?: readonly Member[] }
+type Hosts = Readonly<Record<string, Host>>
+
+const a = { address: '10.0.0.1', node: 'a', lists: MEMBERS }
+const e = { address: '10.0.0.5', node: 'e', lists: MEMBERS }
+const fresh = { address: '10.0.0.6' }
+
+const surveyOf = (name: string, { address, node }: Host): string => [
+  `identity ${name}`, `clock ${Math.floor(Date.now() / 1_000)}`, 'architecture amd64', 'systemd yes', 'memory 4000000',
+  'disk 40000000', `address 2: eth0 inet ${address}/24`,
+  ...node === undefined ? [] : [
+    'installed hivemind', 'hivemind-installed 0.1.3', `member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`
+  ]
+].join('\n')
+
+function toolsFor (hosts: Hosts): Tools {
+  async function run (name: string, script: string, options?: { onLine?: (line: string) => void }): Promise<string> {
+    const host = hosts[name]
+    if (host === undefined) throw new Error(`${name}: no route`)
+    if (script === SURVEY_SCRIPT) return surveyOf(name, host)
+    if (script.includes('dpkg-deb')) return 'hivemind 0.1.4 amd64'
+    options?.onLine?.('listening')
+    if (script.includes('perl')) return '0 open\n1 open'
+    if (host.lists === undefined) throw new Error(`${name}: no agent`)
+    return JSON.stringify({ items: host.lists, item: { remaining: [] } })
+  }
+  return { ssh: { run, signal: new AbortController().signal }, reporter: { hint () {}, step () {} } } as never
+}
+
+const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN) => prepareSetup({
+  id: 'run', name: 'ours', destinations, known, packageFile: undefined, checkout: null, packages: [],
+  needsContext: false, silentGateway: undefined, owesKey: false
+}, toolsFor(hosts))
+
+const upgrade = (destinations: readonly string[], hosts: Hosts) => prepareUpgrade(
+  { destinations, known: KNOWN, packageFile: import.meta.filename, checkout: null, waitMs: 0 }, toolsFor(hosts))
+
+t.test('the package and the join token come from a voter, also if a plain node says that it votes', async t => {
+  const liar = { ...e, lists: MEMBERS.map(one => ({ ...one, wanted: 'voter' })) }
+  for (const known of [KNOWN, { ...KNOWN, members: [] }]) {
+    const { inventory, gateway } = await setup(['e', 'fresh'], { a, e: liar, fresh }, known)
+    t.strictSame([inventory.source?.origin, gateway.destination], ['copied from a', 'a'])
+  }
+})
+
+t.test('an upgrade takes its order and its backup from a voter', async t => {
+  t.equal((await upgrade(['e'], { a, e })).cluster.seed.destination, 'a')
+})
+
+t.test('a plain node does not stand in for a voter, even with its ID and address', async t => {
+  await t.rejects(setup(['e', 'fresh'], { e, fresh }), /no voter of the cluster/)
+  await t.rejects(setup(['e', 'fresh'], { e: a, fresh }), /no voter of the cluster/)
+  await t.rejects(setup(['alias', 'fresh'], { a, alias: a, fresh }), /alias: it has the identity of node a/)
+})
+
+t.test('a clone is refused, whether or not ssh reaches its original', async t => {
+  const clone = { address: '10.0.0.9', node: 'e' }
+  for (const hosts of [{ a, e, clone }, { a, clone }])
+    for (const prepare of [setup, upgrade])
+      await t.rejects<unknown>(prepare(['clone'], hosts), /clone: it has the identity of node e/)
+})
+
+t.test('a member is found under a new destination, also behind NAT', async t => {
+  for (const moved of [e, { ...e, address: '192.168.0.2' }]) {
+    const { plan } = await setup(['moved'], { a, moved })
+    t.strictSame(plan.nodes.map(({ name, action }) => [name, action]), [['e', 'keep']])
+  }
+})
