@@ -61,30 +61,14 @@ async function copied (name: string, copy: string): Promise<string> {
   return agent.address
 }
 
-t.test('when a copy of an agent starts, the original exits and the copy continues', async t => {
-  expectOk(await fleet.run('d', ['agent', 'stop']))
-  const { ended } = await fleet.launch('d', {})
-  await until('d to be connected', async () => (await seenFrom('a', 'depot'))?.connected)
-  const address = await copied('d', 'copy')
-  expectOk(await fleet.run('copy', ['agent', 'start', '--listen', address]))
-  fleet.started('copy')
-  // The child process does not keep this one alive, so wait for its end explicitly.
-  let code: number | null = null
-  void ended.then(found => { code = found })
-  t.equal(await until('the end of d', async () => code), 79)
-  const log = readFileSync(join(fleet.agent('d').dataDir, 'agent.log'), 'utf8')
-  t.match(log, /another agent with the identity of .* runs at 127\.0\.0\.1/)
-  await until('the copy to be known', async () => (await seenFrom('a', 'depot'))?.addresses.join() === address)
-})
-
 t.test('an outdated copy exits when it starts beside the original', async t => {
-  const address = await copied('copy', 'old')
-  for (let lives = 2; lives > 0; lives--) { await fleet.kill('copy'); await fleet.start('copy') }
+  const address = await copied('d', 'old')
+  for (let lives = 2; lives > 0; lives--) { await fleet.kill('d'); await fleet.start('d') }
   await until('it to be connected', async () => (await seenFrom('a', 'depot'))?.connected)
   const settings = join(fleet.agent('old').dataDir, 'agent.json')
   writeFileSync(settings, JSON.stringify({ ...JSON.parse(readFileSync(settings, 'utf8')), listen: [address] }))
   const { code, stderr } = await fleet.runToEnd('old')
   t.equal(code, 79)
   t.match(stderr, /HIVE_AGENT_CLONED/)
-  t.equal((await fleet.agent('copy').client.status()).phase, 'member')
+  t.equal((await fleet.agent('d').client.status()).phase, 'member')
 })

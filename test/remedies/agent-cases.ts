@@ -4,6 +4,7 @@ import { LIMITS } from '@hivemind/base'
 import { type Control, start, unseenKeyClaim } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import { clusterFindings } from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
+import { copyFindings, rollbackFindings } from '../../packages/node/agent/src/monitoring/copy-findings.ts'
 import {
   cutOffFindings, nodeFindings, openFileFindings, relayFindings
 } from '../../packages/node/agent/src/monitoring/node-findings.ts'
@@ -49,6 +50,17 @@ export const AGENT = casesOf('agent', [
   {
     raises: ['disk-full', 'https-closed'], values: { OPTIONS: '--listen 127.0.0.1:7443' },
     compute: () => nodeFindings('a', 'the disk is full', { problem: 'the port is in use' } as never)
+  },
+  {
+    raises: ['node-copied', 'disk-rolled-back'],
+    compute: () => [
+      ...copyFindings(
+        controlWith({}),
+        [{ member: 'c' as never, copy: ['10.0.0.9:7400'], original: ['$a'], atMs: 0 }],
+        0
+      ),
+      ...rollbackFindings('c', { names: ['volume.orders'], period: 'yesterday', record: 'rolled-back' })
+    ]
   },
   { raises: ['open-files'], compute: () => openFileFindings('a', 3, 'Max open files 64') },
   {

@@ -115,8 +115,8 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_AGENT_CLONED: {
-    about: 'Another agent with the same identity was started later, so this one stops.',
-    hint: 'If the data directory was copied, run hivemind agent reset on the copy and join that node as a new one. To keep this agent instead, stop the other one, then start this one again.',
+    about: 'The cluster has accepted another agent with the same identity, so this one stops.',
+    hint: 'If the data directory was copied, run hivemind agent stop --guests and hivemind agent reset on the copy, and join that node as a new one. To keep this agent instead, stop the other one, then start this one again.',
     exit: 79,
     status: 409,
     changed: 'no',

@@ -8,6 +8,7 @@ import { connectionGate, peerIdOf } from './connections/admission-gate.ts'
 import { BulkConnections } from './connections/bulk-connections.ts'
 import { newCounters } from './connections/counters.ts'
 import { frameHandler, transportHandlers } from './connections/frame-receiver.ts'
+import { FrameSender } from './connections/frame-sender.ts'
 import { PeerConnections } from './connections/peer-connections.ts'
 import { AddressCheck, findAddressError } from './dialing/address-check.ts'
 import { probeAddresses } from './dialing/connect-probe.ts'
@@ -137,6 +138,12 @@ class Libp2pNet implements Net {
     const peer = this.#peers.find(to)
     if (peer?.open === true) this.#stalledConnections.frameSent(peer)
     return this.#peers.sender(to, protocol)?.send(frame) ?? false
+  }
+
+  sendBack (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): void {
+    const connection = this.#peers.find(to)?.inbound.get(protocol)?.connection
+    const whileOpen = (): Connection | undefined => connection?.status === 'open' ? connection : undefined
+    new FrameSender(protocol, whileOpen, this.#peers.counters(to)).send(frame)
   }
 
   async connect (address: string): Promise<NodeId | undefined> {

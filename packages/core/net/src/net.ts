@@ -160,6 +160,11 @@ export interface Net {
    */
   send (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): boolean
   /**
+   * Send a frame over the connection on which the peer's last frame of this protocol arrived. If two processes have the
+   * peer's identity, that reaches the newcomer, while `send` reaches the earlier one.
+   */
+  sendBack (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): void
+  /**
    * Connect to the node at an address, whichever it is. The connection stays if it is an admitted peer.
    *
    * @returns the peer; undefined for a stranger

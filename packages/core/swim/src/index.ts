@@ -12,7 +12,7 @@ export {
 } from './failure-quorum.ts'
 export { UPDATES_MAX } from './gossip.ts'
 export { hasFailed, isStopped, STOP_GRACE_TICKS } from './graceful-stop.ts'
-export { BOOTS_MAX, INCARNATION_MAX, REFUTATIONS_MAX } from './incarnation.ts'
+export { BOOTS_MAX, firstIncarnation, INCARNATION_MAX, REFUTATIONS_MAX } from './incarnation.ts'
 export type { Input, SwimMessage } from './input.ts'
 export { advance, idleTicks } from './next-deadline.ts'
 export { INDIRECT_PROBERS, INDIRECT_PROBES_MAX } from './probes/indirect-probe.ts'

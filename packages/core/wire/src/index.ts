@@ -30,6 +30,10 @@ export {
 } from './messages/call.ts'
 export { digestBytes } from './messages/digest.ts'
 export { signedContentsBytes } from './messages/feed.ts'
+export {
+  decodeIdentityCheck, decodeIdentityReply, encodeIdentityCheck, encodeIdentityReply, type IdentityCheck,
+  type IdentityReply, startingBytes
+} from './messages/identity-check.ts'
 export { decodeJoin, decodeJoinReply, encodeJoin, encodeJoinReply } from './messages/join.ts'
 export {
   decodePull, decodePullFrame, encodePull, encodePullFrame, pullRequestBytes, signedFrameBytes

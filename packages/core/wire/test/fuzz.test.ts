@@ -66,6 +66,8 @@ const protocols: Readonly<Record<string, Protocol>> = {
   feed: framed('feed', arbitrary.feed.map(message => ({ protocol: 'feed', topic: 'host', message }))),
   join: [arbitrary.join.map(wire.encodeJoin), wire.decodeJoin],
   'join reply': [arbitrary.joinReply.map(wire.encodeJoinReply), wire.decodeJoinReply],
+  'identity check': [arbitrary.identityCheck.map(wire.encodeIdentityCheck), wire.decodeIdentityCheck],
+  'identity reply': [arbitrary.identityReply.map(wire.encodeIdentityReply), wire.decodeIdentityReply],
   pull: [arbitrary.pull.map(wire.encodePull), wire.decodePull],
   'pull frame': [arbitrary.pullFrame.map(wire.encodePullFrame), wire.decodePullFrame],
   call: [arbitrary.call.map(wire.encodeCall), wire.decodeCall],

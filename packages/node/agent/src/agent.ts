@@ -11,6 +11,8 @@ import { PeerSearch } from './addresses/peer-search.ts'
 import { ReachabilityCheck } from './addresses/reachability.ts'
 import { Broadcasts } from './calls/broadcasts.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
+import { DiskStamp } from './copies/disk-stamp.ts'
+import { StartCheck } from './copies/start-check.ts'
 import { CronLoader } from './cron/loader.ts'
 import { DebugSwitches } from './debug/debug-switches.ts'
 import { FactCollector } from './facts/fact-collector.ts'
@@ -55,6 +57,7 @@ export class Agent {
   readonly #runtime: Runtime
   readonly #addresses: AddressMonitor
   readonly #factCollector: FactCollector
+  readonly #diskStamp: DiskStamp
   readonly #roles: RoleLoader
   readonly #secrets: SecretService
   readonly #processes: ProcessLoader
@@ -99,11 +102,15 @@ export class Agent {
     }
     const search = new PeerSearch({ ...context, directory, net: this.#runtime.net })
     const reachability = new ReachabilityCheck(kernel, this.#runtime.net)
-    this.#addresses = new AddressMonitor({ ...context, settings, directory, search, reachability }, addresses)
+    this.#diskStamp = new DiskStamp(context, directory)
+    const startCheck = new StartCheck({ kernel, identity, directory, diskStamp: this.#diskStamp })
+    this.#addresses =
+      new AddressMonitor({ ...context, settings, directory, search, reachability, startCheck }, addresses)
     this.#secrets = new SecretService(context, directory)
     this.#monitor = new Monitor({
       ...context, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
       history: () => this.#node, wal, notices: () => switches.notices(kernel.name),
+      refusedCopies: () => this.#runtime.copyGuard.refused, rollback: () => this.#diskStamp.rollback(),
       exposition: async () =>
         await (await import('./status/metrics.ts')).exposition({ node: this.#node, tickMs: settings.tickMs })
     })
@@ -158,7 +165,7 @@ export class Agent {
   /**
    * Run the node.
    *
-   * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_API_LISTEN; everything is closed again
+   * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_API_LISTEN, HIVE_AGENT_CLONED; everything is closed again
    */
   async start (): Promise<void> {
     this.#starting = this.#start()
@@ -193,6 +200,7 @@ export class Agent {
     this.#monitor.start()
     this.#usage.start()
     this.#factCollector.start()
+    this.#diskStamp.start()
     this.#roles.start()
     this.#processes.start()
     this.#cron.start()
@@ -230,6 +238,7 @@ export class Agent {
       ['HTTP', () => this.#http?.stop()],
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
       ['monitor', () => this.#monitor.stop()],
+      ['disk stamp', () => this.#diskStamp.stop()],
       ['usage', () => this.#usage.stop()],
       ['roles', () => { this.#secrets.stop(); return this.#roles.stop(hasLeft ? 'removed' : 'stopping') }],
       ['processes', () => this.#processes.stop()],

@@ -9,13 +9,15 @@
  * The same messages detect a copied identity. A peer that knows a later start of the sender replies with that one's
  * addresses, and an agent that receives a later start of its own identity stops. Only the identity's own key can sign
  * them, so no other member can stop an agent this way. The later start continues, so that a node restored from a backup
- * need not wait for a dead one.
+ * need not wait for a dead one. While the earlier process answers, the agent keeps a later start away from the kernel
+ * (agent/src/copies/copy-guard.ts).
  *
  * Pure.
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import type { EnvelopeOf, Member } from '@hivemind/control'
 import type { Entry } from '@hivemind/raft'
+import { firstIncarnation } from '@hivemind/swim'
 import { appliedVoters } from '../consensus/applied-configuration.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
@@ -68,11 +70,13 @@ function relayAddresses (kernel: Kernel, to: NodeId, id: NodeId, effects: Effect
 
 const isVoter = ({ control }: Kernel, id: NodeId): boolean => appliedVoters(control).includes(id)
 
-/** This node has moved while it runs: advertise the new addresses. */
+/** This node has moved while it runs, or outbids a copy: advertise its addresses under a new boot number. */
 export function changeAddresses (
   kernel: Kernel, { boot, addresses }: Input & { type: 'addresses-changed' }, effects: Effects
 ): void {
   kernel.boot = boot
+  // Peers may have seen the incarnation of a copy, and would ignore all refutations below it.
+  kernel.swim.incarnation = Math.max(kernel.swim.incarnation, firstIncarnation(boot))
   kernel.listen = addresses
   kernel.advertised.delete(kernel.self)
   if (kernel.joining !== null) kernel.joining.plan = { ...kernel.joining.plan, listen: addresses }

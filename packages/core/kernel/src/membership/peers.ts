@@ -44,7 +44,7 @@ export function admittedPeers (kernel: Kernel): readonly Peer[] {
 }
 
 /** The member's latest addresses, which may not be in the log yet. */
-function addressesOf (
+export function addressesOf (
   { advertised, uncommittedAddresses }: Kernel, { id, addresses, boot = 0 }: Member
 ): readonly string[] {
   const latest = advertised.get(id)?.advertised ?? uncommittedAddresses.get(id)

@@ -2943,8 +2943,14 @@ export namespace hivemind {
         /** JoinFrame look. */
         look?: (hivemind.JoinRequest.$Properties|null);
 
+        /** JoinFrame starting. */
+        starting?: (hivemind.SignedWhereabouts.$Properties|null);
+
+        /** JoinFrame rival. */
+        rival?: (hivemind.SignedWhereabouts.$Properties|null);
+
         /** JoinFrame message. */
-        message?: ("hello"|"join"|"look");
+        message?: ("hello"|"join"|"look"|"starting"|"rival");
 
         /**
          * Encodes the specified JoinFrame message. Does not implicitly {@link hivemind.JoinFrame.verify|verify} messages.
@@ -2979,8 +2985,14 @@ export namespace hivemind {
             /** JoinFrame look */
             look?: (hivemind.JoinRequest.$Properties|null);
 
+            /** JoinFrame starting */
+            starting?: (hivemind.SignedWhereabouts.$Properties|null);
+
+            /** JoinFrame rival */
+            rival?: (hivemind.SignedWhereabouts.$Properties|null);
+
             /** JoinFrame message */
-            message?: ("hello"|"join"|"look");
+            message?: ("hello"|"join"|"look"|"starting"|"rival");
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
@@ -2991,10 +3003,81 @@ export namespace hivemind {
           hello?: hivemind.Hello.$Shape|null;
           join?: hivemind.JoinRequest.$Shape|null;
           look?: hivemind.JoinRequest.$Shape|null;
+          starting?: hivemind.SignedWhereabouts.$Shape|null;
+          rival?: hivemind.SignedWhereabouts.$Shape|null;
           $unknowns?: Uint8Array[];
         } & (
-          ({ message?: undefined; hello?: null; join?: null; look?: null }|{ message?: "hello"; hello: hivemind.Hello.$Shape; join?: null; look?: null }|{ message?: "join"; hello?: null; join: hivemind.JoinRequest.$Shape; look?: null }|{ message?: "look"; hello?: null; join?: null; look: hivemind.JoinRequest.$Shape })
+          ({ message?: undefined; hello?: null; join?: null; look?: null; starting?: null; rival?: null }|{ message?: "hello"; hello: hivemind.Hello.$Shape; join?: null; look?: null; starting?: null; rival?: null }|{ message?: "join"; hello?: null; join: hivemind.JoinRequest.$Shape; look?: null; starting?: null; rival?: null }|{ message?: "look"; hello?: null; join?: null; look: hivemind.JoinRequest.$Shape; starting?: null; rival?: null }|{ message?: "starting"; hello?: null; join?: null; look?: null; starting: hivemind.SignedWhereabouts.$Shape; rival?: null }|{ message?: "rival"; hello?: null; join?: null; look?: null; starting?: null; rival: hivemind.SignedWhereabouts.$Shape })
         );
+    }
+
+    /**
+     * Properties of an IdentityReply.
+     * @deprecated Use hivemind.IdentityReply.$Properties instead.
+     */
+    interface IIdentityReply extends hivemind.IdentityReply.$Properties {
+    }
+
+    /** Represents an IdentityReply. */
+    class IdentityReply {
+
+        /**
+         * Constructs a new IdentityReply.
+         * @param [properties] Properties to set
+         */
+        constructor(properties?: hivemind.IdentityReply.$Properties);
+
+        /** Unknown fields preserved while decoding when enabled */
+        $unknowns?: Uint8Array[];
+
+        /** IdentityReply runsAt. */
+        runsAt: string[];
+
+        /** IdentityReply diskStamp. */
+        diskStamp?: (number|null);
+
+        /** IdentityReply own. */
+        own?: (hivemind.SignedWhereabouts.$Properties|null);
+
+        /**
+         * Encodes the specified IdentityReply message. Does not implicitly {@link hivemind.IdentityReply.verify|verify} messages.
+         * @param message IdentityReply message or plain object to encode
+         * @param [writer] Writer to encode to
+         * @returns Writer
+         */
+        static encode(message: hivemind.IdentityReply.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+        /**
+         * Decodes an IdentityReply message from the specified reader or buffer.
+         * @param reader Reader or buffer to decode from
+         * @param [length] Message length if known beforehand
+         * @returns {hivemind.IdentityReply & hivemind.IdentityReply.$Shape} IdentityReply
+         * @throws {Error} If the payload is not a reader or valid buffer
+         * @throws {$protobuf.util.ProtocolError} If required fields are missing
+         */
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): hivemind.IdentityReply & hivemind.IdentityReply.$Shape;
+    }
+
+    namespace IdentityReply {
+
+        /** Properties of an IdentityReply. */
+        interface $Properties {
+
+            /** IdentityReply runsAt */
+            runsAt?: (string[]|null);
+
+            /** IdentityReply diskStamp */
+            diskStamp?: (number|null);
+
+            /** IdentityReply own */
+            own?: (hivemind.SignedWhereabouts.$Properties|null);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        /** Shape of an IdentityReply. */
+        type $Shape = hivemind.IdentityReply.$Properties;
     }
 
     /**

@@ -4392,11 +4392,13 @@ export const hivemind = $root.hivemind = (() => {
         JoinFrame.prototype.hello = null;
         JoinFrame.prototype.join = null;
         JoinFrame.prototype.look = null;
+        JoinFrame.prototype.starting = null;
+        JoinFrame.prototype.rival = null;
 
         let $oneOfFields;
 
         $Object.defineProperty(JoinFrame.prototype, "message", {
-            get: $util.oneOfGetter($oneOfFields = ["hello", "join", "look"]),
+            get: $util.oneOfGetter($oneOfFields = ["hello", "join", "look", "starting", "rival"]),
             set: $util.oneOfSetter($oneOfFields)
         });
 
@@ -4413,6 +4415,10 @@ export const hivemind = $root.hivemind = (() => {
                 $root.hivemind.JoinRequest.encode(message.join, writer.uint32(18).fork(), _depth + 1).ldelim();
             if (message.look != null && $Object.hasOwnProperty.call(message, "look"))
                 $root.hivemind.JoinRequest.encode(message.look, writer.uint32(26).fork(), _depth + 1).ldelim();
+            if (message.starting != null && $Object.hasOwnProperty.call(message, "starting"))
+                $root.hivemind.SignedWhereabouts.encode(message.starting, writer.uint32(34).fork(), _depth + 1).ldelim();
+            if (message.rival != null && $Object.hasOwnProperty.call(message, "rival"))
+                $root.hivemind.SignedWhereabouts.encode(message.rival, writer.uint32(42).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -4467,6 +4473,20 @@ export const hivemind = $root.hivemind = (() => {
                         message.message = "look";
                         continue;
                     }
+                case 4: {
+                        if (wireType !== 2)
+                            break;
+                        message.starting = $root.hivemind.SignedWhereabouts.decode(reader, reader.size(), $undefined, _depth + 1, message.starting);
+                        message.message = "starting";
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 2)
+                            break;
+                        message.rival = $root.hivemind.SignedWhereabouts.decode(reader, reader.size(), $undefined, _depth + 1, message.rival);
+                        message.message = "rival";
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -4485,6 +4505,116 @@ export const hivemind = $root.hivemind = (() => {
         };
 
         return JoinFrame;
+    })();
+
+    hivemind.IdentityReply = (function() {
+
+        const IdentityReply = function (properties) {
+            this.runsAt = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+
+        IdentityReply.prototype.runsAt = $util.emptyArray;
+        IdentityReply.prototype.diskStamp = null;
+        IdentityReply.prototype.own = null;
+
+        let $oneOfFields;
+
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(IdentityReply.prototype, "_diskStamp", {
+            get: $util.oneOfGetter($oneOfFields = ["diskStamp"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+
+        IdentityReply.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.runsAt != null && message.runsAt.length)
+                for (let i = 0; i < message.runsAt.length; ++i)
+                    writer.uint32(10).string(message.runsAt[i]);
+            if (message.diskStamp != null && $Object.hasOwnProperty.call(message, "diskStamp"))
+                writer.uint32(16).uint64(message.diskStamp);
+            if (message.own != null && $Object.hasOwnProperty.call(message, "own"))
+                $root.hivemind.SignedWhereabouts.encode(message.own, writer.uint32(26).fork(), _depth + 1).ldelim();
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+
+        IdentityReply.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.hivemind.IdentityReply();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.runsAt && message.runsAt.length))
+                            message.runsAt = [];
+                        message.runsAt.push(reader.stringVerify());
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        message.diskStamp = reader.uint64();
+                        message._diskStamp = "diskStamp";
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 2)
+                            break;
+                        message.own = $root.hivemind.SignedWhereabouts.decode(reader, reader.size(), $undefined, _depth + 1, message.own);
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+
+        return IdentityReply;
     })();
 
     hivemind.Hello = (function() {

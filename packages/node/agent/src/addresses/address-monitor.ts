@@ -34,6 +34,8 @@ interface AddressMonitorOptions {
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly search: PeerSearch
   readonly reachability: ReachabilityCheck
+  /** Throws if this node must not appear at these addresses. */
+  readonly startCheck: { run (advertise: readonly string[]): Promise<void> }
 }
 
 export class AddressMonitor {
@@ -56,11 +58,12 @@ export class AddressMonitor {
   /**
    * Listen for peers. The network may come later than the agent, and with another address than before.
    *
-   * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS; nothing listens then
+   * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS, HIVE_AGENT_CLONED; nothing listens then
    */
   async listen (): Promise<void> {
-    const { runtime } = this.#options
+    const { runtime, startCheck } = this.#options
     await this.#update(runtime.control().members.get(runtime.net.self)?.addresses ?? [])
+    await startCheck.run(this.advertise)
     await runtime.listen()
   }
 

@@ -17,11 +17,14 @@ import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/rol
 import { replaceFileSync } from '@hivemind/system'
 import type { Wal } from '@hivemind/wal'
 import { draftOf } from '../calls/drafts.ts'
+import type { RefusedCopy } from '../copies/copy-guard.ts'
+import type { Rollback } from '../copies/disk-stamp.ts'
 import type { HistorySource } from '../history/history.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
 import { clusterFindings } from './cluster-findings.ts'
+import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
@@ -45,6 +48,8 @@ interface MonitorOptions extends AgentContext {
   readonly https: () => HttpsState | null
   /** The debug switches that are on. They cannot flap, so they are not debounced. */
   readonly notices: () => readonly NodeProblem[]
+  readonly refusedCopies: () => readonly RefusedCopy[]
+  readonly rollback: () => Rollback | null
   readonly history: () => HistorySource
   /** The metrics of this node as text, for another node that is scraped in its place. */
   readonly exposition: () => Promise<string>
@@ -219,13 +224,15 @@ export class Monitor {
   }
 
   async #check (): Promise<void> {
-    const { kernel, runtime, wal, roleReports, history, https, log, dataDirectory } = this.#options
+    const { kernel, runtime, wal, roleReports, history, https, refusedCopies, rollback, log, dataDirectory } =
+      this.#options
     try {
       this.#checkCluster()
       const diskFull = wal.full()?.message ?? await diskShortage(dataDirectory)
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
-        ...cutOffFindings(kernel), ...splitFindings(kernel),
+        ...cutOffFindings(kernel), ...splitFindings(kernel), ...rollbackFindings(kernel.name, rollback()),
+        ...copyFindings(kernel.control, refusedCopies(), performance.now()),
         ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]

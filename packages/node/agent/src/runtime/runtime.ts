@@ -12,9 +12,10 @@ import {
 } from '@hivemind/kernel'
 import type { FrameProtocol, Identity, Net, NetEvents } from '@hivemind/net'
 import type { Wal } from '@hivemind/wal'
-import { decodeFrame } from '@hivemind/wire'
+import { decodeFrame, decodeIdentityCheck } from '@hivemind/wire'
 import { dialBack } from '../addresses/reachability.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
+import { CopyGuard } from '../copies/copy-guard.ts'
 import { LogIndexes } from '../history/log-indexes.ts'
 import { FailureAgeFile } from '../membership/failure-age-file.ts'
 import { JoinProtocol } from '../membership/join-protocol.ts'
@@ -63,6 +64,7 @@ export class Runtime {
   readonly clock: Clock
   readonly wallClock: WallClock
   readonly transfers: LogTransfers
+  readonly copyGuard: CopyGuard
   readonly #options: RuntimeOptions
   readonly #lane: LogLane
   readonly #inputs: Input[] = []
@@ -110,6 +112,7 @@ export class Runtime {
       identity: options.identity, nextHop: (asker, relayed) => nextHop(options.kernel, asker, relayed)
     })
     this.net = options.makeNet(this.#netEvents())
+    this.copyGuard = new CopyGuard({ ...options, net: this.net, feed: input => this.feed(input) })
   }
 
   /**
@@ -309,7 +312,11 @@ export class Runtime {
       onOpened: peer => this.feed({ type: 'opened', peer }),
       onClosed: peer => this.feed({ type: 'closed', peer }),
       onGone: peer => this.feed({ type: 'gone', peer }),
-      onJoinRequest: (id, sent, at) => this.#joinProtocol.receive(id, sent, dialBack(this.net, id, at), this.net.self),
+      onJoinRequest: async (from, frame, at) => {
+        const check = decodeIdentityCheck(frame)
+        if (check !== null) return await this.copyGuard.answer(from, check)
+        return await this.#joinProtocol.receive(from, frame, dialBack(this.net, from, at), this.net.self)
+      },
       onPull: (from, frame, stream) => this.transfers.serve(from, frame, stream),
       onLog: (level, message, fields) => log[level](fields, message)
     }
@@ -317,7 +324,7 @@ export class Runtime {
 
   #frame (from: NodeId, protocol: FrameProtocol, frame: Uint8Array): void {
     try {
-      this.feed({ type: 'frame', from, ...decodeFrame(protocol, frame) })
+      this.copyGuard.receive({ type: 'frame', from, ...decodeFrame(protocol, frame) })
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       const { code, message: reason } = error
