@@ -88,6 +88,11 @@ step('the upgrade is finished, and the unchanged file of the application changes
   upgrade.stopClients()
 })
 
+step('the release that 0.1.3 has made loses neither its volume nor the value of a variable', async t => {
+  await t.rejects(apply('new', 'one', 'renamed'), /--empty renamed/)
+  await t.rejects(apply('new', 'one', 'data', {}), /NOTES_KEY/)
+})
+
 step('the standby that 0.1.3 has made takes over, with the newest data', async t => {
   const before = await nodeOfVolume()
   await write('new', 'promoted')
