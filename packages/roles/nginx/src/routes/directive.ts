@@ -23,9 +23,9 @@ const LENGTH_MAX = 1_024
 
 /**
  * A named group of a regular expression defines a variable, for all routes. The balancer reads headers from variables
- * with these names, and keeps its decisions in them.
+ * with these names, and keeps its decisions in them. nginx itself protects those with a fixed name.
  */
-const RESERVED_GROUP = /\(\?P?[<']((?:hive|http|sent_http|upstream)_\w*)/i
+const RESERVED_GROUP = /\(\?P?[<']((?:hive|http|sent_http|upstream_http|upstream_trailer)_\w*)/i
 
 /** The name of a directive, and its arguments without quotes. */
 export type Directive = readonly [name: string, ...values: string[]]

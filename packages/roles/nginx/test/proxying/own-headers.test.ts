@@ -94,9 +94,9 @@ await t.test('the relay takes neither an address nor a ticket that was used', as
 await t.test('a directive cannot replace a variable of the balancer by a named group', async t => {
   const withGroup = (group: string) =>
     route('a.test', '/', 'service:app', { directives: [`rewrite "^/(${group}.*)" /`] })
-  for (const group of ['?<hive_target>', '?P<HTTP_x_hivemind_cluster>', "?\\'hive_visit\\'"])
+  for (const group of ['?<hive_target>', '?P<HTTP_x_hivemind_cluster>', '?<upstream_http_age>', "?\\'hive_visit\\'"])
     t.throws(() => withGroup(group), /would replace a variable/)
-  t.doesNotThrow(() => withGroup('?<rest>'))
+  for (const group of ['?<rest>', '?<upstream_path>']) t.doesNotThrow(() => withGroup(group))
 })
 
 await t.test('one file opens all connections', async t => {
