@@ -8,7 +8,7 @@ import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'
 
 export { OLD_WORDS } from './compat.ts'
-export { isOperatorsTag, type Operation, operatorRightsOf } from './operator-rights.ts'
+export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
 export type { Property, Served, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }

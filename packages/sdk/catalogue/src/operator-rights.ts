@@ -75,7 +75,3 @@ const RIGHTS: ReadonlyMap<string, OperatorRights> = new Map(Object.entries<Opera
 }))
 
 export const operatorRightsOf = (kind: string): OperatorRights => RIGHTS.get(kind) ?? NONE
-
-/** Roles keep records in tags with our prefix. Two of them hand a resource to a file or to an application. */
-export const isOperatorsTag = (tag: string): boolean =>
-  !tag.startsWith('hivemind-') || tag === 'hivemind-source' || tag === 'hivemind-app'

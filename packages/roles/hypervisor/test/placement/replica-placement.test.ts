@@ -221,6 +221,32 @@ t.test('the volume of an application stays its own while it has no replica', asy
   await t.resolves(cluster.run('define', untag, { asker: { permission: 'admin' } }))
 })
 
+t.test('only an admin hands the external volume of one application to another', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.old_data', volumeDefinition(16))
+  await cluster.add('volume.old_free', volumeDefinition(16))
+  await cluster.add('db', replicaOf({ volumes: [{ name: 'old_data', path: '/data' }] }))
+  const tag = async (name: string, text: string, permission: string): Promise<unknown> =>
+    await cluster.run('define', { name, tags: [text] }, { asker: { permission } })
+  await t.rejects(tag('volume.old_data', `${APPLICATION_TAG}=old`, 'operator'), /only an admin changes its tag/)
+  t.strictSame(cluster.vm('volume.old_data').tags, {})
+  await t.resolves(tag('volume.old_data', 'team=web', 'operator'))
+  await t.resolves(tag('volume.old_free', `${APPLICATION_TAG}=old`, 'operator'))
+  await t.resolves(tag('volume.old_data', `${APPLICATION_TAG}=old`, 'admin'))
+})
+
+t.test('only an admin sets or drops a tag in which a role keeps a record', async t => {
+  const cluster = new Replicas()
+  const define = async (permission: string, ...tags: readonly string[]): Promise<unknown> =>
+    await cluster.run('define', { name: 'own', tags }, { asker: { permission } })
+  const message = /only an admin sets or removes the tag hivemind-preview/
+  await t.rejects(define('operator', 'hivemind-preview=R1'), message)
+  await define('admin', 'hivemind-preview=R1')
+  await t.rejects(define('operator', 'hivemind-preview=R2'), message)
+  await t.rejects(define('operator', 'team=web'), message)
+  await t.resolves(define('operator', 'hivemind-preview=R1', 'hivemind-source=main', 'team=web'))
+})
+
 t.test('nobody moves a volume away from under a job', async t => {
   const cluster = new Replicas()
   await cluster.add('volume.data', volumeDefinition(16))

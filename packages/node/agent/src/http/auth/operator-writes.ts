@@ -1,6 +1,6 @@
 /** Compares an operator's write in a kind of a shipped role with the catalogue's list of what is allowed. Pure. */
-import { canonical, HivemindError } from '@hivemind/base'
-import { isOperatorsTag, type Operation, operatorRightsOf } from '@hivemind/catalogue'
+import { canonical, closedTagIn, HivemindError } from '@hivemind/base'
+import { type Operation, operatorRightsOf } from '@hivemind/catalogue'
 import { type Control, type Draft, type EntryBodies, errorFromCode, kindIn, type Resource } from '@hivemind/control'
 import { shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
 
@@ -51,7 +51,6 @@ function closedContent ({ kinds }: Registry, kind: string, after: Content, befor
     .find(one => !fields.includes(one) && textOf(one, after.definition) !== textOf(one, before?.definition))
   if (field !== undefined)
     return `${Object.hasOwn(after.definition, field) ? '' : 'leaving out '}the field ${kind}.${field.slice(0, 64)}`
-  const tag = Object.keys({ ...after.tags, ...before?.tags })
-    .find(one => !isOperatorsTag(one) && after.tags[one] !== before?.tags[one])
+  const tag = closedTagIn(after.tags, before?.tags)
   return tag === undefined ? null : `the tag ${tag}`
 }

@@ -2,7 +2,7 @@
  * Checks for callers who are not admins. The services of an application may have the rights of an admin, so an operator
  * must not give a guest the volumes or networks of an application. Pure.
  */
-import { APPLICATION_TAG } from '@hivemind/contracts'
+import { APPLICATION_TAG, closedTagIn } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
 import { isReplica, isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
@@ -51,6 +51,21 @@ export function ownedVolumeProblem ({ id }: ResourceRow, view: View): string | n
     ? null
     : `the volume ${volume.volumeName} belongs to the application ${owner}; only an admin writes its resource, so ` +
       'use hivemind volume define or hivemind volume remove'
+}
+
+/**
+ * Why an operator's command may not give a guest or volume these tags. An external volume has no tag of an application,
+ * and with one it would be open to the operator's own application of that name.
+ */
+export function tagsProblem ({ id, tags }: ResourceRow, view: View): string | null {
+  const before = view.vms.get(id)
+  const closed = closedTagIn(tags, before?.tags)
+  if (closed !== undefined) return `only an admin sets or removes the tag ${closed}`
+  if (before === undefined || !isVolume(before) || tags[APPLICATION_TAG] === before.tags[APPLICATION_TAG]) return null
+  const owner = ownersIn(view).get(`volume ${before.volumeName}`)
+  return owner === undefined
+    ? null
+    : `the application ${owner} uses the volume ${before.volumeName}; only an admin changes its tag ${APPLICATION_TAG}`
 }
 
 /** Another schedule could end the backups or standbys of an application, or stop its replicas to convert the volume. */

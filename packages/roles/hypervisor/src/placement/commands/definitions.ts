@@ -3,7 +3,7 @@ import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
-import { applicationProblem } from '../checks/applications.ts'
+import { applicationProblem, tagsProblem } from '../checks/applications.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { expectUnused, unprotectedPaths } from '../checks/volumes.ts'
 import { expectVm, findVms, guestName, guestNames } from '../cluster/lookup.ts'
@@ -19,12 +19,13 @@ import {
 import { createMissingVolumes } from './disks/volumes.ts'
 
 
-const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
+const NEW = { id: '', kind: VM_KIND, parent: '', keys: [], version: 1 }
 
 /** @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage */
 function expectValidGuest (row: ResourceRow, context: PlacementAskContext): void {
   const { view, caller } = context
-  refuse(resourceProblem(row, view) ?? (caller.isAdmin ? null : applicationProblem(row, view)))
+  refuse(resourceProblem(row, view))
+  if (!caller.isAdmin) refuse(applicationProblem(row, view) ?? tagsProblem(row, view))
 }
 
 /** Make the volumes that the options name. @returns what to tell the user about volumes */
@@ -63,10 +64,11 @@ export const definitionAsks: Asks = {
     const present = await context.resources.find(VM_KIND, name)
     if (present === null) {
       const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
-      expectValidGuest({ ...NEW, name, definition }, context)
+      const tags = tagsOf(options) ?? {}
+      expectValidGuest({ ...NEW, name, definition, tags }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
       const notes = [...sizeNotes(options), ...await volumeNotes(restoreVm('', name, definition), options, context)]
-      await context.resources.create(VM_KIND, name, { definition, keys, tags: tagsOf(options) ?? {} })
+      await context.resources.create(VM_KIND, name, { definition, keys, tags })
       return { name, state: 'defined', note: notes.join('; '), removed: [] }
     }
     let before = present

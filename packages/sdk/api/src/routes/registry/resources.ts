@@ -6,8 +6,8 @@ import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { API_LIMITS } from '../../limits.ts'
 import { list, one, problem, written } from '../../schemas/envelope.ts'
-import {count, dryRun, index,
-  jsonValue, label, milliseconds, named, nodeId, reason, tags, time
+import {
+  count, dryRun, index, jsonValue, label, milliseconds, named, nodeId, reason, tags, time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { key } from './keys.ts'

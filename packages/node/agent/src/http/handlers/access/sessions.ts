@@ -3,8 +3,8 @@ import {
   type CallerAccess, errorOf, PATHS, permissionOf, type RouteName, readAccessToken, readLogin
 } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import {adminsPartOf,
-  type Control, checkVoterOnly, checkWriter, endOfToken, fenceOf, findLogin, readToken, TOKEN_KIND
+import {
+  adminsPartOf, type Control, checkVoterOnly, checkWriter, endOfToken, fenceOf, findLogin, readToken, TOKEN_KIND
 } from '@hivemind/control'
 import { missingRight } from '@hivemind/role/protocol'
 import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
