@@ -11,9 +11,10 @@ const directory = t.testdir({
     var: links({ run: '../run' }), data: links({ hidden: '/' }),
     ...links({
       top: '/', above: '../../..', detour: 'missing/../top', loop: 'loop', alias: '/data', devices: '/dev',
-      log: '/dev/stdout', kernel: '/proc/sys'
+      log: '/dev/stdout', kernel: '/proc/sys', shm: '/dev/shm', state: '/var'
     })
   },
+  file: '',
   volume: links({ up: '..', system: '/sys', current: 'v2' })
 })
 
@@ -27,7 +28,7 @@ t.test('a mount lands where the links of the image and of earlier mounts lead', 
   for (const [paths, destination] of Object.entries({
     '/new/path': '/new/path', '/var/run/app': '/run/app', '/above/etc': '/etc', '/log': '/dev/stdout',
     '/data /data/hidden': '/data/hidden', '/data /alias/current': '/data/v2', '/data /database/up': '/database/up',
-    '/dev /dev/shm': '/dev/shm', '/data/in /data /data/in/up': '/data/in/up'
+    '/dev /dev/shm': '/dev/shm', '/data/in /data /data/in/current': '/data/in/v2'
   })) t.equal(lastOf(paths), destination, paths)
 })
 
@@ -37,4 +38,31 @@ t.test('no link makes a mount the root, or leads it into a file system of the ke
     '/data /data/up': /root directory/, '/alias /data/up': /root directory/, '/devices': /into \/dev/,
     '/dev /log': /into \/dev/, '/kernel/net': /into \/proc/, '/data /data/system': /into \/sys/
   })) t.throws(() => lastOf(paths), reason, paths)
+})
+
+/** Takes mounts as `SOURCE:PATH`. @returns where they land, in the order in which they are made */
+const orderOf = (mounts: string): string => resolveMounts(join(directory, 'image'), mounts.split(' ').map(mount => {
+  const [source = '', destination = ''] = mount.split(':')
+  return { destination, type: source === 'tmpfs' ? source : 'bind', source: join(directory, source), options: [] }
+})).map(({ destination }) => destination).join(' ')
+
+t.test('an outer mount comes first, wherever links lead it', async t => {
+  for (const [mounts, order] of Object.entries({
+    'volume:/run/app tmpfs:/var/run': '/run /run/app',
+    'file:/run/a/b volume:/run/c tmpfs:/var/run/a tmpfs:/var/run': '/run /run/a /run/a/b /run/c',
+    'volume:/var/run tmpfs:/state': '/var /var/run',
+    'tmpfs:/run/current volume:/var/run': '/run /run/v2',
+    'tmpfs:/run tmpfs:/var/run': '/run /run',
+    'tmpfs:/run tmpfs:/run/lock volume:/run': '/run /run /run/lock',
+    'file:/log tmpfs:/dev': '/dev/stdout /dev'
+  })) t.equal(orderOf(mounts), order, mounts)
+})
+
+t.test('mounts are refused if no order is safe and shows each volume', async t => {
+  for (const [mounts, reason] of Object.entries({
+    'volume:/run tmpfs:/var/run': /at \/run, which the mount at \/var\/run would hide/,
+    'volume:/shm tmpfs:/dev': /at \/shm, which the mount at \/dev would hide/,
+    'volume:/data/in tmpfs:/data/in/up': /hides another mount/,
+    'tmpfs:/run/up volume:/var/run': /root directory/
+  })) t.throws(() => orderOf(mounts), reason, mounts)
 })
