@@ -72,7 +72,7 @@ t.test('it neither sees nor changes the other application, even with its ids and
     const { stdout } = expectOk(await ci(noun, 'list', '-o', 'json'))
     t.same([stdout.includes(PREVIEW), stdout.includes('bank')], [true, false], `${noun} list`)
   }
-  const refused = { code: 4, stderr: /only for the applications shop-pr-\*/ }
+  const refused = { code: 4, stderr: /only for the applications shop-pr-\*.*auth whoami/s }
   t.match(await apply('bank'), refused)
   const replica = (await rowsOf('vm')).find(({ name }) => name.startsWith('bank'))
   t.match(await ci('role', 'ask', 'hypervisor', 'logs', JSON.stringify({ vm: replica?.id }), '--on', 'a'), refused)

@@ -59,7 +59,7 @@ export const errors = defineErrors({
   },
   HIVE_API_FORBIDDEN: {
     about: 'The caller has no permission for this route.',
-    hint: 'Ask an operator of the cluster for a token with this permission.',
+    hint: 'Ask an admin of the cluster for a token with this permission.',
     exit: EXIT.permission, status: 403, changed: 'no', retry: 'no'
   },
   HIVE_API_LISTEN: {

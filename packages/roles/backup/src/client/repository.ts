@@ -58,8 +58,9 @@ export function readRepository (given: string, keysFile: string | undefined): Re
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
 export async function readExactRecoveryKey (context: Context, file: string | undefined): Promise<string> {
-  const key = parseRecoveryKey(await readRecoveryKey(context, file))
+  const text = await readRecoveryKey(context, file)
+  const key = parseRecoveryKey(text)
   if (typeof key !== 'string') return encodeRecoveryKey(key)
-  throw usageError(`invalid recovery key: ${key}`,
+  throw usageError(text === '' ? 'no recovery key was given' : `invalid recovery key: ${key}`,
     'Give --recovery-key-file FILE, with the key that hivemind init or hivemind secret rotate has shown last.')
 }

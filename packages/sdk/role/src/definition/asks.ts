@@ -92,8 +92,7 @@ export const incomplete = (message: string): HivemindError =>
 export function requireApp ({ scope }: Pick<Caller, 'scope'>, app: string | undefined): void {
   if (scope === undefined || coversApp(scope, app)) return
   const message = `this token is only for the applications ${scope.apps.join(', ')}`
-  const hint = 'Check the name, or use another token. hivemind auth whoami shows what this one covers.'
-  throw new HivemindError(errorOf('HIVE_ROLE_FORBIDDEN', message, { hint }))
+  throw new HivemindError(errorOf('HIVE_ROLE_FORBIDDEN', message))
 }
 
 /** Handles a broadcast. `from` is the node that sent it, which has signed it. */

@@ -216,16 +216,19 @@ const answerAsks = (
     if (denial === null) throw error
     const object = `${request.role.slice(0, 64)} ${request.ask}`
     guard.audit.record({ event: 'role-refused', ...callerIn(author), object, code: denial.code })
-    throw new HivemindError(explained(denial, request.role, guard.nameOf(self)), { cause: error })
+    throw new HivemindError(explained(denial, request.role, guard.nameOf(self), asker), { cause: error })
   }
 }
 
 /**
  * Name the node in a denial, since the caller may not have chosen it. If the ask needs root, say that signing in will
- * not help.
+ * not help. The hint is chosen here, because the process of a role sends none.
  */
-const explained = (denial: ErrorDetails, role: string, node: string): ErrorDetails => ({
+const explained = (denial: ErrorDetails, role: string, node: string, { scope }: Asker): ErrorDetails => ({
   ...denial, message: `${denial.message}; ${node} answered`,
+  ...scope !== undefined && denial.code === 'HIVE_ROLE_FORBIDDEN' && {
+    hint: 'Check the command, or use another token. hivemind auth whoami shows what this one covers.'
+  },
   ...demandsRoot(denial.message) && {
     hint: 'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
       `so. To give a node the role: hivemind node add NODE --role ${role}`

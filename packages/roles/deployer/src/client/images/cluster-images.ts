@@ -2,11 +2,15 @@
  * Lists the images of the cluster, and adds those of an application by a pull or an upload. The name of such an image
  * is derived from its content, so a name never comes to mean another image.
  */
+import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { crossChecked, lastValue, sendCommand, withRetries } from '@hivemind/command/roles'
 import type { OfferedFiles } from '@hivemind/command/uploads'
 import { imageNameOf } from '@hivemind/contracts'
+import type { TokenScope } from '@hivemind/role'
 import { NOT_ORDERED } from '../cluster/requests.ts'
+
+const PULL_FAILURES = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE']
 
 /** What a hypervisor says about an image that it has received. */
 interface Received { readonly sha256: string }
@@ -29,8 +33,22 @@ async function listOwnImages (context: Context): Promise<ReadonlyMap<string, str
   return new Map(images.filter(({ format }) => format === 'rootfs').map(({ name, sha256 }) => [name, sha256]))
 }
 
-export const pullImage = async (context: Context, app: string, reference: string): Promise<NamedImage> =>
-  await receive(context, 'image-pull', { reference }, undefined, sha256 => imageNameOf(app, sha256))
+export async function pullImage (context: Context, app: string, reference: string): Promise<NamedImage> {
+  try {
+    return await receive(context, 'image-pull', { reference }, undefined, sha256 => imageNameOf(app, sha256))
+  } catch (error) {
+    if (!(error instanceof HivemindError) || !PULL_FAILURES.includes(error.code)) throw error
+    const { scope } = (await (await context.client()).call('access-show')).item
+    throw new HivemindError({ ...error.details, hint: grantHint(reference, scope) ?? error.hint })
+  }
+}
+
+/** A token without the grant does not see imported images, so it looks for their names in a registry. */
+export function grantHint (reference: string, scope: Pick<TokenScope, 'grants'> | undefined): string | undefined {
+  const [name = ''] = reference.split('@')
+  if (scope === undefined || scope.grants.includes('images') || /[/:]/.test(name)) return undefined
+  return `If ${name} is an imported image, it needs a token that was created with --grant images.`
+}
 
 /** Only layers that the cluster lacks are sent. */
 export const uploadArchive = async (context: Context, app: string, file: string): Promise<NamedImage> =>
