@@ -16,7 +16,10 @@ export class MarkedShop {
   async start (): Promise<void> {
     await this.#cluster.fleet.init('a')
     writeFileSync(this.pathOf('box.tar'), dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] },
-      [[{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]]))
+      [[
+        { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
+        { type: 'link', name: 'var/run', text: '/run' }
+      ]]))
     await this.#cluster.hivemind('role', 'enable', 'hypervisor')
     await this.#cluster.hivemind('image', 'import', 'box', this.pathOf('box.tar'))
     writeFileSync(this.pathOf('.env'), 'STRIPE_KEY=live\n')
@@ -25,7 +28,7 @@ export class MarkedShop {
     await this.inside('echo orders > /data/marker')
   }
 
-  write (key: string, definition: string): void {
+  write (key: string, definition: string, path = '/data', tmpfs: readonly string[] = []): void {
     writeFileSync(this.pathOf('compose.yaml'), `name: shop
 services:
   db:
@@ -33,7 +36,8 @@ services:
     stop_grace_period: 1s
     storage_opt: { size: 64M }
     environment: { STRIPE_KEY: $STRIPE_KEY }
-    volumes: ["${key}:/data"]
+    volumes: ["${key}:${path}"]
+    tmpfs: [${tmpfs.join()}]
 volumes: { ${key}: { ${definition} } }
 `)
   }

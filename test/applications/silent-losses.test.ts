@@ -48,6 +48,22 @@ t.test('a variable that had a value must be set, if only to nothing', async t =>
   t.equal((await shop.plan()).code, 0)
 })
 
+t.test('a tmpfs that a link leads above a volume does not hide the volume', async t => {
+  shop.write('dbdata', 'x-hivemind: { size: 64M }', '/run/app', ['/var/run'])
+  expectOk(await shop.apply())
+  t.equal(await shop.inside('cat /run/app/marker'), 'orders\n')
+})
+
+t.test('a key that is renamed after a removal gets a warning, whose advice brings the data back', async t => {
+  expectOk(await shop.type(['app', 'remove', 'shop', '--yes']))
+  shop.write('renamed', 'x-hivemind: { size: 64M }')
+  for (const result of [await shop.plan(), await shop.apply()])
+    t.match(result, { code: 0, stdout: /^warning: new volumes begin empty \(renamed\).* earlier key: .*dbdata/m })
+  shop.write('dbdata', 'x-hivemind: { size: 64M }')
+  expectOk(await shop.apply())
+  t.equal(await shop.marker(), 'orders\n')
+})
+
 t.test('a new volume takes the place of a used one only with --empty', async t => {
   shop.write('fresh', 'x-hivemind: { size: 64M, backup: hourly }')
   t.match(await shop.plan(), { code: 6, stdout: /^refused: .*"name: shop_dbdata".* hivemind apply --empty fresh$/m })
@@ -68,6 +84,8 @@ t.test('a backup schedule is a warning and a problem until backups are enabled',
   const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
   const repository = shop.pathOf('repository')
   mkdirSync(repository)
+  t.match(await cluster.run(['backup', 'enable', repository], 'a', ''),
+    { code: 2, stderr: /no recovery key was given/ })
   expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
   t.notMatch(expectOk(await shop.apply()).stdout, /warning:/)
   await until('the end of the problem', async () => (await backupProblems()).length === 0)

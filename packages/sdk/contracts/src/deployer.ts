@@ -134,7 +134,7 @@ export interface Plan {
   readonly refusals: readonly string[]
   /** The data that the order deletes. */
   readonly losses?: readonly string[]
-  /** The protection that the release will not have, although its author expects it. The command line adds these. */
+  /** The data or protection that the release will not have, although its author may expect it. */
   readonly warnings?: readonly string[]
   readonly notes: readonly string[]
 }

@@ -112,10 +112,11 @@ export async function orderRelease (
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context.view) : []
   ]
   const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
+  const warnings = draft.changed ? volumes.warnings(services, safeguards?.empty).slice(0, REFUSALS_MAX) : []
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
-    exposed: exposuresOf(services), needsAdmin,
+    exposed: exposuresOf(services), needsAdmin, ...warnings.length > 0 && { warnings },
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
       ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),

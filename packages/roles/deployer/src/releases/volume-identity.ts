@@ -1,11 +1,12 @@
 /**
  * Decides which volume a key of a Compose file means, and refuses a release that would put a new, empty volume where a
- * service has its data today. Pure.
+ * service has its data today. It warns of other changes that may part a service from its data. Pure.
  */
 import { GUEST_KINDS, type Safeguards } from '@hivemind/contracts'
-import { listed } from '../lists.ts'
+import { listed, someOf } from '../lists.ts'
 import { type NamedSpec, ownValue, predecessorsOf } from '../state/applications.ts'
 import { TAGS, volumeName, volumeResource } from '../state/names.ts'
+import { volumesOf } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { ownMountsOf } from './protection.ts'
 
@@ -61,7 +62,7 @@ export class VolumeIdentity {
   }
 
   #replacementProblem (old: Mount, key: string, { volumeAliases, empty }: Choices): string | null {
-    const [used, next] = [old.external ? old.name : volumeName(this.#app, old.name), volumeName(this.#app, key)]
+    const [used, next] = [this.#nameOf(old), volumeName(this.#app, key)]
     if (this.#exists(key)) {
       // The file asks to keep the data, but an earlier release, since undone, has given the key a volume.
       if (ownValue(volumeAliases, key) !== old.name) return null
@@ -73,6 +74,42 @@ export class VolumeIdentity {
     return `${used}, and would get the new, empty volume ${next}. To keep the data, mount a volume there that has ` +
       `${keys} under "volumes:". To begin without it: hivemind apply --empty ${key}`
   }
+
+  /** These changes are often meant, so they are not refused. */
+  warnings (wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
+    const added = new Set(ownMountsOf(wanted).map(({ name }) => name)
+      .filter(key => !this.#exists(key) && !empty.some(one => this.#means(one, key))))
+    const ofPaths = wanted.flatMap(({ name, spec }) => predecessorsOf(name, this.#present, wanted)
+      .flatMap(one => one.spec.volumes).flatMap(old => this.#pathWarnings(old, spec.volumes, added))
+      .map(warning => `service ${name}: ${warning}`))
+    return [...this.#unusedWarnings(wanted, [...added]), ...new Set(ofPaths)]
+  }
+
+  /** The paths of a removed application or service are not on record, so any new key may be a renamed one. */
+  #unusedWarnings (wanted: readonly NamedSpec[], added: readonly string[]): string[] {
+    const prefix = volumeResource(this.#app, { name: '' })
+    const used = new Set([...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes)
+      .map(one => volumeResource(this.#app, one)))
+    const unused = volumesOf(this.#app, this.#snapshot)
+      .flatMap(({ name }) => name.startsWith(prefix) && !used.has(name) ? name.slice(prefix.length) : [])
+    if (added.length === 0 || unused.length === 0) return []
+    return [`new volumes begin empty (${someOf(added)}), while earlier volumes of ${this.#app} keep their data and ` +
+      `are not used. To use that data, apply the file with the earlier key: ${someOf(unused)}`]
+  }
+
+  #pathWarnings (old: Mount, mounts: readonly Mount[], added: ReadonlySet<string>): string[] {
+    const paths = mounts.filter(one => this.#nameOf(one) === this.#nameOf(old)).map(({ path }) => path)
+    if (paths.length === 0) return []
+    if (!paths.includes(old.path)) {
+      return [`the volume ${this.#nameOf(old)} is now at ${someOf(paths)}, so ${old.path} no longer has its data. ` +
+        `If the service still uses ${old.path}, mount the volume there again`]
+    }
+    return mounts.filter(one => !one.external && added.has(one.name) && one.path.startsWith(`${old.path}/`))
+      .map(one => `the new, empty volume ${this.#nameOf(one)} hides what ${this.#nameOf(old)} has at ${one.path}. ` +
+        'To see those files again, remove the new mount')
+  }
+
+  #nameOf ({ name, external }: Mount): string { return external ? name : volumeName(this.#app, name) }
 
   notes (wanted: readonly NamedSpec[], { volumeAliases: aliases, empty }: Choices): string[] {
     const { kept = [], ignored = [] } =

@@ -35,7 +35,7 @@ export function disposableVolumes (app: string, snapshot: Snapshot): readonly Re
   return volumesOf(app, snapshot).filter(row => row.tags[PREVIEW_TAG] === application.row.id && !borrowed.has(row.name))
 }
 
-const volumesOf = (app: string, snapshot: Snapshot): readonly ResourceRow[] =>
+export const volumesOf = (app: string, snapshot: Snapshot): readonly ResourceRow[] =>
   snapshot.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)
 
 /** What the removal of an application does to its volumes, by their names in `volume list`. */

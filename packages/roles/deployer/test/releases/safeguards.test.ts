@@ -12,7 +12,7 @@ async function serving (services: Services, safeguards?: object): Promise<Deploy
 
 const mounting = (name: string, fields = {}) => ({ volumes: [{ name, path: '/data', ...fields }] })
 const leaveVolume = (deployer: Deployer, key: string, app = 'shop'): void =>
-  deployer.put('vm', `volume.shop_${key}`, {}, { 'hivemind-app': app })
+  deployer.put('vm', `volume.shop_${key}`, { driver: 'hivemind-volume' }, { 'hivemind-app': app })
 const NAMED = { safeguards: { volumeAliases: { mysql: 'dbdata' } } }
 const REPLACES = /\/data has the volume shop_dbdata, and would get the new, empty volume shop_mysql/
 
@@ -70,6 +70,30 @@ t.test('a new volume at another path, or of another service, replaces nothing', 
     { db: mounting('dbdata'), cache: mounting('cache') }
   ])
     t.strictSame((await deployer.plan(file)).refusals, [])
+})
+
+t.test('a new volume beside one that a removed application has left gets a warning', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  leaveVolume(deployer, 'dbdata')
+  t.equal((await deployer.plan({ db: mounting('dbdata'), cache: mounting('cache') })).warnings, undefined)
+  t.match(String((await deployer.apply({ db: mounting('mysql') })).warnings), /empty \(mysql\).* earlier key: dbdata$/)
+  deployer.end('succeeded')
+  t.equal((await deployer.plan({ db: mounting('mysql') })).warnings, undefined)
+})
+
+t.test('a volume that moves, or is partly covered by a new one, gets a warning', async t => {
+  const deployer = await serving({ db: mounting('dbdata') })
+  leaveVolume(deployer, 'dbdata')
+  const adding = (path: string) => ({ volumes: [...mounting('dbdata').volumes, { name: 'new', path }] })
+  for (const [db, expected] of [
+    [adding('/data/pg'), ['service db: the new, empty volume shop_new hides what shop_dbdata has at /data/pg']],
+    [mounting('dbdata', { path: '/data2' }),
+      ['service db: the volume shop_dbdata is now at /data2, so /data no longer has its data']],
+    [adding('/data2'), []]
+  ] as const) {
+    const { warnings = [], refusals } = await deployer.plan({ db })
+    t.strictSame([warnings.map(text => text.split('. ')[0]), refusals], [expected, []])
+  }
 })
 
 const withUrl = (URL: string, fields = {}) => ({ web: { environment: { URL }, ...fields } })
