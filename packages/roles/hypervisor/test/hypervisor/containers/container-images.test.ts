@@ -5,7 +5,7 @@ import {
   existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
@@ -77,7 +77,8 @@ t.test('names that are not UTF-8 are unpacked, hidden and copied to a new volume
   ]
   const expected = ['/caf\ufffd d 750 0', '/caf\ufffd/bcaf\ufffd f 600 0']
   t.same(await bothWays(layers), [expected, expected])
-  await seedVolume(join(source, 'volume'), (await unpack(dockerArchive({}, layers))).files, '/', signal)
+  const { files } = await unpack(dockerArchive({}, layers))
+  await seedVolume(join(source, 'volume'), dirname(files), join('/', basename(files)), signal)
   t.same(listing(join(source, 'volume/data')), expected)
   await removeTree(source)
 })
@@ -238,6 +239,6 @@ t.test('images say what runs, in both forms', async t => {
   await t.rejects(findImage(async path => files[path] ?? null, 'riscv64'), { message: /0 images for riscv64/ })
   t.equal(await findImage(async () => null, 'x64'), null)
   t.match(readImageConfig({ config: { Env: null, Entrypoint: ['/e'], StopSignal: 'SIGQUIT' } }), {
-    entrypoint: ['/e'], environment: [], stopSignal: 'SIGQUIT'
+    entrypoint: ['/e'], environment: { length: 0 }, stopSignal: 'SIGQUIT'
   })
 })
