@@ -163,8 +163,10 @@ export const TIMES = {
    * in a stream of writes it travels with the next append.
    */
   commitTicks: ticks(1),
-  /** The cluster is degraded after this time without a leader; longer than an election. */
+  /** The cluster is degraded after this time without a leader; longer than most elections. */
   degradedTicks: ticks(60),
+  /** Requests wait for a leader until there has been none for so long, since a busy cluster may need several rounds. */
+  electionWaitTicks: ticks(250),
   /** Default deadline of a client request that waits for a leader. */
   requestTicks: ticks(500)
 } as const

@@ -4,7 +4,7 @@
  * Pure. Every request ends with a result, an error, or an unknown outcome when a leader received it but did not answer
  * in time. Every draft has a session, so it is never applied twice, even if it is sent to a second leader.
  */
-import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
+import { type ErrorDetails, LIMITS, type NodeId, TIMES, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
 import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
 import type { Effects } from '../effect.ts'
@@ -162,9 +162,8 @@ export function markUnsent (kernel: Kernel, peer: NodeId): void {
 /** Check the pending requests: send them, send them again, or end them with an error. */
 export function retryPending (kernel: Kernel, effects: Effects): void {
   if (kernel.tick % SWEEP_TICKS !== 0) return
-  const degraded = isDegraded(kernel)
   for (const pending of [...kernel.pendingRequests.values()]) {
-    const error = expiryError(kernel, pending, degraded)
+    const error = expiryError(kernel, pending)
     if (error !== null) endRequest(kernel, pending, { type: 'refused', error }, effects)
     else if (pending.sentTo === null) sendToLeader(kernel, pending, effects)
     else if (pending.sentTo !== kernel.self && kernel.tick - pending.sentAt > RESEND_TICKS)
@@ -172,11 +171,14 @@ export function retryPending (kernel: Kernel, effects: Effects): void {
   }
 }
 
-function expiryError (kernel: Kernel, pending: PendingRequest, degraded: boolean): ErrorDetails | null {
+/** A request waits through an election, even if the cluster counts as degraded meanwhile. */
+function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | null {
   const { sent, deadlineAt } = pending
   const changed = changedOnFailure(pending)
-  if (degraded) return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed })
-  if (kernel.tick < deadlineAt) return null
+  const waitTicks = pending.owner.type === 'client' ? TIMES.electionWaitTicks : 0 // A newcomer asks again by itself.
+  const hasLostQuorum = isDegraded(kernel) && kernel.tick - kernel.leaderSeenAt > waitTicks
+  if (kernel.tick < deadlineAt && !hasLostQuorum) return null
+  if (isDegraded(kernel)) return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed })
   if (sent) return errorOf('HIVE_TIMEOUT', 'the leader did not answer before the deadline', { changed })
   const leader = unreachedLeader(kernel)
   if (leader === null) return errorOf('HIVE_DEGRADED', 'no leader was found before the deadline', { changed })

@@ -196,6 +196,7 @@ export class Secrets implements VoterRequests {
     if (await this.#options.catchUp(WRITE_MS)) return
     const answer = await this.#options.request({ type: 'read-index' }, WRITE_MS)
     if (answer.type === 'refused') throw new HivemindError(answer.error)
+    await this.#options.catchUp(WRITE_MS) // An election has ended meanwhile.
   }
 
   /** Of several writes that find no key, one makes it, and the others use that. */

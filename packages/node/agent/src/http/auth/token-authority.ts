@@ -5,8 +5,9 @@
  * only if a quorum has recently confirmed, through a read index, that this node is up to date.
  */
 import { permissionOf, type RouteName } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, TIMES } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
+import { awaitElection } from '../../status/election.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
 import { type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
@@ -38,6 +39,8 @@ export class TokenAuthority {
     const needed = permissionOf(route)
     if (needed === 'none') return caller
     if (caller.shown === undefined) return await this.#onSocket(caller, route, deadlineMs)
+    if (ASKS.has(route) && needed === 'viewer' && caller.permission !== 'viewer')
+      await awaitElection(this.#node, TIMES.electionWaitTicks, deadlineMs)
     if (needed === 'viewer') return this.#hasLeader() || caller.permission === 'viewer'
       ? caller
       : { ...caller, permission: 'viewer', isCutOff: true }

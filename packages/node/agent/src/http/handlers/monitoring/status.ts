@@ -1,10 +1,13 @@
 /** The handler for the status of an agent and its cluster. */
+import { TIMES } from '@hivemind/base'
+import { awaitElection } from '../../../status/election.ts'
 import { problemSummary, statusOf } from '../../../status/status.ts'
 import { type HandlersOf, one } from '../../call/call.ts'
 
 export const handlers: HandlersOf<'status'> = {
   async 'status' (call) {
     const problems = await problemSummary(call)
+    await awaitElection(call.node, TIMES.degradedTicks, call.deadlineMs) // The verdict DEGRADED is never delayed.
     return one(call, 'Status', { ...statusOf(call), problems })
   }
 }
