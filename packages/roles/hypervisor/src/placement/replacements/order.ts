@@ -9,12 +9,14 @@ import { incomplete } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
 import { currentFact } from '../cluster/nodes.ts'
 import { mountedBy } from '../cluster/replacement-sets.ts'
+import { isService } from '../cluster/replicas.ts'
 import { awaitGuests } from '../guests/order-execution.ts'
 import type { PlacementAskContext } from '../view.ts'
 import { strandedContainers } from './drafts.ts'
 
 const POLL_MS = 100
 const START_MS = 3_600_000
+const SUCCESSORS_MS = 180_000
 
 export type Messages = AsyncGenerator<{ readonly message: string }, void, void>
 
@@ -27,17 +29,38 @@ export async function * orderReplacements (
   const containers = strandedContainers(new Set(given.map(({ name }) => name)), context.view)
   for (const { name } of containers) yield { message: `${name}: its node is away, so it is installed afresh` }
   const drafts = [...given, ...containers]
+  const names = new Set(drafts.map(({ name }) => name))
+  const retired = readyReplicas(names, context)
   const rows = replacementRows(drafts, set, Date.now(), [...context.view.rows.values()])
   for (const body of rows) await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
   if (context.dryRun) return
   await context.refresh()
   yield * awaitSwitch(rows.map(({ id }) => id), context)
-  const names = new Set(drafts.map(({ name }) => name))
   const guests = (): readonly Vm[] => [...context.view.vms.values()].filter(vm =>
     isGuest(vm) && vm.type !== 'replica' && [vm.name, ...mountedBy(vm)].some(name => names.has(name)))
   while (guests().some(({ resumes }) => resumes)) await delay(POLL_MS, undefined, { signal: context.signal })
   yield * awaitGuests(guests(), START_MS, context)
+  yield * awaitSuccessors(retired, names, context)
   yield { message: `restored ${[...names].join(', ')}; hivemind vm disks lists the data that this has replaced` }
+}
+
+/** The IDs of the replicas that serve with one of these volumes. */
+const readyReplicas = (names: ReadonlySet<string>, { view }: PlacementAskContext): readonly string[] =>
+  [...view.vms.values()]
+    .filter(vm => vm.type === 'replica' && isService(vm) && vm.ready && mountedBy(vm).some(name => names.has(name)))
+    .map(({ id }) => id)
+
+/**
+ * The deployer retires the replicas of a replaced volume, and makes new ones. The data is restored even if they fail.
+ */
+async function * awaitSuccessors (
+  retired: readonly string[], names: ReadonlySet<string>, context: PlacementAskContext
+): Messages {
+  const endMs = performance.now() + SUCCESSORS_MS
+  while (readyReplicas(names, context).filter(id => !retired.includes(id)).length < retired.length) {
+    if (performance.now() > endMs) return yield { message: 'not all replicas serve again: hivemind app list' }
+    await delay(POLL_MS, undefined, { signal: context.signal })
+  }
 }
 
 async function * awaitSwitch (ids: readonly string[], context: PlacementAskContext): Messages {
