@@ -43,7 +43,7 @@ type Answers = Readonly<Record<string, 'none' | 'forbidden' | 'allowed'>>
 
 /** Written out, so that opening another route to deployers takes a decision here too. */
 const FOR_DEPLOYERS: readonly RouteName[] =
-  ['access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask']
+  ['access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask', 'convergence-wait']
 
 /** What the contract promises a caller for each route. */
 const expected = (permission: TokenPermission | null): Answers => Object.fromEntries(ROUTES.map(route => {

@@ -63,6 +63,7 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     examineRole: role => parts.roles.examine(role), roleCode: parts.roles.code,
     describeRole: async (...args) => await parts.roles.describe(...args),
     checkResource: async (resource, terms) => await parts.roles.checkResource(resource, terms),
+    convergence: async () => await parts.roles.convergence(),
     roleReach: async () => await parts.roles.reach(),
     askVoter: parts.secrets.ask, handOverSecrets: async () => await parts.secrets.handOver(),
     processOutput: (id, lines) => parts.processes.output(id, lines),

@@ -106,6 +106,7 @@ export const teamRole = (name: string, commands: readonly object[]): Answers => 
 
 const STANDARD: Answers = {
   'status': () => ({ item: status() }),
+  'convergence-wait': () => ({ items: [] }),
   'config-list': () => ({ items: [] }),
   'role-list': () => ({ items: [] }),
   'member-list': () => ({ items: [member('a', { condition: 'self' }), member('b')] }),
@@ -140,7 +141,8 @@ export async function answering (answers: Answers = {}): Promise<Answering> {
       if (found === null) throw new Error(`no route ${request.method} ${url.pathname}`)
       const body = text === '' ? undefined : JSON.parse(text) as unknown
       const one = { ...found, query: Object.fromEntries(url.searchParams), body }
-      asked.push(one)
+      // Every command that writes ends with this call, so only tests that answer it themselves see it.
+      if (found.route !== 'convergence-wait' || found.route in answers) asked.push(one)
       const answer = answers[found.route] ?? STANDARD[found.route]
       if (answer === undefined) throw new Error(`the test has no answer for ${found.route}`)
       send(response, found.route, answer(one))

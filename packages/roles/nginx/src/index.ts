@@ -97,6 +97,7 @@ export const role = defineRole({
     followShadows(view)
     await proxy.reconcile(view, context)
   },
+  pending: () => proxy.isPending,
   release (reason) {
     shadows.stop()
     if (reason === 'removed') cleanUp()

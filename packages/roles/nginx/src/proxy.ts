@@ -155,6 +155,9 @@ export class WebProxy {
     if (retestMs !== null) context.again(Date.now() + retestMs)
   }
 
+  /** Whether nginx does not serve the last reconciled view yet. */
+  get isPending (): boolean { return this.#loader.isPending || this.tests.isPending || this.#instances.isPending }
+
   /** Follow what changes instances without changing the view: probes, time limits, tests and names of servers. */
   async checkInstances (context: ProxyContext): Promise<void> {
     if (!this.#hasStarted) return

@@ -36,6 +36,8 @@ export const API_TIMES = {
   deadlineMs: 10_000,
   /** Time that a client waits after its deadline, so that the timeout error of the agent can arrive. */
   graceMs: 250,
+  /** The longest wait for nodes and roles to follow a change. */
+  convergenceMs: 10_000,
   /** Keepalive interval of an idle stream. */
   heartbeatMs: 5_000,
   /** Idle timeout after which a client reconnects a stream. */

@@ -1,21 +1,32 @@
 /**
- * Records the API calls of a command, for two messages at its end. An error must not claim that nothing was changed if
- * an earlier call has written. And a user who tests a token on the agent's socket is warned if the command has
+ * Records the API calls of a command, for its end. A command that has changed something waits for the effect.
+ * An error must not claim that nothing was changed if an earlier call has written.
+ * And a user who tests a token on the agent's socket is warned if the command has
  * succeeded only through the rights of the local account.
  */
 import type { Client, RouteName, RoutePermission } from '@hivemind/api'
 import type { ErrorDetails } from '@hivemind/base'
 import { omitsTokenPermission } from './compat.ts'
 
-type Access = Pick<typeof import('@hivemind/api'), 'permissionOf'>
+type Access = Pick<typeof import('@hivemind/api'), 'permissionOf' | 'PATHS'>
 
 const RANKS: readonly RoutePermission[] = ['none', 'viewer', 'operator', 'admin']
+
+/**
+ * Routes that are no `GET`, and still leave nothing to wait for: they change nothing, only queue work, or concern only
+ * this agent. Any other one is awaited, and so is every new one.
+ */
+const NOT_AWAITED: ReadonlySet<RouteName> = new Set([
+  'role-describe', 'role-code-send', 'role-code-share', 'task-add', 'task-retry', 'cron-run', 'broadcast-send',
+  'debug-set', 'debug-report', 'https-set', 'login', 'logout', 'sign-on-begin', 'sign-on-finish'
+])
 
 export class CallRecord {
   /** The highest rank of permission that a successful call needed. */
   #needed = 0
   /** The last entry that the command wrote; 0 for none. */
   #written = 0
+  #changedAtMs: number | null = null
   /** Set when a token is shown on a socket, where the account has rights of its own. */
   #socket: { readonly account: string, readonly node: string, readonly votes: boolean, readonly rank: number } | null =
     null
@@ -25,7 +36,7 @@ export class CallRecord {
    *
    * @param showsToken - whether the client sends a token over the agent's socket
    */
-  async watch (client: Client, { permissionOf }: Access, showsToken: boolean): Promise<Client> {
+  async watch (client: Client, { permissionOf, PATHS }: Access, showsToken: boolean): Promise<Client> {
     if (showsToken) await this.#askAccess(client)
     const note = (route: RouteName): void => {
       this.#needed = Math.max(this.#needed, RANKS.indexOf(permissionOf(route)))
@@ -33,9 +44,19 @@ export class CallRecord {
     return {
       ...client,
       call: async (route, ...args) => {
+        const sentAtMs = performance.now()
         const reply = await client.call(route, ...args)
+        if (PATHS[route].method !== 'GET' && !NOT_AWAITED.has(route) && !isDryRun(args[0]))
+          this.#changedAtMs ??= sentAtMs
+        if (route === 'agent-stop' || route === 'leave') this.#changedAtMs = null // No agent is left to ask.
         note(route)
         this.#written = writtenBy(reply) || this.#written
+        return reply
+      },
+      askRole: async request => {
+        const sentAtMs = performance.now()
+        const reply = await client.askRole(request)
+        if (request.reads !== true && request.dryRun !== true) this.#changedAtMs ??= sentAtMs
         return reply
       },
       backup: options => {
@@ -44,6 +65,9 @@ export class CallRecord {
       }
     }
   }
+
+  /** When the command sent its first change, by `performance.now()`; null if it has nothing to wait for. */
+  get changedAtMs (): number | null { return this.#changedAtMs }
 
   async #askAccess (client: Client): Promise<void> {
     // The command itself reports an agent that does not answer.
@@ -72,6 +96,11 @@ export class CallRecord {
 }
 
 const ACCESS_MS = 2_000
+
+function isDryRun (args: unknown): boolean {
+  const { body, query } = Object(args) as Partial<Record<'body' | 'query', { readonly dryRun?: unknown }>>
+  return String(body?.dryRun ?? query?.dryRun) === 'true'
+}
 
 /** The index of the entry that a call has written. It is 0 for reads, dry runs and repeated writes. */
 function writtenBy (reply: unknown): number {

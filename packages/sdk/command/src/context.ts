@@ -1,6 +1,6 @@
 /** What a command works with: the streams, the global options, the agent's location and its client. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Client } from '@hivemind/api'
+import type { Client, RouteName } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import { CallRecord } from './call-record.ts'
 import type { AnyCommand } from './command.ts'
@@ -69,7 +69,7 @@ export function contextOf (io: CommandIo, globals: GlobalValues, program: Progra
     const connected = await dial(location.addr, globals.timeout, credentials)
     closing.push(() => connected.close())
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
-    return await calls.watch(connected, await import('@hivemind/api'), showsToken)
+    return await calls.watch(withLoadingTime(connected, globals.timeout), await import('@hivemind/api'), showsToken)
   }
   const connectOnce = async (): Promise<Client> => {
     const location = locate()
@@ -89,6 +89,22 @@ export function contextOf (io: CommandIo, globals: GlobalValues, program: Progra
     closing
   }
 }
+
+/** For these routes the agent first loads a role's code in a new process, which takes long on a busy node. */
+const LOADS_ROLE: ReadonlySet<RouteName> = new Set(['role-enable', 'role-update', 'role-describe'])
+const LOADING_MS = 60_000
+
+const withLoadingTime = (client: Client, timeoutMs: number): Client => ({
+  ...client,
+  call: async (route, ...given) => {
+    if (!LOADS_ROLE.has(route)) return await client.call(route, ...given)
+    const [args, options] = given
+    return await client.call(
+      route,
+      ...([args, { deadlineMs: Math.max(timeoutMs, LOADING_MS), ...options }] as typeof given)
+    )
+  }
+})
 
 /** Connect to an agent's API. */
 export async function dial (addr: string, deadlineMs: number, credentials: Credentials = {}): Promise<Client> {

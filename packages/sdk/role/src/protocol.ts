@@ -25,6 +25,7 @@ export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admis
 export { bootMs } from './protocol/boot-clock.ts'
 export * from './protocol/messages.ts'
 export { NdjsonStream } from './protocol/ndjson.ts'
+export * from './protocol/progress.ts'
 export type { ActionRequest, ActionResult } from './runner/actions.ts'
 export type { StreamPage } from './runner/ask-server.ts'
 export { publishedServices, SERVICES } from './state/services.ts'

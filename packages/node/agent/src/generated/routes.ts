@@ -28,6 +28,7 @@ export interface RoutesByNoun {
   'kinds': 'kind-list' | 'kind-show' | 'kind-define' | 'kind-remove'
   'resources': 'resource-list' | 'resource-show' | 'resource-create' | 'resource-change' | 'resource-remove' | 'resource-batch'
   'secrets': 'secret-list' | 'secret-show' | 'secret-set' | 'secret-remove' | 'secret-rotate' | 'secret-found' | 'secret-unlock'
+  'convergence': 'convergence-wait'
   'cron': 'cron-list' | 'cron-show' | 'cron-add' | 'cron-remove' | 'cron-pause' | 'cron-run'
   'ledger': 'ledger-list'
   'processes': 'process-list' | 'process-show' | 'process-add' | 'process-want' | 'process-remove' | 'process-lines'

@@ -5,7 +5,7 @@
 
 import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
 import { type Answer, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
-import type { ResourceRow } from '@hivemind/role/protocol'
+import type { NodeProgress, ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
@@ -13,6 +13,8 @@ import type { AgentContext } from '../runtime/runtime.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
 import { explainErrors } from './code/manifest-changes.ts'
 import type { CodeUsage, RoleCode } from './code/role-code.ts'
+import type { Convergence } from './convergence/convergence.ts'
+import { PROGRESS_CALL, progressOf, sharedQuestion } from './convergence/progress.ts'
 import { hasRecords } from './footprint/cleanup-records.ts'
 import { hasPrograms } from './footprint/program-file.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
@@ -65,6 +67,8 @@ export class RoleLoader {
   readonly #node: RolesOptions
   readonly #calls: PeerCalls
   #reach: Promise<RoleReach> | null = null
+  #convergence: Promise<Convergence> | null = null
+  readonly #progress: () => Promise<NodeProgress>
   #loading: Promise<Roles> | null = null
   #loaded: Roles | null = null
   /** Whether roles of an earlier agent process have left programs here, or must still clean up. */
@@ -78,6 +82,9 @@ export class RoleLoader {
   ) {
     this.broadcasts = broadcasts
     this.#calls = calls
+    this.#progress = sharedQuestion(
+      async () => await progressOf(kernel, async () => (await (await this.#loading)?.progress()) ?? [])
+    )
     this.#answerCalls()
     this.#node = {
       calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
@@ -163,9 +170,29 @@ export class RoleLoader {
     const reach = async (): Promise<RoleReach> => await this.reach()
     for (const name of ROLE_CALLS)
       this.#calls.handle(name, async function * (...call) { yield * (await reach()).answer(name, ...call) })
+    const progress = this.#progress
+    this.#calls.handle(PROGRESS_CALL, async function * () { yield await progress() })
     const code = async (): Promise<RoleCode> => (await this.#load()).code
     this.#calls.handle('role-code-read', async function * (...call) { yield * (await code()).send(...call) })
     this.#calls.handle('role-code-keep', async function * (...call) { yield * (await code()).keep(...call) })
+  }
+
+  /** Waits until all nodes and their roles have followed a change. */
+  convergence (): Promise<Convergence> {
+    const {
+      self: { id: self },
+      control
+    } = this.#node
+    this.#convergence ??= import('./convergence/convergence.ts').then(
+      ({ Convergence }) =>
+        new Convergence({
+          self,
+          control,
+          ask: async (node, signal) =>
+            node === self ? await this.#progress() : await this.#calls.ask(node, PROGRESS_CALL, null, signal)
+        })
+    )
+    return this.#convergence
   }
 
   /** Reaches roles here and on other nodes. */

@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Control, fenceOf, type Role, roleAt, runsOn } from '@hivemind/control'
-import { bootMs, CHECK_REQUEST, type ReleaseReason, type ResourceRow, roleErrorOf } from '@hivemind/role/protocol'
+import {
+  bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
+} from '@hivemind/role/protocol'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
 import type { ProgramOutput } from './footprint/programs.ts'
@@ -57,8 +59,8 @@ export class Roles {
   readonly code: RoleCode
   readonly inspection: RoleInspection
   readonly reports: RoleReports
-  /** Roles whose process is stopping: the next process of a role starts when the last one has exited. */
-  readonly #stopping = new Set<string>()
+  /** Since when the process of a role is stopping. The next process of a role starts when the last one has exited. */
+  readonly #stopping = new Map<string, number>()
   #stopped = false
 
   constructor (node: RolesOptions) {
@@ -138,7 +140,7 @@ export class Roles {
     if (!control.roles.has(name)) supervisor?.forget()
     this.#secrets.forget(name)
     this.#supervisors.delete(name)
-    this.#stopping.add(name)
+    this.#stopping.set(name, performance.now())
     this.#footprint.withdraw(name)
     await supervisor?.stop(reason)
     await this.#footprint.remove(name, reason, supervisor?.releasedFor ?? null)
@@ -148,6 +150,13 @@ export class Roles {
   localStatus (name: string): LocalRoleStatus | null {
     const status = this.#supervisors.get(name)?.localStatus()
     return status === undefined ? null : { ...status, missingSecrets: this.#secrets.missing(name) }
+  }
+
+  async progress (): Promise<readonly HeldRoleProgress[]> {
+    this.reconcile() // Send earlier writes to the roles first.
+    const ending = [...this.#stopping].map(([role, sinceMs]): HeldRoleProgress =>
+      ({ role, changedAgoMs: performance.now() - sinceMs, views: 'working' }))
+    return [...ending, ...await Promise.all([...this.#supervisors.values()].map(async one => await one.progress()))]
   }
 
   programOutput (name: string): readonly ProgramOutput[] { return this.#footprint.programOutput(name) }

@@ -11,6 +11,7 @@ import type { LogRow } from '../history/log-rows.ts'
 import type { ObjectEntries } from '../history/object-index.ts'
 import type { Matches, Search } from '../history/search-index.ts'
 import type { Monitor } from '../monitoring/monitor.ts'
+import type { Convergence } from '../roles/convergence/convergence.ts'
 import type { RoleDescription, RoleExamination } from '../roles/inspection/role-inspection.ts'
 import type { CheckTerms } from '../roles/inspection/shipped-kinds.ts'
 import type { CodeAccess } from '../roles/loader.ts'
@@ -118,6 +119,8 @@ export interface LocalNode {
    * @throws {HivemindError} HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED
    */
   checkResource (resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']>
+  /** Waits until nodes and roles have followed a change. */
+  convergence (): Promise<Pick<Convergence, 'wait'>>
   /** Sends requests to roles, here and on other nodes. */
   roleReach (): Promise<Pick<RoleReach, 'askAny' | 'askSoon' | 'askAll' | 'askNode' | 'askStandby' | 'query'>>
   /** Ask a voter about secrets, this node first if it votes. @throws {HivemindError} HIVE_SECRET_* */

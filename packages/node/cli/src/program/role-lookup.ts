@@ -105,7 +105,7 @@ function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: Hi
       throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
     // The role may have been enabled a moment ago on another node, so the agent is asked in any case.
     return await command.run(given, context).catch((error: unknown) => {
-      const isOff = enabled?.shipped.includes(role) === false
+      const isOff = role !== '' && enabled?.shipped.includes(role) === false
       if (!isOff || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
       throw usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
         `Enable it with: ${enableCommandOf(role)}`)

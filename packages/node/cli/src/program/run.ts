@@ -53,6 +53,10 @@ async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCod
     io.stderr.write(`warning: --${name} is given more than once; only its last value is used\n`)
   try {
     const exit = await command.run({ options: options as never, operands }, context)
+    const { changedAtMs } = context.calls
+    const isDetached = 'detach' in options && options['detach'] === true
+    if (changedAtMs !== null && !isDetached && (exit === EXIT.ok || exit === EXIT.partial))
+      await (await import('./convergence.ts')).awaitConvergence(context, changedAtMs)
     if (context.calls.tokenWarning !== null) context.progress.print(context.calls.tokenWarning)
     return exit
   } catch (cause) {

@@ -12,7 +12,7 @@ import { waitUntilClosed } from '../listeners/ports.ts'
 import type { ListeningSocket } from '../listeners/sockets.ts'
 import { RefusedRoutes, testConfig } from '../nginx/config-test.ts'
 import { type ConfigText, renderConfig, type Settings } from '../nginx/config-text.ts'
-import { endOldWorkers } from '../nginx/workers.ts'
+import { acceptingWorkers, endOldWorkers, isAccepting } from '../nginx/workers.ts'
 import { placeholderForRefused, type Route } from '../routes/route.ts'
 import { askGeneration, askNginx } from './client.ts'
 
@@ -27,8 +27,16 @@ const POLL_MS = 20
 export class ConfigLoader {
   readonly #refused = new RefusedRoutes()
   #nextReloadMs = 0
+  #isReloadDue = false
+  #replacedWorkers: readonly number[] = []
   /** What nginx has loaded last. Comparing with it is much faster than rendering thousands of routes again. */
   #last: { readonly routes: readonly Route[], readonly settings: string, readonly generation: string } | null = null
+
+  /** Whether a new connection can still get older routes than those of the last `load`. */
+  get isPending (): boolean {
+    this.#replacedWorkers = this.#replacedWorkers.filter(isAccepting)
+    return this.#isReloadDue || this.#replacedWorkers.length > 0
+  }
 
   /** Why nginx refuses a route; null when it does not. */
   refusal (route: Route): string | null { return this.#refused.reason(route) }
@@ -46,6 +54,15 @@ export class ConfigLoader {
   async load (
     routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
     inTheWay: readonly ListeningSocket[] = []
+  ): Promise<number | null> {
+    const waitMs = await this.#load(routes, settings, program, signal, inTheWay)
+    this.#isReloadDue = waitMs !== null
+    return waitMs
+  }
+
+  async #load (
+    routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
+    inTheWay: readonly ListeningSocket[]
   ): Promise<number | null> {
     const present = await askGeneration()
     const last = this.#last
@@ -98,10 +115,12 @@ export class ConfigLoader {
       const { pid } = await program.status()
       if ((await program.start()).pid === pid) {
         await announceReload(signal)
+        this.#replacedWorkers = acceptingWorkers()
         await program.signal('SIGHUP')
       }
       await waitUntilLoaded(generation, signal)
     } catch (error) {
+      this.#replacedWorkers = []
       // nginx goes on with what it has loaded, and must find that again when it restarts.
       if (before !== null && !signal.aborted) replaceFileSync(FILES.config, before)
       throw error

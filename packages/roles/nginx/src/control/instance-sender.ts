@@ -56,6 +56,7 @@ export class InstanceSender {
   #saved = readSavedInstances()
   #count = 0
   #sent = ''
+  #unsent = 0
   #sending: Promise<void> = Promise.resolve()
 
   /**
@@ -72,8 +73,12 @@ export class InstanceSender {
       const known = withGroups(keepUnknown(pools, this.#saved, unknownNodes), routes)
       await this.#send(this.#unused.keep(known, this.#saved, performance.now()), purges, heldPools(routes))
     })()
-    await this.#sending
+    this.#unsent++
+    await this.#sending.finally(() => this.#unsent--)
   }
+
+  /** Whether instances are on their way to nginx, or have not reached it. */
+  get isPending (): boolean { return this.#unsent > 0 || !this.isConfirmed }
 
   /** Whether nginx has confirmed the latest instances. */
   get isConfirmed (): boolean { return this.#sent !== '' }

@@ -115,6 +115,11 @@ export class InstanceTests {
     }
   }
 
+  /** Whether an instance waits for the end of its first test. */
+  get isPending (): boolean {
+    return [...this.#running, ...this.#waiting.map(({ key }) => key)].some(key => !this.#results.has(key))
+  }
+
   /** Results of the instances of a route. */
   resultsOf (route: Route, pools: Pools): readonly TestedInstance[] {
     return testsOf([route], pools).map(({ instance, key }) => {

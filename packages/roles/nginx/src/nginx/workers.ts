@@ -24,6 +24,11 @@ function findWorkers (title: string): readonly number[] {
   return processIds().filter(isOurs).sort((one, other) => startOf(one) - startOf(other))
 }
 
+/** Whether a worker takes new connections. For a moment after a reload, those with the old routes still do. */
+export const isAccepting = (pid: number): boolean => commandLineOf(pid)[0]?.trim() === 'nginx: worker process'
+
+export const acceptingWorkers = (): readonly number[] => findWorkers('nginx: worker process').filter(isAccepting)
+
 /** Let workers finish their requests and end. The manager of the cache would otherwise go on deleting its files. */
 export function quitWorkers (): void {
   for (const pid of ['nginx: worker process', 'nginx: cache '].flatMap(findWorkers)) sendSignal(pid, 'SIGQUIT')

@@ -124,6 +124,7 @@ export const PATHS = {
   'readyz': get('/readyz', 'probe'),
   'healthz': get('/healthz'),
   'metrics': get('/metrics'),
+  'convergence-wait': get('/v1/convergence'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

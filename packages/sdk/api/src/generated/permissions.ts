@@ -120,6 +120,7 @@ export const PERMISSIONS = {
   'usage-list': 'viewer',
   'prometheus-nodes': 'viewer',
   'prometheus-services': 'viewer',
+  'convergence-wait': 'viewer',
 } as const
 
 export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([
@@ -130,4 +131,5 @@ export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([
   'command-list',
   'access-show',
   'logout',
+  'convergence-wait',
 ])

@@ -24,6 +24,7 @@ import { routes as keys } from './registry/keys.ts'
 import { routes as kinds } from './registry/kinds.ts'
 import { routes as resources } from './registry/resources.ts'
 import { routes as secrets } from './registry/secrets.ts'
+import { routes as convergence } from './workloads/convergence.ts'
 import { routes as cron } from './workloads/cron.ts'
 import { routes as ledger } from './workloads/ledger.ts'
 import { routes as processes } from './workloads/processes.ts'
@@ -59,6 +60,7 @@ type AllRoutes =
   & typeof kinds
   & typeof resources
   & typeof secrets
+  & typeof convergence
   & typeof cron
   & typeof ledger
   & typeof processes
@@ -103,4 +105,5 @@ export const ROUTES: AllRoutes = {
   ...problems,
   ...health,
   ...metrics,
+  ...convergence,
 }

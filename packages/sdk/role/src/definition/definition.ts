@@ -101,6 +101,8 @@ export interface RoleDefinition<
   readonly sleep?: Sleep<z.output<Schema>, NoInfer<View>>
   /** Readiness check, run after each `reconcile`. By default a role is ready after the first success. */
   readonly ready?: (context: Context<z.output<Schema>, NoInfer<View>>) => Promise<boolean> | boolean
+  /** Whether work that `reconcile` has left for later, such as a delayed reload, is not done. Commands wait for it. */
+  readonly pending?: () => boolean
   /** Health check, run every ten seconds. @returns a problem, or null */
   readonly health?: (
     context: Context<z.output<Schema>, NoInfer<View>>
@@ -173,6 +175,7 @@ export interface Role {
   readonly track?: (config: unknown) => StateTracker<unknown>
   readonly reconcile: (view: unknown, context: Context<unknown>) => Promise<void>
   readonly ready: (context: Context<unknown>) => Promise<boolean>
+  readonly pending?: (() => boolean) | undefined
   readonly health: ((context: Context<unknown>) => Promise<string | null>) | null
   readonly problems?: Collector<never, never, Problem> | undefined
   readonly metrics?: Collector<never, never, Metric> | undefined
@@ -218,7 +221,7 @@ export function defineRole<
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, sleep, ...rest
+    metrics, ports, sleep, pending, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -242,6 +245,7 @@ export function defineRole<
     ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
     reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
     ready: async context => ready === undefined || await ready(context as Given),
+    ...pending !== undefined && { pending },
     health: health === undefined ? null : async context => await health(context as Given),
     ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
     ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health }),

@@ -10,6 +10,7 @@ import {
   CHECK_RESOURCE, checkedResource, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
   LIST_PROBLEMS, NEXT_VALUES, OFFER_SLEEP, ROLE_LINE_MAX
 } from '../protocol/messages.ts'
+import { VIEW_PROGRESS } from '../protocol/progress.ts'
 import type { LogPosition } from '../state/state.ts'
 import { afterChanges, askError, isInterruption } from './ask-checks.ts'
 import type { Runner } from './runner.ts'
@@ -60,6 +61,7 @@ export class AskServer {
       case LIST_COMMANDS: return this.#runner.commands
       case LIST_PROBLEMS: return await this.#runner.problems()
       case LIST_METRICS: return await this.#runner.metrics()
+      case VIEW_PROGRESS: return this.#runner.progress()
       case OFFER_SLEEP: return await this.#runner.consentToSleep()
       case CHECK_RESOURCE: {
         await new Promise(resolve => setImmediate(resolve)) // The role works on the state that came before.

@@ -13,6 +13,7 @@ import { roleError } from '../errors.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import { type CheckedProblem, readProblems } from '../monitoring/problems.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
+import type { ViewProgress } from '../protocol/progress.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
@@ -24,6 +25,8 @@ import { Alarm, Timetable } from './timetable.ts'
 
 const RETRY_MS = 100
 const RETRY_MS_MAX = 10_000
+/** After so many failures in a row, which take a second and a half, commands stop waiting for the role. */
+const FAILING_TRIES = 5
 const HEALTH_MS = 10_000
 /**
  * For this long after a grant, resource checks wait for the first `reconcile`. The limit keeps a `reconcile` that hangs
@@ -59,7 +62,11 @@ export class Runner {
   /** Equal to `#before`, or null when the present view must be reconciled again. */
   #reconciled: View | null = null
   #reconciling: Promise<void> | null = null
+  /** How many views it has had, and the number of the last one that was reconciled successfully. */
+  readonly #counts = { newest: 0, reconciled: 0 }
   #reconcilingSince = 0
+  /** Whether `select` has failed on the newest state. */
+  #lacksView = false
   #startingUntil = 0
   readonly #timetable: Timetable
   readonly #actions = new Set<Promise<ActionResult>>()
@@ -94,8 +101,10 @@ export class Runner {
     if (isGranted) this.#timetable.start(() => this.#context(this.#input ?? input, signal), signal)
     try {
       const value = this.#tracker.view({ self: this.#host.self, degraded: input.degraded })
-      if (this.#view === null || this.#view.value !== value) this.#view = { value }
+      if (this.#view === null || this.#view.value !== value) this.#setView(value)
+      this.#lacksView = false
     } catch (error) {
+      this.#lacksView = true
       return this.#handleFailure(error)
     }
     this.#reconcileIfNeeded()
@@ -103,8 +112,24 @@ export class Runner {
 
   /** Reconcile the present view again, also when that runs now. */
   again (): void {
-    if (this.#view !== null) this.#view = { value: this.#view.value }
+    if (this.#view !== null) this.#setView(this.#view.value)
     this.#reconcileIfNeeded()
+  }
+
+  #setView (value: unknown): void {
+    this.#view = { value }
+    this.#counts.newest++
+  }
+
+  progress (): ViewProgress {
+    const { newest, reconciled } = this.#counts
+    if (this.#lacksView) return { newest: newest + 1, reconciled, keepsFailing: true, isPending: false }
+    return {
+      newest,
+      reconciled,
+      keepsFailing: this.#tries >= FAILING_TRIES,
+      isPending: this.#role.pending?.() === true
+    }
   }
 
   /**
@@ -235,6 +260,7 @@ export class Runner {
   }
 
   async #reconcile (input: RunnerInput, view: View, signal: AbortSignal): Promise<void> {
+    const { newest } = this.#counts
     this.#worked = { input, view }
     this.#alarm.clear()
     try {
@@ -243,6 +269,7 @@ export class Runner {
       const ready = await this.#role.ready(context)
       if (signal.aborted) return
       this.#reconciled = view
+      this.#counts.reconciled = newest
       this.#before = view
       this.#tries = 0
       this.#host.emit({ type: 'reconciled', index: input.index, ready })

@@ -25,6 +25,7 @@ import { handlers as keys } from './registry/keys.ts'
 import { handlers as kinds } from './registry/kinds.ts'
 import { handlers as resources } from './registry/resources.ts'
 import { handlers as secrets } from './registry/secrets.ts'
+import { handlers as convergence } from './workloads/convergence.ts'
 import { handlers as cron } from './workloads/cron.ts'
 import { handlers as ledger } from './workloads/ledger.ts'
 import { handlers as processes } from './workloads/processes.ts'
@@ -61,6 +62,7 @@ export const HANDLERS: Handlers = {
   ...kinds,
   ...resources,
   ...secrets,
+  ...convergence,
   ...cron,
   ...ledger,
   ...processes,

@@ -6,9 +6,11 @@
  */
 import type { Role, RoleSpec } from '@hivemind/control'
 import {
-  type ActionResult, type AskTerms, bootMs, type FromRole, LIST_METRICS, LIST_PROBLEMS, OFFER_SLEEP, type ReleaseReason
+  type ActionResult, type AskTerms, bootMs, type FromRole, type HeldRoleProgress, LIST_METRICS, LIST_PROBLEMS,
+  OFFER_SLEEP, type ReleaseReason, VIEW_PROGRESS, viewProgress
 } from '@hivemind/role/protocol'
 import { LaunchPreparation } from '../code/role-sources.ts'
+import { LastChange } from '../convergence/last-change.ts'
 import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
 import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
@@ -24,6 +26,9 @@ const NOT_NEEDED = 'it is no longer needed'
 const OFFER_MS = 5_000
 /** Discards the rows of a sleeping role. They are computed only to notice changes that must wake it. */
 const NO_PROCESS = { keepsUp: true, send (): void {} }
+
+/** A role that computes for longer must not make its node look silent. */
+const PROGRESS_MS = 1_000
 
 export class RoleSupervisor {
   readonly #options: RoleSupervisorOptions
@@ -43,6 +48,7 @@ export class RoleSupervisor {
   readonly #limits: RememberedLimits
   readonly #calls = new PendingCalls()
   readonly #broadcasts: BroadcastDelivery
+  readonly #lastChange = new LastChange()
   #onStopped: (() => void) | null = null
   #stopReason: ReleaseReason | null = null
   /** The reason for which the process last ran `release`; null once it works again. */
@@ -67,12 +73,20 @@ export class RoleSupervisor {
   }
 
   update (desired: DesiredState): void {
-    if (desired.role.revision !== this.#desired.role.revision) this.#forgetFailures()
+    if (desired.role.revision !== this.#desired.role.revision) {
+      this.#forgetFailures()
+      this.#lastChange.touch()
+    }
     this.#desired = desired
     this.#reconcile()
   }
 
-  #newSender (): StateSender { return new StateSender(rows => this.#sleep.notice(rows)) }
+  #newSender (): StateSender {
+    return new StateSender(rows => {
+      this.#sleep.notice(rows)
+      this.#lastChange.notice(rows)
+    })
+  }
 
   /** The settings in use; null while the role is not ready. */
   get presentSettings (): Role['config'] | null { return this.#progress.ready ? this.settings.used : null }
@@ -108,6 +122,7 @@ export class RoleSupervisor {
 
   /** Reconcile again. A role that does not work now reconciles when it starts. */
   again (): void {
+    this.#lastChange.touch()
     this.wake()
     if (this.#phase === 'working') this.#process?.send({ type: 'again' })
   }
@@ -154,6 +169,20 @@ export class RoleSupervisor {
       ? null
       : (id: number): void => process.send({ type: 'ask', id, ask, input, ...terms, readsOnly })
     return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs, !readsOnly && !terms.dryRun)
+  }
+
+  /** How far it has followed the applied state. The question wakes no role, and keeps none awake. */
+  async progress (): Promise<HeldRoleProgress> {
+    const isAsleep = this.#phase === 'asleep' && !this.#sleep.mustWake
+    const works = this.#phase === 'working'
+    this.#lastChange.watch(isAsleep || this.canAct ? null : this.#desired, this.#options.topics)
+    const about = { role: this.#desired.role.id, changedAgoMs: this.#lastChange.agoMs }
+    if (isAsleep) return { ...about, views: 'asleep' }
+    const fails =
+      this.#refused + this.#launch.problem !== '' || (this.#restarts.isWaiting && this.#restarts.status.crashes > 1)
+    if (!works) return { ...about, views: fails ? 'failing' : 'starting' }
+    const answer = this.canAct && await this.#call(VIEW_PROGRESS, null, true, PROGRESS_MS).catch(() => null)
+    return { ...about, views: viewProgress.safeParse(answer).data ?? 'working' }
   }
 
   localStatus (): LocalRoleStatus {

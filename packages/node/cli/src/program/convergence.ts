@@ -1,0 +1,37 @@
+/** The end of every command that has changed something: it waits for the effect, and names what did not follow. */
+import { API_TIMES, type LaggingNode } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import { terminalText } from '@hivemind/command/output'
+
+const SHOWN_MAX = 5
+/** An agent of 0.1.3 lacks the route. */
+const NO_ROUTE = 'HIVE_API_NO_ROUTE'
+
+const CAUSES: Readonly<Record<LaggingNode['cause'], string>> = {
+  silent: 'does not answer', log: 'is behind the log', services: 'lacks the newest services of other nodes',
+  starting: 'does not run yet', working: 'is still at work', failing: 'fails'
+}
+
+const lagText = ({ node, role, cause }: LaggingNode): string => role === undefined
+  ? `${node} has not followed yet: its agent ${CAUSES[cause]}. See: hivemind node show ${node}`
+  : `${node} has not followed yet: its role ${role} ${CAUSES[cause]}. See: hivemind role doctor ${role}`
+
+/** The change itself is stored, so nothing here changes the command's exit code. */
+export async function awaitConvergence ({ client, io, progress }: Context, changedAtMs: number): Promise<void> {
+  function warn (text: string): void {
+    progress.clear()
+    io.stderr.write(terminalText(`warning: ${text}\n`))
+  }
+  try {
+    const query = { sinceMs: Math.ceil(performance.now() - changedAtMs) }
+    const options = { deadlineMs: API_TIMES.convergenceMs, signal: io.stop }
+    const { items } = await (await client()).call('convergence-wait', { query }, options)
+    for (const lagging of items.slice(0, SHOWN_MAX)) warn(lagText(lagging))
+    if (items.length > SHOWN_MAX) warn(`${items.length - SHOWN_MAX} more nodes or roles have not followed yet`)
+  } catch (error) {
+    if (io.stop.aborted) return
+    if (!(error instanceof HivemindError)) throw error
+    if (error.code !== NO_ROUTE) warn(`it is unknown whether all nodes have followed: ${error.message}`)
+  }
+}
