@@ -19,6 +19,7 @@ import { sharedCodeProblems } from './shared-code.ts'
 import { largeFolders, sizeProblems } from './sizes.ts'
 import type { Problem } from './source.ts'
 import { nameProblems } from './vague-names.ts'
+import { weakAssertions } from './weak-assertions.ts'
 
 /** All problems, sorted by path and line. */
 export function tidy ({ sources, manifests, started }: Repository): Problem[] {
@@ -32,6 +33,7 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
       ...oldNameProblems(source),
       ...leakProblems(source),
       ...sharedCodeProblems(source),
+      ...weakAssertions(source),
       ...layoutProblems(source),
       ...sizeProblems(source)
     ]),

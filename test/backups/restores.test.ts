@@ -29,7 +29,7 @@ const { fleet, network } = cluster
 const archive = join(fleet.directory, 'db.tar.gz')
 
 const balancer = (): string => network.ip(cluster.living.name)
-const rows = async (): Promise<readonly string[]> => await until('the rows', async () => await migrationsAt(balancer()))
+const rows = async (): Promise<readonly string[]> => await migrationsAt(balancer())
 const write = async (row: string): Promise<unknown> => await get(balancer(), DB, `/cgi-bin/migrations?${row}`)
 const restore = async (...words: readonly string[]): Promise<string> =>
   await cluster.hivemind('app', 'restore', APP, '--yes', '--wait', '3m', ...words)
@@ -89,7 +89,7 @@ t.test('after the loss of its node a service comes back on another, and the node
   await until('its two kept volumes', async () =>
     (await list('vm', 'disks')).filter(kept => kept['node'] === node && kept['state'] === 'stopped').length === 2)
   t.same(cluster.containers(node), [])
-  t.same(await rows(), ['1', 'saved'])
+  t.same(await until('the balancer that has returned', rows), ['1', 'saved'])
 })
 
 t.test('an export goes back into its application with one command', async t => {

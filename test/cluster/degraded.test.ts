@@ -45,9 +45,8 @@ t.test('without two of three voters the cluster is degraded, refuses writes and 
   t.match(result.stderr, /HIVE_DEGRADED/)
 
   await fleet.start('b')
-  const again = await until('appends to work', () =>
-    a.client.log.append({ type: 'test.after', payload: 2 }, { deadlineMs: 5_000 })
-  )
+  await until('a leader', async () => (await a.client.status()).leader)
+  const again = await a.client.log.append({ type: 'test.after', payload: 2 })
   t.ok(again.index > 0)
   const members = await a.client.members()
   t.notOk(members.some(member => member.name === 'e'), 'the refused node is no member')

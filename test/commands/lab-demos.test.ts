@@ -36,7 +36,7 @@ t.test('a fleet serves its clients and leaves nothing behind', { skip }, async t
   const { clients, machines, why } = JSON.parse(stdout).item
   t.equal(machines.isolation, process.getuid?.() === 0 ? 'namespaces' : 'processes', stderr)
   t.notMatch(readFileSync('/etc/passwd', 'utf8'), directory, 'the accounts of its users are in the machines')
-  t.match(clients, { arrived: 4, refused: 0, cut: 0, problems: [] })
+  t.match(clients, { arrived: 4, refused: 0, cut: 0, problems: { length: 0 } })
   t.ok(clients.mostConnected > 0 && machines.mostConnections > 0, stdout)
   t.ok(machines.created >= 2, stderr)
   t.equal(machines.orphans, 0)

@@ -53,7 +53,7 @@ export class Bank {
     const { cluster } = bank
     await cluster.fleet.voters(HOSTS.length)
     await cluster.hivemind('role', 'enable', 'hypervisor')
-    await until('the image', async () => await cluster.hivemind('image', 'import', 'postgres', IMAGE))
+    await cluster.hivemind('image', 'import', 'postgres', IMAGE)
     await bank.apply(protection)
     await until('the database', async () => await bank.query('SELECT 1'))
     await bank.query('CREATE TABLE deposits (number int PRIMARY KEY)')

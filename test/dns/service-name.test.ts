@@ -6,7 +6,7 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 const NAME = 'web.service.hive.internal'
@@ -24,6 +24,6 @@ t.test('a registered service has an address and a port in DNS', async t => {
   await hivemind('role', 'enable', 'host')
   await hivemind('role', 'enable', 'dns', '--config', JSON.stringify({ listen }))
   await hivemind('service', 'register', 'web', '--port', '8080', '--address', '127.0.0.21')
-  t.same(await until('the name', async () => await resolver.resolve4(NAME)), ['127.0.0.21'])
+  t.same(await resolver.resolve4(NAME), ['127.0.0.21'])
   t.match(await resolver.resolveSrv(NAME), [{ port: 8080 }])
 })

@@ -46,7 +46,7 @@ t.test('a cluster under partitions', { skip: networkUnavailable() }, async t => 
     const { progressMs, terms, wrong } = await cut((leader, others) => [[leader, others[0] ?? '']])
     t.same(wrong, [])
     t.ok(progressMs)
-    t.ok(terms <= 2, `${terms} new terms`)
+    t.equal(terms, 0)
   })
 
   await t.test('without any link nothing is acknowledged, and the cluster recovers', async t => {

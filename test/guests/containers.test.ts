@@ -66,7 +66,7 @@ t.test('a laptop signs in at a node that does not vote', async () => {
     { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
     { type: 'link', name: 'bin/sh', text: '/bin/busybox' }
   ]]))
-  await until('the roles', async () => await onVoter('image', 'import', 'box', image))
+  await onVoter('image', 'import', 'box', image)
   const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
   const { item: { url, pin } } = await fleet.agent('b').client.call('https-set', { body })
   const token = await onVoter('access-token', 'create', 'laptop', '--permission', 'admin')
@@ -160,7 +160,7 @@ t.test('root on a node that drains itself reaches no file of the voter through a
   await onVoter('volume', 'define', 'rows', '--size', '16M')
   const options = ['--volume', 'rows:/in', '--stop-signal', 'SIGKILL', '--memory', '32M']
   await define('db', 'echo changed > /in/marker; exec sleep 600', ...options, '--node-tags', 'first=yes')
-  await until('its start on b', async () => await onVoter('vm', 'start', 'db'))
+  await onVoter('vm', 'start', 'db')
   await onVoter('node', 'tag', 'a', 'first=yes')
 
   const { client } = fleet.agent('a')

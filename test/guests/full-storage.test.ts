@@ -33,7 +33,7 @@ t.before(async () => {
   await fleet.init('a')
   const config = { reservedMiB: 0, storages: { small: { path: storage } } }
   expectOk(await run(`role enable hypervisor --config ${JSON.stringify(config)}`))
-  await until('the image', async () => expectOk(await run('image import demo --demo')))
+  expectOk(await run('image import demo --demo'))
 })
 
 t.test('a size that is no whole number of its unit is refused, or rounded with a note', async t => {

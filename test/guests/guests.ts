@@ -76,7 +76,7 @@ export class GuestCluster {
   /** Define a guest, or a new one after the last was removed. */
   async define (): Promise<void> {
     const words = ['resource', 'create', 'vm', NAME, '-d', JSON.stringify({ driver: 'sleeper' }), '-o', 'json']
-    const { stdout } = await until('the kind vm', async () => expectOk(await this.fleet.run('a', words)))
+    const { stdout } = expectOk(await this.fleet.run('a', words))
     this.#id = (JSON.parse(stdout) as { item: { resource: { id: string } } }).item.resource.id
   }
 

@@ -68,7 +68,7 @@ t.before(async () => {
     { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
     { type: 'link', name: 'bin/sh', text: 'busybox' }
   ]]))
-  await until('the image', async () => await cluster.hivemind('image', 'import', 'tools', pathOf('tools.tar')))
+  await cluster.hivemind('image', 'import', 'tools', pathOf('tools.tar'))
   writeFileSync(pathOf('compose.yaml'), COMPOSE)
   const { code, stderr } = await cluster.apply(pathOf('compose.yaml'), ['--yes'])
   if (code !== 0) throw new Error(stderr)

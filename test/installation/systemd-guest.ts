@@ -18,7 +18,7 @@ export async function checkSystemdGuest (t: Test): Promise<void> {
   t.teardown(async () => await node.remove())
   const guest = await node.start('debian')
   const state = async (): Promise<string> => (await shell(guest, 'systemctl is-system-running --wait')).stdout.trim()
-  const booted = async (): Promise<void> => await until(async () => /running|degraded/.test(await state()))
+  const booted = async (): Promise<boolean> => await until(async () => /running|degraded/.test(await state()))
   await booted()
   t.equal(await state(), 'running', (await shell(guest, 'systemctl --failed')).stdout)
   t.match(await shell(guest, 'grep CapBnd /proc/1/status'), { stdout: /a84425fb/ }, 'those of Docker, and SYS_BOOT')

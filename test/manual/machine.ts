@@ -6,7 +6,6 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { EXIT } from '@hivemind/base'
 import { runSystem } from '../support/cleanup.ts'
 import { until } from '../support/fleet.ts'
 import { BRIDGE, GATEWAY } from '../support/host-network.ts'
@@ -33,17 +32,9 @@ const START_SSHD = `[ -e ~/ssh.key ] || ssh-keygen -q -t ed25519 -N '' -f ~/ssh.
 /** ssh does not look for its files in `$HOME`. */
 const SSH = '#!/bin/sh\nexec /usr/bin/ssh -F none -i ~/ssh.key -o UserKnownHostsFile=$HOME/known_hosts "$@"\n'
 
-/**
- * The machines share a few cores and a disk with other tests, so a command may be slow, and a leader may stall. Other
- * commands wait for the next leader. `status` and `doctor` exit with 7 at once, and a reader is told to try again.
- */
-const wrapperOf = (program: string): string => `#!/bin/bash
-set -- '${process.execPath}' '${program}' --timeout ${PATIENCE_SECONDS}s "$@"
-[[ $5 = status || $5 = doctor ]] || exec "$@"
-while output=$("$@"); code=$?; ((code == ${EXIT.degraded} && SECONDS < ${PATIENCE_SECONDS})); do sleep 1; done
-echo "$output"
-exit $code
-`
+/** The machines share a few cores and a disk with other tests, so a command may be slow. */
+const wrapperOf = (program: string): string =>
+  `#!/bin/sh\nexec '${process.execPath}' '${program}' --timeout ${PATIENCE_SECONDS}s "$@"\n`
 
 export interface Surroundings {
   /** For its files. All machines there have the same home, which spares the reader's copying between them. */

@@ -31,7 +31,7 @@ for (const provider of FAKED) {
 t.test('a pool is written while its provider fails, with a note', async t => {
   await using world = await CloudWorld.start()
   world.fake.faults.push({ status: 503 })
-  t.match(await world.addPool(), { state: 'active', notes: [/were not checked with hetzner: .* 503/] })
+  t.match(await world.addPool(), { state: /^active$/, notes: [/were not checked with hetzner: .* 503/] })
 })
 
 t.test('a budget reckons with the highest price, and a machine has that of its size', async t => {

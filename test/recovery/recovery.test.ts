@@ -78,9 +78,8 @@ t.test('after the loss of two of three voters the survivors continue, and the lo
   )
 
   for (const name of ['a', 'd']) await fleet.start(name)
-  const placed = await until('an append to work', () =>
-    a.client.log.append({ type: 'test.after', payload: 1 }, { deadlineMs: 5_000 })
-  )
+  await until('a leader', async () => (await a.client.status()).leader)
+  const placed = await a.client.log.append({ type: 'test.after', payload: 1 })
   t.equal(placed.epoch, 2, 'the epoch rose')
   await until('both to vote', async () => (await a.client.status()).quorum.voters === 2)
   const [left, right] = await convergedLogs([a, d])

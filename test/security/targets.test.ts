@@ -64,7 +64,7 @@ t.test('a node with an admin-only application, a balancer and an operator', asyn
     { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
     { type: 'file', name: 'srv/index.html', text: 'inside' }
   ]]))
-  await until('the image', async () => await hivemind(`image import box ${image}`))
+  await hivemind(`image import box ${image}`)
   const { items: [box] } = await cluster.living.client.call('resource-list', { query: { kind: 'image' } })
   await cluster.apply(write('compose.yaml', `name: ci
 services:
@@ -87,7 +87,7 @@ services:
 })
 
 t.test('the HTTP routes of an admin need no permit, by a command or from a file', async t => {
-  await until('the role', async () => await hivemind(`route add admin.test --to ${BY_NAME} --https off`))
+  await hivemind(`route add admin.test --to ${BY_NAME} --https off`)
   const file = `hivemind: 1\nroutes:\n  file.test: { to: ["http://${inside}"], https: "off" }\n`
   await hivemind(`apply --yes -f ${write('routes.yaml', file)}`)
   for (const host of ['admin.test', 'file.test']) t.ok(await answers(host, 200))

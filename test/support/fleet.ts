@@ -13,6 +13,9 @@ import { fileURLToPath } from 'node:url'
 import { type Client, connect } from '@hivemind/api'
 import { agentEnvironment, HEAP_OPTION } from '../../packages/node/cli/src/agent/start.ts'
 import { freePort } from './ports.ts'
+import { until } from './until.ts'
+
+export { until }
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const LITE = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind-lite.js', import.meta.url))
@@ -76,34 +79,6 @@ export interface AgentPlace {
   readonly prefix?: readonly string[]
   /** The program `hivemind` that is installed there; by default that of this checkout. */
   readonly hivemind?: string
-}
-
-/** Benches measure how long they wait, while test files share the processor with others. */
-const IS_IN_SUITE = process.env['TAP_JOB_ID'] !== undefined
-
-/** Looks take processor time from what they wait for: a third of a core, and a tenth once a test has waited long. */
-function pauseMs (lookMs: number, waitedMs: number): number {
-  const patientMs = IS_IN_SUITE ? Math.min(10 * lookMs, waitedMs / 10) : 0
-  return Math.min(1_000, Math.max(20, Math.min(2 * lookMs, waitedMs / 2), patientMs))
-}
-
-/** Poll until a condition holds. The deadline is generous: it only limits broken tests. */
-export async function until<Found>(
-  what: string,
-  look: () => Promise<Found | null | false | undefined>,
-  deadlineMs = 180_000
-): Promise<Found> {
-  const start = Date.now()
-  let last: unknown = 'the condition never held'
-  while (Date.now() < start + deadlineMs) {
-    const lookedAt = Date.now()
-    try {
-      const found = await look()
-      if (found !== null && found !== false && found !== undefined) return found
-    } catch (error) { last = error }
-    await new Promise(resolve => setTimeout(resolve, pauseMs(Date.now() - lookedAt, Date.now() - start)))
-  }
-  throw new Error(`timed out after ${deadlineMs} ms: ${what}`, { cause: last })
 }
 
 /** One agent of the fleet, running or not. */

@@ -95,7 +95,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
         status: 308, location: `https://shop.test:${httpsPort}/a?b=c`
       })
     }
-    t.match(await certificates(), [{ name: 'shop.test', state: 'valid', problem: '' }])
+    t.match(await certificates(), [{ name: 'shop.test', state: /^valid$/, problem: '' }])
     t.equal(pebble.orders, 1)
   })
 
@@ -168,7 +168,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
     root = await successor.root()
     for (const host of ['shop.test', 'new.test', 'www.api.test']) await until(host, async () => await ask('b', host))
     t.equal(successor.orders, 3)
-    t.match((await certificates()).find(({ name }) => name === 'own.test'), { source: 'imported', state: 'valid' })
+    t.match((await certificates()).find(({ name }) => name === 'own.test'), { source: 'imported', state: /^valid$/ })
   })
 
   await t.test('a route for a wildcard gets its certificate through our name servers', async t => {

@@ -100,7 +100,7 @@ t.test('applications behind routes', { skip }, async t => {
   const to = `http://127.0.0.1:${echo.port}`
 
   await t.test('an application may have the name of the balancers, also on their node', async t => {
-    await until('the role', async () => await hivemind('route add web.test --to service:web'))
+    await hivemind('route add web.test --to service:web')
     await answer(503, 'web.test')
     await until('the offer', async () => (await hivemind('role facts nginx -o json')).includes('hivemind-balancer'))
     t.same((await shown('web.test')).instances, [])

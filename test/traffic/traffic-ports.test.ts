@@ -61,7 +61,7 @@ t.before(async () => {
   await Promise.all([fleet.init(), postgres.start(['127.0.0.1', '127.0.0.3'])])
   await hivemind('role enable host')
   await hivemind(`role enable nginx --set port=8080 --set address=${ONE} --set tcpPermitted=${LOCAL_DATABASE}`)
-  await until('the role', async () => await hivemind('route add shop.test --to http://127.0.0.1:9000 --https on'))
+  await hivemind('route add shop.test --to http://127.0.0.1:9000 --https on')
 })
 
 await t.test('a session with PostgreSQL outlives changes of routes and of instances', async t => {
@@ -152,7 +152,7 @@ await t.test('the ports change together with the address, and the PROXY protocol
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test'.split(' ')
   runSystem('openssl', ...request, '-addext', 'subjectAltName=DNS:shop.test', '-keyout', key, '-out', cert)
   await hivemind('role enable certificates')
-  await until('the import', async () => await hivemind(`certificate import ${cert} --key ${key}`))
+  await hivemind(`certificate import ${cert} --key ${key}`)
   const isSecure = async (host: string, port: number): Promise<boolean> => {
     const socket = connectSecurely({ host, port, servername: 'shop.test', ca: readFileSync(cert) })
     return await once(socket, 'secureConnect').then(() => true, () => false).finally(() => socket.destroy())

@@ -41,7 +41,7 @@ async function serve (name: string, handler: Handler = (_, answer) => answer.end
 }
 const register = async (node: string, service: string, port: number): Promise<void> => {
   const words = ['service', 'register', service, '--port', String(port), '--address', '127.0.0.1']
-  await until('the role host', async () => (await fleet.run(node, words)).code === 0)
+  expectOk(await fleet.run(node, words))
 }
 
 interface Answer { readonly status: number, readonly text: string, readonly headers: IncomingMessage['headers'] }
@@ -174,7 +174,7 @@ t.test('web traffic', { skip }, async t => {
       return answers.every(({ headers }) => headers['x-cache'] === 'HIT') && answers
     })
     t.match(JSON.parse(await hivemind('route', 'purge', 'cached.test', '-o', 'json')), {
-      item: { routes: ['cached.test'], balancers: ['a', 'b'], missing: [] }
+      item: { routes: ['cached.test'], balancers: ['a', 'b'], missing: { length: 0 } }
     })
     for (const [at, { text, headers }] of (await both('cached.test')).entries()) {
       t.equal(headers['x-cache'], 'MISS')

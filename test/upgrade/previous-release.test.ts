@@ -50,7 +50,6 @@ async function write (release: Release, note: string): Promise<void> {
 
 const request = async (): Promise<string> =>
   await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'notes.test' } })
-const note = async (): Promise<string> => await until('the note', async () => /^200 (.*)/.exec(await request())?.[1])
 
 const nodeOfVolume = async (): Promise<unknown> =>
   (await json<ReadonlyArray<{ readonly node: string }>>('new', 'a', 'volume list')).item[0]?.node
@@ -98,18 +97,18 @@ step('the standby that 0.1.3 has made takes over, with the newest data', async t
   await write('new', 'promoted')
   await type('new', 'volume promote notes_data --yes')
   t.not(await nodeOfVolume(), before)
-  t.equal(await note(), 'promoted')
+  t.equal(await request(), '200 promoted\n')
 })
 
 step('the backup that 0.1.3 has made is restored, and its repository takes new ones', async t => {
   await type('new', 'hive:app restore notes --yes --wait 5m')
-  t.equal(await note(), 'saved')
+  t.equal(await request(), '200 saved\n')
   t.match(await type('new', 'hive:app backup notes'), /backed up notes_data/)
 })
 
 step('the next release of the application finds the data in its volume', async t => {
   t.hasStrict(await apply('old', 'two'), { changed: true, outcome: 'serving' })
-  t.equal(await note(), 'saved')
+  t.equal(await request(), '200 saved\n')
 })
 
 step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)

@@ -23,10 +23,13 @@ export function importProblems (source: Source, manifests: readonly Manifest[]):
   })
 }
 
-function leavesPackage ({ path, packageName }: Source, { specifier }: Import): string | undefined {
+/** The one helper that the tests of all packages share. It imports none of them. */
+const SHARED_BY_TESTS = 'test/support/until.ts'
+
+function leavesPackage ({ path, packageName, folder }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined
   const target = posix.join(posix.dirname(path), specifier)
-  const stays = workspaceAt(target)?.name === packageName
+  const stays = workspaceAt(target)?.name === packageName || (folder === 'test' && target === SHARED_BY_TESTS)
   return stays ? undefined : `${specifier} is in another package; import that package by its name`
 }
 

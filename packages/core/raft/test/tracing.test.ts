@@ -55,7 +55,7 @@ t.test('the first row shows the state from the disk', async t => {
     lastTerm: 1,
     standing: 'follower',
     leader: null,
-    configuration: { voters: [A, B, C], learners: [] }
+    configuration: { voters: [A, B, C], learners: { length: 0 } }
   })
 })
 

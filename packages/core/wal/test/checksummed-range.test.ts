@@ -45,7 +45,12 @@ function corruptAt (at: number): Buffer {
 t.test('one checksum covers most of the segment, and the log opens with all entries', async t => {
   t.ok((readRange(original)?.carrier.index ?? 0) > ENTRIES - RING, 'everything before the last copy of the state')
   const again = await open(MemoryDisk.of(new Map([[NAME, original]])))
-  t.match(again.restored, { damage: [], lastIndex: ENTRIES, commit: ENTRIES - 10, hard: { term: 3, votedFor: 'a' } })
+  t.match(again.restored, {
+    damage: { length: 0 },
+    lastIndex: ENTRIES,
+    commit: ENTRIES - 10,
+    hard: { term: 3, votedFor: 'a' }
+  })
   t.same(await contents(again), await contents(wal))
   await again.append(batch([entry(ENTRIES + 1, 3)]))
   t.same(again.last().chain, (await again.read(again.last().index, again.last().index, 1_000))[0]?.chain)

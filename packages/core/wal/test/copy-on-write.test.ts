@@ -35,7 +35,7 @@ t.test('an append waits for space in the middle of a segment', async t => {
   await append
   t.equal(wal.full(), null)
   const { restored } = await openSmall(disk.survivor('none'))
-  t.match(restored, { lastIndex: 3, hard: { term: 2, votedFor: 'b' }, damage: [] })
+  t.match(restored, { lastIndex: 3, hard: { term: 2, votedFor: 'b' }, damage: { length: 0 } })
 })
 
 t.test('the preallocated segment is deleted to make space for the current one', async t => {
@@ -62,7 +62,7 @@ t.test('a log that was closed while it waited opens on a disk that is still full
   disk.capacity = Number.POSITIVE_INFINITY
   await next
   const { restored } = await openSmall(disk.survivor('none'))
-  t.match(restored, { lastIndex: 3, lastTerm: 2, damage: [] }, 'the partial write was erased')
+  t.match(restored, { lastIndex: 3, lastTerm: 2, damage: { length: 0 } }, 'the partial write was erased')
 })
 
 t.test('a rejected vote does not come back after a shorter write', async t => {
@@ -72,7 +72,7 @@ t.test('a rejected vote does not come back after a shorter write', async t => {
   disk.capacity = Number.POSITIVE_INFINITY
   await wal.append(batch([], { hard: [2, 'c'] }))
   const { restored } = await openSmall(disk.survivor('none'))
-  t.match(restored, { hard: { term: 2, votedFor: 'c' }, damage: [] })
+  t.match(restored, { hard: { term: 2, votedFor: 'c' }, damage: { length: 0 } })
 })
 
 t.test('everything is written again when a sync finds no space', async t => {

@@ -37,7 +37,7 @@ t.test('an append waits while the disk is full, and is written when there is spa
   t.equal(wal.full(), null)
   const again = await openSmall(disk.survivor('none'))
   t.equal((await contents(again)).length, last + 2)
-  t.match(again.restored, { hard: { term: 2, votedFor: 'a' }, damage: [] })
+  t.match(again.restored, { hard: { term: 2, votedFor: 'a' }, damage: { length: 0 } })
 })
 
 t.test('space for one more segment remains free for other files', async t => {

@@ -60,7 +60,7 @@ t.test('a certificate is ordered in time for a host whose imported one was not r
   const cluster = await start(route, resource('certificate', 'shop.test', imported))
   t.match(await cluster.ask('certificate-list'), [
     { name: 'ordered_.shop.test', names: ['shop.test'], source: 'acme', automatic: true },
-    { name: 'shop.test', source: 'imported', state: 'valid' }
+    { name: 'shop.test', source: 'imported', state: /^valid$/ }
   ])
 })
 
@@ -112,7 +112,7 @@ t.test('an order that is under way leaves an imported certificate alone', { skip
   const cluster = await start(route)
   const socket = await asked
   const input = { file: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
-  t.match(await cluster.ask('certificate-import', input, { dryRun: true }), { source: 'imported', state: 'valid' })
+  t.match(await cluster.ask('certificate-import', input, { dryRun: true }), { source: 'imported', state: /^valid$/ })
   t.match(await cluster.ask('certificate-list'), [{ source: 'acme' }], 'a dry run imports nothing')
   await cluster.ask('certificate-import', input)
   t.ok(cluster.written.some(({ reason }) => reason === 'it was imported'))
@@ -121,6 +121,6 @@ t.test('an order that is under way leaves an imported certificate alone', { skip
   socket.destroy()
   while (cluster.reconciled === reconciled) await new Promise(setImmediate) // It looks for the next order.
   t.match(await cluster.ask('certificate-list'), [
-    { names: ['shop.test'], source: 'imported', state: 'valid', problem: '' }
+    { names: ['shop.test'], source: 'imported', state: /^valid$/, problem: '' }
   ])
 })

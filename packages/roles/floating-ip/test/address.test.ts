@@ -18,7 +18,7 @@ t.test('an address is read with the length of its prefix', async t => {
 t.test('a resource that cannot be used tells why', async t => {
   const read = (definition: object): unknown =>
     readAddress({ id: 'R1', name: 'web', version: 1, definition: { ip: '203.0.113.10', prefix: 24, ...definition } })
-  t.match(read({}), { ip: '203.0.113.10', holder: '', former: ANYBODY, nodes: [], check: '' })
+  t.match(read({}), { ip: '203.0.113.10', holder: '', former: ANYBODY, nodes: { length: 0 }, check: '' })
   for (const check of [
     'http://127.0.0.1:80/',
     'https://localhost/healthz',

@@ -1,8 +1,10 @@
 /** A real nginx that stands for a cluster, with the part of the role that watches the others. */
+
 import { once } from 'node:events'
 import { type IncomingMessage, type RequestListener, request } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { until } from '../../../../test/support/until.ts'
 import { OtherClusters } from '../src/clusters/other-clusters.ts'
 import type { ClusterState } from '../src/clusters/peers.ts'
 import { Prober } from '../src/clusters/prober.ts'
@@ -140,9 +142,4 @@ export class TestCluster {
   }
 }
 
-export async function until (holds: () => Promise<boolean> | boolean): Promise<void> {
-  for (const end = Date.now() + 60_000; !await holds();) {
-    if (Date.now() > end) throw new Error(`never: ${holds}`)
-    await new Promise(resolve => setTimeout(resolve, 20))
-  }
-}
+export { until }

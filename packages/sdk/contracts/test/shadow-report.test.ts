@@ -104,7 +104,7 @@ t.test('a final report of 0.1.2 can be read', async t => {
     differences: [{ path: 'GET /', field: 'a', differing: 1, confirmed: 0, noise: 2, judgement: 'noise' }]
   }
   t.has(SHADOW.schema.parse({ route: 'a', to: ['service:b'], until: '2030-01-01T00:00:00Z', report }).report,
-    { ...report, slowerPaths: [], extraRequests: 0 })
+    { ...report, slowerPaths: { length: 0 }, extraRequests: 0 })
 })
 
 t.test('a final report fits its resource, and needs no balancer', async t => {

@@ -3,6 +3,7 @@
  * Method: the real supervisors around a state that the test writes, with small shell scripts as processes. Each script
  * appends its pid to a file when it starts, so the test knows how many started.
  */
+
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -11,6 +12,7 @@ import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
 import type { Control, ProcessDefinition, Resource } from '@hivemind/control'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { type ProcessStatus, readStatus } from '../../src/processes/process-status.ts'
 import { checkHealth } from '../../src/processes/process-supervisor.ts'
 import { Processes } from '../../src/processes/processes.ts'
@@ -96,13 +98,6 @@ const startedPids = (node: TestNode, id: string): string[] => {
 }
 const isRunning = (pid: number): boolean => {
   try { return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8')) } catch { return false }
-}
-async function until (what: string, isTrue: () => boolean): Promise<void> {
-  const end = Date.now() + 60_000
-  while (!isTrue()) {
-    if (Date.now() > end) throw new Error(`timed out waiting until ${what}`)
-    await new Promise(resolve => setTimeout(resolve, 10))
-  }
 }
 
 const nodes: TestNode[] = []

@@ -4,6 +4,7 @@
  * Method: the real task runner over a state to which its own drafts are applied as the leader would; the actions of the
  * role end when the test says so.
  */
+
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,6 +15,7 @@ import {
 import type { Request } from '@hivemind/kernel'
 import type { ActionRequest, ActionResult } from '@hivemind/role/protocol'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { TaskRunner } from '../../src/roles/task-runner.ts'
 
 const SELF = nodeId('a')
@@ -81,13 +83,6 @@ function makeNode (directory = mkdtempSync(join(root, 'm-'))) {
     return { tasks, runs }
   }
   return { control, fact, add, state, conditions, startAgent, directory }
-}
-
-async function until (what: string, holds: () => boolean): Promise<void> {
-  for (const end = Date.now() + 20_000; !holds();) {
-    if (Date.now() > end) throw new Error(`timed out waiting for ${what}`)
-    await new Promise(resolve => setTimeout(resolve, 2))
-  }
 }
 
 t.test('tasks of a queue run one after the other, each once', async t => {

@@ -51,7 +51,7 @@ function rot (directory: DataDirectory): void {
 
 t.test('a new directory is empty and undamaged', async t => {
   const opened = await reopened(t, new DataDirectory(newDirectory(t)))
-  t.match(opened, { entries: [], snapshot: null, commit: 0, repair: null, notes: [] })
+  t.match(opened, { entries: { length: 0 }, snapshot: null, commit: 0, repair: null, notes: { length: 0 } })
 })
 
 t.test('entries and the commit index are restored after a clean stop', async t => {
@@ -126,7 +126,7 @@ t.test('a log that starts after the snapshot is fetched again, with a repair mar
   await closed(before)
   const mark = { index: 120, term: 1 }
   const opened = await openStorage(directory)
-  t.match(opened, { entries: [], repair: mark, notes: [/state is lost/, /votes only for nodes that have/] })
+  t.match(opened, { entries: { length: 0 }, repair: mark, notes: [/state is lost/, /votes only for nodes that have/] })
   t.equal(opened.wal.last().index, 0)
   await closed(opened)
   t.ok(existsSync(directory.file('repair.json')))

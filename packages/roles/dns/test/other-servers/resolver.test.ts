@@ -80,6 +80,6 @@ stub-zone:
   t.match(await resolved('a.node.hive.example A'), { head: 'NOERROR ra', answers: [/10\.0\.0\.1$/] })
   t.match(await resolved('www.hive.example A'), { head: 'NOERROR ra', answers: [/CNAME/, /10\.0\.0\.1$/] })
   t.match(await resolved('nothing.hive.example A'), { head: 'NXDOMAIN ra' })
-  t.match(await resolved('node.hive.example A'), { head: 'NOERROR ra', answers: [] })
+  t.match(await resolved('node.hive.example A'), { head: 'NOERROR ra', answers: { length: 0 } })
   t.match(await resolved('long.hive.example TXT'), { head: 'NOERROR ra', answers: [/x{255}/] }, 'it came over TCP')
 })

@@ -105,7 +105,7 @@ t.test('a signature is rejected when it is wrong, old, or made with another key'
   const read = readQuery(signed)
   const tsig = read.type === 'query' ? read.query.tsig : null
   if (tsig === null) throw new Error('the signature is not found')
-  t.match(verify(signed, tsig, KEY, 1_100), { type: 'valid' })
+  t.match(verify(signed, tsig, KEY, 1_100), { type: /^valid$/ })
   t.match(verify(signed, tsig, KEY, 2_000), { type: 'invalid', error: 18, mac: tsig.mac })
   const otherSecret = { ...KEY, secret: Buffer.from('other') }
   t.same(verify(signed, tsig, otherSecret, 1_000), { type: 'invalid', error: 16, mac: null })

@@ -1,12 +1,13 @@
 /** The TXT records for a CA: which are served, and when servers that copy the zone (knot) are said to have them. */
+
 import { Resolver } from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { type ChallengeReport, NAME_SERVERS } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { role } from '../../src/index.ts'
 import { freePort, Knot, missingProgram } from '../knot.ts'
 import { useTemporaryDirectory } from '../temporary-directory.ts'
@@ -44,8 +45,6 @@ async function texts (port: number, name = NAME): Promise<readonly string[]> {
   return (await resolver.resolveTxt(name).catch(() => [])).flat().sort()
 }
 const ownTexts = async (cluster: Harness, name = NAME) => await texts(factsOf(cluster).server.port, name)
-
-async function until (holds: () => boolean | Promise<boolean>): Promise<void> { while (!await holds()) await delay(20) }
 
 t.test('the values of a wildcard and its base name are served together, beside static ones', async t => {
   const own = record(NAME, 'TXT', 'own')

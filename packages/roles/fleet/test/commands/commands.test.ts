@@ -77,7 +77,7 @@ t.test('decisions are in the log with their inputs, and are the same when they a
   t.ok(history.every(({ replay }) => replay === 'same'))
   t.ok(history.length < 8, 'nothing is recorded twice')
   const [status] = await cluster.ask('scale-status') as Rows
-  t.match(status, { pool: 'px', machines: 2, connections: 14, capacity: 20, reported: '2/2', missing: [] })
+  t.match(status, { pool: 'px', machines: 2, connections: 14, capacity: 20, reported: '2/2', missing: { length: 0 } })
   t.match(await cluster.ask('scale-simulate', { pool: 'px', capacity: 20 }), [{ machines: 1 }])
   await t.rejects(cluster.ask('scale-simulate', { pool: 'px', maximum: 1_001 }), /maximum/)
   await t.rejects(cluster.ask('scale-simulate', { pool: 'px', freeLow: 9 }), /freeLow is 9, above freeHigh of 8/)

@@ -36,7 +36,7 @@ async function start (...resources: readonly ResourceRow[]) {
 t.test('a pool is written with its amounts in cents, and the same command can be repeated', async t => {
   const cluster = await start()
   const input = { name: 'px', ...ORDER, maximum: 5, price: 4.35, budget: 200 }
-  t.match(await cluster.ask('pool-add', input), { name: 'px', price: '4.35', budget: '200.00', state: 'active' })
+  t.match(await cluster.ask('pool-add', input), { name: 'px', price: '4.35', budget: '200.00', state: /^active$/ })
   t.match(cluster.written[0]?.fact.body, { kind: 'pool', definition: { price: 435, budget: 20_000, idleSeconds: 300 } })
   t.match(await cluster.ask('pool-add', input), { name: 'px' })
   await t.rejects(cluster.ask('pool-add', { ...input, maximum: 6 }), /pool px exists, with other settings/)

@@ -1,4 +1,5 @@
 /** Guests of one node, with processes in their place: what is ordered happens, and they outlive the role. */
+
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { GUEST_NETWORKS, REPLICAS_FEATURE, startedReplica } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { role } from '../../src/hypervisor/index.ts'
 import type { GuestFact, HypervisorFact } from '../../src/shared/facts.ts'
 import { replicaOf } from './replica-order.ts'
@@ -20,7 +22,7 @@ process.chdir(directory) // As the agent starts a role.
 const node = harness(role, { config: { drivers: { sleeper: driver }, port: 0, storages }, self })
 t.teardown(async () => {
   await ordered({ wanted: 'stopped', force: true })
-  await until(({ state }) => state === 'stopped')
+  await reports(({ state }) => state === 'stopped')
   await node.revoke('stopping')
   process.chdir('/')
   rmSync(directory, { recursive: true })
@@ -44,13 +46,11 @@ function ordered (change: object, images = [image]): void {
   node.apply({ resources: [{ ...row }, ...images] })
 }
 
-async function until (holds: (fact: GuestFact) => boolean, id = 'v1'): Promise<GuestFact> {
-  for (;;) {
+const reports = async (holds: (fact: GuestFact) => boolean, id = 'v1'): Promise<GuestFact> =>
+  await until(String(holds), () => {
     const fact = node.published.get('guests')?.[id] as GuestFact | undefined
-    if (fact !== undefined && holds(fact)) return fact
-    await delay(10)
-  }
-}
+    return fact !== undefined && holds(fact) && fact
+  })
 
 const pid = (): string => readFileSync(join(directory, 'guests', 'V1', 'pid'), 'utf8').split(' ')[0] ?? ''
 
@@ -58,30 +58,30 @@ t.test('a node uses shared disks only once it knows that the guest is assigned t
   await node.degrade(true)
   node.grant()
   node.apply({ resources: [{ ...row, id: 'V0', definition: { ...row.definition, storage: 'san' } }] })
-  t.match(await until(() => true, 'v0'), { state: 'stopped', install: 0 })
+  t.match(await reports(() => true, 'v0'), { state: 'stopped', install: 0 })
   await node.degrade(false)
-  await until(({ state, install }) => state === 'stopped' && install === 1, 'v0')
+  await reports(({ state, install }) => state === 'stopped' && install === 1, 'v0')
 })
 
 t.test('a guest is installed, started, and found again after a crash of the role', async t => {
   ordered({ wanted: 'running', run: 1 })
-  await until(({ state, run }) => state === 'running' && run === 1)
+  await reports(({ state, run }) => state === 'running' && run === 1)
   t.same(readdirSync(join(directory, 'disks', 'V1')), ['root'])
   const first = pid()
   node.crash()
   node.published.clear()
   node.grant()
-  await until(({ state, run }) => state === 'running' && run === 1)
+  await reports(({ state, run }) => state === 'running' && run === 1)
   t.equal(pid(), first)
 })
 
 t.test('a new run restarts the guest, and a guest that ends by itself is reported', async t => {
   const first = pid()
   ordered({ run: 2 })
-  await until(({ state, run }) => state === 'running' && run === 2)
+  await reports(({ state, run }) => state === 'running' && run === 2)
   t.not(pid(), first)
   process.kill(-Number(pid()), 'SIGKILL')
-  t.equal((await until(({ state }) => state === 'stopped')).ended, 2)
+  t.equal((await reports(({ state }) => state === 'stopped')).ended, 2)
 })
 
 t.test('a guest is not installed afresh when it is unknown whether it has disks', async t => {
@@ -91,36 +91,36 @@ t.test('a guest is not installed afresh when it is unknown whether it has disks'
   writeFileSync(path, before.subarray(0, 40)) // As on a full disk.
   node.published.clear()
   node.grant()
-  t.match(await until(() => true), { state: 'unknown', problem: /guest.json/ })
+  t.match(await reports(() => true), { state: 'unknown', problem: /guest.json/ })
   t.ok(readdirSync(join(directory, 'disks', 'V1')).includes('root'))
   writeFileSync(path, before)
-  t.equal((await until(({ state, problem }) => state === 'stopped' && problem === '')).install, 1)
+  t.equal((await reports(({ state, problem }) => state === 'stopped' && problem === '')).install, 1)
 })
 
 t.test('a guest keeps the image that its disks need, also when its name is gone', async t => {
   ordered({ image: 'tools', install: 2, run: 3 })
-  await until(({ state, run }) => state === 'running' && run === 3)
+  await reports(({ state, run }) => state === 'running' && run === 3)
   ordered({ image: 'other', run: 4 }, [])
-  await until(({ state, run }) => state === 'running' && run === 4)
+  await reports(({ state, run }) => state === 'running' && run === 4)
   t.equal(readFileSync(join(directory, 'guests/V1/started-with'), 'utf8'), join(directory, 'images', sha256))
 })
 
 t.test('a problem is cleared when its cause ends, even if the next step takes long', async t => {
   const slow = join(directory, 'slow')
   const goesOn = async (install: number): Promise<void> => {
-    t.match(await until(({ problem }) => problem === ''), { state: 'installing', install: 0 })
+    t.match(await reports(({ problem }) => problem === ''), { state: 'installing', install: 0 })
     rmSync(slow)
-    await until(fact => fact.state === 'stopped' && fact.install === install)
+    await reports(fact => fact.state === 'stopped' && fact.install === install)
   }
   writeFileSync(slow, '')
   ordered({ wanted: 'stopped', image: 'tools', install: 3, userData: slow }, [])
-  await until(({ problem }) => problem.includes('tools'))
+  await reports(({ problem }) => problem.includes('tools'))
   ordered({})
   await goesOn(3)
 
   writeFileSync(slow, '')
   ordered({ install: 4, userData: 'broken' })
-  await until(({ problem }) => problem.includes('broken'))
+  await reports(({ problem }) => problem.includes('broken'))
   ordered({ userData: slow })
   await goesOn(4)
   ordered({ wanted: 'running' })
@@ -144,7 +144,7 @@ t.test('a node offers no replicas before its upgrade is finished, and tells whet
 
 t.test('several people use the console of a guest, and each gets what belongs to them', async t => {
   ordered({ run: 5 })
-  await until(({ state, run }) => state === 'running' && run === 5)
+  await reports(({ state, run }) => state === 'running' && run === 5)
   const watch = async () => await node.ask('console', { vm: 'V1' }) as AsyncGenerator<unknown, void, void>
   const [first, second] = [await watch(), await watch()]
   const [one, other] = [await first.next(), await second.next()].map(({ value }) => value as { readonly id: string })
@@ -160,8 +160,8 @@ t.test('several people use the console of a guest, and each gets what belongs to
 
 t.test('a guest without a resource goes on, and says how it was started', async t => {
   ordered({ run: 5 })
-  await until(({ state, run }) => state === 'running' && run === 5)
+  await reports(({ state, run }) => state === 'running' && run === 5)
   node.apply({ resources: [] })
-  const { unknown } = await until(fact => fact.unknown !== undefined)
+  const { unknown } = await reports(fact => fact.unknown !== undefined)
   t.match(unknown, { name: 'web', definition: { driver: 'sleeper', cpus: 1 } })
 })

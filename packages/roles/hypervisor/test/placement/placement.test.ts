@@ -112,7 +112,7 @@ t.test('an order that is given while placement decides is not lost', async t => 
 t.test('the driver and the storage of a guest stay while it has disks', async t => {
   await t.rejects(cluster.run('define', { name: 's-1', storage: 'san' }), /in the storage local.* vm deprovision s-1/)
   await cluster.run('define', { name: 'fresh', storage: 'san' })
-  t.match(await cluster.run('define', { name: 'fresh', storage: 'local' }), { state: 'changed' })
+  t.match(await cluster.run('define', { name: 'fresh', storage: 'local' }), { state: /^changed$/ })
   t.match(await cluster.run('define', { name: 'fresh', storage: 'local' }), { state: 'unchanged' })
 })
 
@@ -120,7 +120,7 @@ t.test('the disk of a guest can grow, and not shrink', async t => {
   await cluster.run('define', { name: 's-1', disk: '3G' })
   await t.rejects(cluster.run('define', { name: 's-1', disk: '2G' }), /the disk root of s-1 has 3072 MiB, .*shrink/)
   await cluster.run('define', { name: 'fresh', disk: '3G' })
-  t.match(await cluster.run('define', { name: 'fresh', disk: '2G' }), { state: 'changed' })
+  t.match(await cluster.run('define', { name: 'fresh', disk: '2G' }), { state: /^changed$/ })
 })
 
 t.test('a scorer that fails does not keep guests from their nodes', async t => {

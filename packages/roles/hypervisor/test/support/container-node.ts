@@ -1,9 +1,10 @@
 /** Real containers of one image in a temporary directory, without a role. */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { setTimeout as delay } from 'node:timers/promises'
+import { until } from '../../../../../test/support/until.ts'
 import type { Guest, ImageFile, ProgramRequest } from '../../src/hypervisor/driver.ts'
 import { container } from '../../src/hypervisor/drivers/container/driver.ts'
 import { execute } from '../../src/hypervisor/drivers/container/exec/exec.ts'
@@ -40,9 +41,7 @@ export async function begin (guest: Guest, run = guest.vm.run): Promise<void> {
   await container.start({ ...guest, vm: { ...guest.vm, run } })
 }
 
-export async function until (isDone: () => Promise<boolean>): Promise<void> {
-  while (!await isDone()) await delay(20)
-}
+export { until }
 
 export async function ended (guest: Guest) {
   await until(async () => (await container.status(guest)).process === 'none')

@@ -29,7 +29,7 @@ t.test('authorized_keys name their users in comments', t => {
   t.same(namesOf(`# team\n${ADA}\r\n\n${plain(BOB)} ada@desk\n${RSA} \n`), [['ada', 2], ['rsa', 1]])
   t.same(namesOf(`${ADA}\n${BOB}`, 'deploy'), [['deploy', 2]])
   t.match(readUserFile(`${plain(ADA)}\n${plain(BOB)} root@x\ncommand="ls -l, -a" ${RSA}`), {
-    users: [],
+    users: { length: 0 },
     problems: [
       { line: 1, problem: /no comment/ }, { line: 2, name: 'root', problem: /several people/ },
       { line: 3, name: 'rsa', problem: /begins with options/ }
@@ -84,7 +84,9 @@ t.test('an import writes what differs, and a repeated one nothing', t => {
   ]
   const plan = (text: string) => planImport(readUserFile(text), present)
   t.match(plan(`name,key,enabled\nada,${ADA},yes\nbob,${BOB},`), {
-    steps: [{ name: 'ada', user: present[0], fields: { enabled: true, reason: '' } }], unchanged: 1, refused: []
+    steps: [{ name: 'ada', user: present[0], fields: { enabled: true, reason: '' } }],
+    unchanged: 1,
+    refused: { length: 0 }
   })
   t.match(plan('name,quota\ncyd,100GB/month').steps, [{ fields: { quota: '100GB/month', suspended: '' } }])
   t.strictSame(plan('name,quota,expires\ncyd,none,2031-01-01').steps[0]?.fields, { expires: '2031-01-01' },
@@ -100,10 +102,10 @@ t.test('no import gives a key to two users', t => {
   const present = [user('bob', { keys: [BOB] }), user('zoe', { keys: [ADA] })]
   const plan = (text: string) => planImport(readUserFile(text), present)
   t.match(plan(`name,key\nbob,${ADA}\nzoe,${ADA}`), {
-    steps: [], unchanged: 1, refused: [{ line: 2, name: 'bob', problem: /belongs to zoe/ }]
+    steps: { length: 0 }, unchanged: 1, refused: [{ line: 2, name: 'bob', problem: /belongs to zoe/ }]
   })
   t.match(plan(`name,key,groups\nbob,${ADA},\nzoe,${RSA},"a!"`), {
-    steps: [], refused: [{ name: 'bob', problem: /belongs to zoe/ }, { name: 'zoe', problem: /is no group/ }]
+    steps: { length: 0 }, refused: [{ name: 'bob', problem: /belongs to zoe/ }, { name: 'zoe', problem: /is no group/ }]
   }, 'a user whose line is refused keeps his keys')
   t.end()
 })
@@ -113,7 +115,7 @@ t.test('authorized_keys add keys, and a table replaces them', t => {
   const plan = (text: string) => planImport(readUserFile(text), present)
   const added = `${plain(RSA)} ada@desk`
   t.match(plan(`${added}\n${plain(ADA)} ada@old`).steps, [{ fields: { keys: [ADA, added] } }])
-  t.match(plan(`${plain(ADA)} ada@old`), { steps: [], unchanged: 1 })
+  t.match(plan(`${plain(ADA)} ada@old`), { steps: { length: 0 }, unchanged: 1 })
   t.match(plan(`name,key\nada,${RSA}`).steps, [{ fields: { keys: [RSA] } }])
   t.end()
 })

@@ -28,7 +28,7 @@ const web = (over: Server = {}, holders: 'one' | 'every' = 'every') => defineRol
 t.test('the harness records the programs and services of a role', async t => {
   const cluster = harness(web({ ready: () => false }), { config: { port: 81 } }).grant()
   await cluster.settled()
-  t.match(cluster.processes.get('server'), { state: 'ONLINE', command: ['serve', '81'], signals: [] })
+  t.match(cluster.processes.get('server'), { state: 'ONLINE', command: ['serve', '81'], signals: { length: 0 } })
   t.match(cluster.served.get('site'), { port: 81, accepting: true, standby: true })
   const site = { kind: 'site', definition: {}, tags: {}, parent: '', keys: [], version: 1 }
   cluster.apply({ resources: ['a', 'b'].map(name => ({ ...site, id: name, name })) })

@@ -47,8 +47,11 @@ t.test('values arrive in order, however the stream is split', async () => {
 })
 
 t.test('a line that is too long ends the stream, complete or not', async t => {
-  t.match((await readPieces([Buffer.from(`"${'x'.repeat(2_000)}"\n1\n`)])), { values: [], broken: [/at most 1000/] })
-  t.match((await readPieces([Buffer.from('x'.repeat(2_000))])), { values: [], broken: [/more than 1000/] })
+  t.match(await readPieces([Buffer.from(`"${'x'.repeat(2_000)}"\n1\n`)]), {
+    values: { length: 0 },
+    broken: [/at most 1000/]
+  })
+  t.match(await readPieces([Buffer.from('x'.repeat(2_000))]), { values: { length: 0 }, broken: [/more than 1000/] })
 })
 
 t.test('a line that is not JSON ends the stream, and nothing after it is read', async t => {

@@ -1,4 +1,5 @@
 /** The role `hypervisor` saves and restores volumes, machines and images, with real containers, btrfs and restic. */
+
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,6 +22,7 @@ import { harness } from '@hivemind/role/harness'
 import { findProgram } from '@hivemind/system'
 import { restic } from '@hivemind/system/restic'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { Repository, restoreImage } from '../../../src/hypervisor/backups/repository.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { writeManifest } from '../../../src/hypervisor/images/formats/manifest.ts'
@@ -109,7 +111,6 @@ function drop (id: string): void {
   node.apply({ resources: [...rows.values()] })
 }
 
-async function until (holds: () => boolean): Promise<void> { while (!holds()) await delay(10) }
 const factOf = (id: string): Partial<GuestFact> => node.published.get('guests')?.[id] ?? {}
 const jobOf = (id: string): BackupJobFact | undefined =>
   backupJobFact.optional().parse(node.published.get(BACKUP_JOBS)?.[id])

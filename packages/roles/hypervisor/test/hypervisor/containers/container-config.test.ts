@@ -31,7 +31,7 @@ t.test('limits are as ordered, and only root has capabilities', async t => {
   const config = JSON.stringify(runtimeConfig(input))
   t.notMatch(config, /SYS_ADMIN|SYS_MODULE|SYS_PTRACE|SYS_BOOT|NET_ADMIN/)
   t.match(runtimeConfig({ ...input, ids: { uid: 33, gid: 33, additionalGids: [] } }), {
-    process: { capabilities: { effective: [], permitted: [], ambient: [] } }
+    process: { capabilities: { effective: { length: 0 }, permitted: { length: 0 }, ambient: { length: 0 } } }
   })
 })
 

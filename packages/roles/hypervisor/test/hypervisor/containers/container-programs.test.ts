@@ -120,7 +120,7 @@ t.test('a terminal has the size of the user, and follows it; a program ends when
 })
 
 t.test('the health check of the image says whether a container works, and a guest can replace it', async t => {
-  const healthIs = async (guest: Guest, health: string): Promise<void> =>
+  const healthIs = async (guest: Guest, health: string): Promise<boolean> =>
     await until(async () => (await container.status(guest)).program?.health === health)
   const guest = await started('patient', { healthCheck: undefined })
   t.match(await container.status(guest), { program: { health: 'starting' } })
@@ -173,7 +173,7 @@ for (const [id, what, line] of [
     const guest = await noting(id, { runAs: '0' })
     await shell(guest, line)
     t.equal((await checksOf(guest, 3))[2]?.[0], '0')
-    t.match(await container.status(guest), { program: { health: 'healthy' } })
+    t.match(await container.status(guest), { program: { health: /^healthy$/ } })
     await container.stop(guest)
   })
 }

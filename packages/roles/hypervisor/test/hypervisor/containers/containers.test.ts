@@ -1,4 +1,5 @@
 /** Real containers: they answer on the network, outlive this process, and are found again. */
+
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,6 +8,7 @@ import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import type { Guest, GuestLink, ImageFile, Process } from '../../../src/hypervisor/driver.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { readRun, writeRun } from '../../../src/hypervisor/drivers/container/run-record.ts'
@@ -56,13 +58,10 @@ async function begin (guest: Guest): Promise<void> {
   await container.start(guest)
 }
 
-async function until (guest: Guest, state: Process['process']): Promise<Process> {
-  for (;;) {
-    const found = await container.status(guest)
-    if (found.process === state) return found
-    await delay(10)
-  }
-}
+const reaches = async (guest: Guest, state: Process['process']): Promise<Process> => await until(state, async () => {
+  const found = await container.status(guest)
+  return found.process === state && found
+})
 
 const NEW_RUN = {
   startedAt: 0, pid: 0, ticks: '', failures: 0, isSystem: false, stopSignal: '', isAsked: false
@@ -84,7 +83,7 @@ t.test('containers answer each other on their network', async t => {
   for (const guest of [server, client]) await container.provision(guest)
   await begin(server)
   await begin(client)
-  t.match(await until(client, 'none'), { ended: 1 })
+  t.match(await reaches(client, 'none'), { ended: 1 })
   t.equal(readFileSync(join(client.disks, 'root/upper/answer'), 'utf8'), 'hello from a container\n')
   t.match(await container.status(server), { process: 'running', run: 1 })
 })
@@ -93,7 +92,7 @@ t.test('the image says what runs, and a container that fails is started again af
   const guest = guestOf('web shop', image, { run: 1 })
   await container.provision(guest)
   await begin(guest)
-  t.match(await until(guest, 'none'), { ended: 0 })
+  t.match(await reaches(guest, 'none'), { ended: 0 })
   t.equal(await text(await container.console(guest)), 'hello 33 /srv web-shop\r\n')
   const failure = { message: 'its program has ended with exit code 3, and is started again after 1 s' }
   await t.rejects(container.start(guest), failure)
@@ -104,12 +103,12 @@ t.test('the image says what runs, and a container that fails is started again af
     t.equal(problem, failure.message)
     await delay(100)
   }
-  await until(guest, 'none')
+  await reaches(guest, 'none')
   await t.rejects(container.start(guest), { message: /started again after 2 s/ })
   // Another order does not wait.
   const again = { ...guest, vm: { ...guest.vm, run: 2 } }
   await begin(again)
-  await until(again, 'none')
+  await reaches(again, 'none')
   t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), 'guests/web\\040shop', 'nothing stays mounted')
 })
 
@@ -117,7 +116,7 @@ t.test('a pipe in the place of a file in its system does not stop the node', asy
   const guest = guestOf('pipe', system, busybox('mkfifo', '/etc/passwd'))
   await container.provision(guest)
   await begin(guest)
-  t.match(await until(guest, 'none'), { ended: 1 })
+  t.match(await reaches(guest, 'none'), { ended: 1 })
   await container.define(guest)
 })
 
@@ -149,7 +148,7 @@ t.test('the driver reports a wrong command, and a container that runs out of mem
   const large = guestOf('large', system, busybox('dd', 'bs=100M', 'if=/dev/zero', 'of=/dev/null'))
   await container.provision(large)
   await begin(large)
-  await until(large, 'none')
+  await reaches(large, 'none')
   await t.rejects(container.start(large), { message: /needed more memory than the container may use/ })
 })
 
@@ -167,12 +166,12 @@ t.test('a container has a shell on its console, and can be shut down and stopped
   await container.shutdown(guest)
   t.match(await container.status(guest), { process: 'running', run: 4 })
   await container.shutdown(guest)
-  t.match(await until(guest, 'none'), { ended: 0 })
+  t.match(await reaches(guest, 'none'), { ended: 0 })
   const handler = guestOf('handler', system, busybox('sh', '-c', 'trap "exit 5" TERM; while :; do sleep 0.01; done'))
   await container.provision(handler)
   await begin(handler)
   await container.shutdown(handler)
-  t.match(await until(handler, 'none'), { ended: 0 })
+  t.match(await reaches(handler, 'none'), { ended: 0 })
   await begin(handler)
   await container.stop(handler)
   t.match(await container.status(handler), { process: 'none', ended: 0 })
@@ -183,12 +182,12 @@ t.test('the changes of a container move to another node, including its deletions
   const guest = guestOf('mover', system, busybox('sh', '-c', `export PATH=/bin; busybox --install /bin; ${change}`))
   await container.provision(guest)
   await begin(guest)
-  await until(guest, 'none')
+  await reaches(guest, 'none')
   const next = guestOf('moved', system, busybox('sh', '-c', 'ls old srv; stat -c %u:%g:%h old/z; ls / | grep link'))
   await unpackTree(Readable.from(packTree(guest.disks, guest.signal)), next.disks, next.signal)
   await container.deprovision(guest)
   t.same(readdirSync(guest.disks), [])
   await begin(next)
-  t.match(await until(next, 'none'), { ended: 1 })
+  t.match(await reaches(next, 'none'), { ended: 1 })
   t.equal(await text(await container.console(next)), 'old:\r\nz\r\n\r\nsrv:\r\n5:6:2\r\nlink\r\n')
 })

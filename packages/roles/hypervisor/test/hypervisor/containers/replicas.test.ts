@@ -1,4 +1,5 @@
 /** Replicas of applications as real containers of the role `hypervisor`. */
+
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
   existsSync,
@@ -22,6 +23,7 @@ import {
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { countRecentKills } from '../../../src/hypervisor/guests/incidents.ts'
 import { role } from '../../../src/hypervisor/index.ts'
@@ -77,7 +79,6 @@ function put (id: string, definition: ResourceRow['definition'], name = id): voi
 const change = (id: string, revise: typeof startedReplica): void => put(id, revise(rows.get(id)?.definition ?? {}))
 const facts = () => node.published.get('guests') ?? {}
 const status = (id: string): ObservedReplica => replicaStatus(rows.get(id) as ResourceRow, facts())
-async function until (holds: () => boolean): Promise<void> { while (!holds()) await delay(10) }
 const reaches = async (id: string, phase: ObservedReplica['phase']) => await until(() => status(id).phase === phase)
 const hasEnded = (id: string): boolean =>
   (facts()[id] as GuestFact | undefined)?.ended === rows.get(id)?.definition['run']

@@ -67,7 +67,7 @@ t.test('a start is confirmed after the first second; the list shows health and u
   say({ state: 'starting', exit: { run: 1, code: 3, outcome: 'failed' } })
   await t.rejects(cluster.run('start', { names: ['web'] }), /exit code 3, and is started again/)
   say({ state: 'running', health: 'healthy', usage: { cpuPercent: 12, memoryMiB: 30 } })
-  t.match(await cluster.run('list', {}), [{ health: 'healthy', cpu: '12%', memory: /^30(\.0)? MiB$/ }])
+  t.match(await cluster.run('list', {}), [{ health: /^healthy$/, cpu: '12%', memory: /^30(\.0)? MiB$/ }])
   t.match(await cluster.run('nodes', {}), [{ guests: 0 }, {}, { name: 'c', guests: 1, freeMemoryMiB: 7_680 }])
 })
 

@@ -1,11 +1,12 @@
 /** When a move begins and what it takes along, when it is given up, and which disks a node may touch. */
+
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { DisksBusyError, type Driver, type Guest } from '../../../src/hypervisor/driver.ts'
 import { MigrationProgress } from '../../../src/hypervisor/drivers/qemu/migration/migration.ts'
 import { MoveFailures, Mover } from '../../../src/hypervisor/guests/moves/mover.ts'
@@ -39,10 +40,6 @@ function order (change: object, parent = 'A'): void {
 
 const fact = (): GuestFact | undefined => node.published.get('guests')?.['v1'] as GuestFact | undefined
 const move = (): unknown => node.published.get('guest-moves')?.['v1']
-
-async function until (holds: () => boolean): Promise<void> {
-  while (!holds()) await delay(10)
-}
 
 t.test('a node deletes no files of a guest that it never had', async t => {
   const disks = join(directory, 'disks', 'V1')

@@ -1,15 +1,16 @@
 /**
  * Real containers on a node that goes down, whose disk is full, whose storage hangs, or whose next node is not ready.
  */
+
 import { execFileSync } from 'node:child_process'
 import {
   closeSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { role } from '../../../src/hypervisor/index.ts'
 import { shutDownGuests } from '../../../src/hypervisor/power/shut-down.ts'
@@ -77,8 +78,6 @@ function hear (facts: Record<string, MoveFact>): void {
 
 const fact = (id: string): GuestFact | undefined => node.published.get('guests')?.[id] as GuestFact | undefined
 const move = (id: string): MoveFact | undefined => node.published.get(MOVES)?.[id] as MoveFact | undefined
-
-async function until (holds: () => boolean): Promise<void> { while (!holds()) await delay(10) }
 
 const fileOf = (id: string, name: string): string =>
   execFileSync('find', [join(home, 'disks', id), '-name', name], { encoding: 'utf8' }).trim()

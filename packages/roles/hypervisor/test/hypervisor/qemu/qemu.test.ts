@@ -2,6 +2,7 @@
  * The driver `qemu` with real guests. Where KVM does not work, they are emulated, so nothing waits for a time, and one
  * guest boots for all that needs a whole system. The others only have a boot sector.
  */
+
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -11,6 +12,7 @@ import type { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import type { Guest, ImageFile, Process } from '../../../src/hypervisor/driver.ts'
 import { limitConsoleLog } from '../../../src/hypervisor/drivers/qemu/console.ts'
 import { driver } from '../../../src/hypervisor/drivers/qemu/driver.ts'
@@ -39,13 +41,10 @@ function makeGuest (t: Test, image: ImageFile, definition: Partial<Vm> = {}): Gu
   return guest
 }
 
-async function until (guest: Guest, process: Process['process']): Promise<Process> {
-  for (;;) {
-    const status = await driver.status(guest)
-    if (status.process === process) return status
-    await delay(20)
-  }
-}
+const reaches = async (guest: Guest, state: Process['process']): Promise<Process> => await until(state, async () => {
+  const found = await driver.status(guest)
+  return found.process === state && found
+})
 
 /** Wait until a guest writes something, from now on. */
 const written = (console: Duplex, text: RegExp): Promise<void> => new Promise((resolve, reject) => {
@@ -93,7 +92,7 @@ t.test('a guest outlives the role, shuts down by itself, and goes back to a snap
   ;(await findProcess(guest))?.qmp.close()
   await type('poweroff', /Power down/)
   t.equal(processId(guest), pid)
-  t.match(await until(guest, 'none'), { ended: 1 })
+  t.match(await reaches(guest, 'none'), { ended: 1 })
 
   const content = (): string => {
     const raw = join(guest.directory, 'raw')
@@ -149,7 +148,7 @@ t.test('a crashed guest can be started again, and the image stays as it is', { s
   await driver.start(guest)
   t.equal(processId(guest), pid, 'a second start changes nothing')
   process.kill(pid, 'SIGKILL')
-  t.match(await until(guest, 'none'), { ended: 0 })
+  t.match(await reaches(guest, 'none'), { ended: 0 })
   await boot()
   t.match(await driver.status(guest), { process: 'running', run: 1 })
   const { cpuSeconds = 0, memoryBytes = 0 } = driver.usage?.(guest) ?? {}

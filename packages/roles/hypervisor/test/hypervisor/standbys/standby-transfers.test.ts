@@ -17,7 +17,7 @@ import { deviceOf, fileSystemProblem } from '../../../src/hypervisor/volumes/fil
 import { holdMount } from '../../../src/hypervisor/volumes/protected/held-mounts.ts'
 import { readStandby } from '../../../src/hypervisor/volumes/standby-record.ts'
 import { volumeDefinition } from '../../../src/shared/volume.ts'
-import { until as untilAsync } from '../../support/container-node.ts'
+import { until } from '../../support/container-node.ts'
 import { HOST, inVolume } from '../../support/moving-node.ts'
 import { describeFiles, FILES, shell } from '../../support/odd-files.ts'
 import { StandbyCluster } from './standby-cluster.ts'
@@ -32,8 +32,7 @@ const cluster = new StandbyCluster()
 t.teardown(async () => await cluster.stop())
 for (const node of ['A', 'B']) cluster.start(node)
 
-const until = async (holds: () => boolean): Promise<void> => await untilAsync(async () => holds())
-const handOver = async (...standbys: readonly string[]): Promise<void> =>
+const handOver = async (...standbys: readonly string[]): Promise<boolean> =>
   await until(cluster.orderHandover(...standbys))
 const awaitNoParents = async (files: string): Promise<void> => { while (parentsAt(files) > 0) await delay(200) }
 const parentsAt = (files: string): number => shell('btrfs subvolume list .', files).match(/parent\./g)?.length ?? 0

@@ -46,7 +46,7 @@ const fileOf = (guest: Guest): VolumeFile => ({
 })
 const filesOf = async (guest: Guest): Promise<string> =>
   await inVolume(guest, root => describeFiles(join(root, 'data')))
-const unused = async (guest: Guest): Promise<void> => await until(async () => deviceOf(volumeFile(guest)) === null)
+const unused = async (guest: Guest): Promise<boolean> => await until(() => deviceOf(volumeFile(guest)) === null)
 const snapshotsAt = (root: string): string => shell('btrfs subvolume list -s .', root)
 const write = async (root: string, name: string, mebibytes: number): Promise<unknown> =>
   await run('dd', ['if=/dev/zero', `of=${join(root, 'data', name)}`, 'bs=1M', `count=${mebibytes}`, 'conv=notrunc'])

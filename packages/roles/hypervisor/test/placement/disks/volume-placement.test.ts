@@ -118,7 +118,7 @@ t.test('an invalid mount or disk is refused, and no volume is created', async t 
   await t.rejects(cluster.role.ask('volume-define', { name: 'new', size: '1M' }), /at least 16M/)
   await t.rejects(cluster.run('start', { names: ['volume.files'] }), /is a volume/)
   t.same(cluster.rows, before)
-  t.match(await cluster.role.ask('volume-define', { name: 'files', size: '3G' }), { state: 'changed' })
+  t.match(await cluster.role.ask('volume-define', { name: 'files', size: '3G' }), { state: /^changed$/ })
 })
 
 t.test('vm define names the directories in which an image keeps data, unless they are in a volume', async t => {
