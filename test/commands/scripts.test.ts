@@ -113,24 +113,29 @@ for (let round = 0; round < ROUNDS; round++) {
   })
 }
 
-const HANGS_ON_B = `import { defineRole } from '@hivemind/role'
+const LAGS_ON_B = `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 
 export const role = defineRole({
   name: 'slow', version: '1.0.0', holders: 'every', config: z.object({}), watches: { resources: ['brake'] },
-  select: ({ resources }) => resources.length,
-  async reconcile (brakes, { self }) { if (brakes > 0 && self.name === 'b') await new Promise(() => {}) }
+  select: ({ resources }) => resources.map(({ name }) => name),
+  async reconcile (brakes, { self }) {
+    if (self.name === 'b' && brakes.includes('error')) throw new Error('a brake')
+    if (self.name === 'b' && brakes.includes('hang')) await new Promise(() => {})
+  }
 })
 `
 
-t.test('a role that hangs is named by the command that concerns it, and by no other', async t => {
+t.test('a role that fails or hangs is named by the command that concerns it, and by no other', async t => {
   const code = join(fleet.directory, 'slow')
   mkdirSync(code)
-  writeFileSync(join(code, 'index.ts'), HANGS_ON_B)
+  writeFileSync(join(code, 'index.ts'), LAGS_ON_B)
   await cluster.hivemind('role', 'enable', code)
-  const warningOf = async (kind: string): Promise<string> =>
-    expectOk(await cluster.run(['resource', 'create', kind, 'last', '-d', '{}'])).stderr
-  t.equal(await warningOf('brake'),
-    'warning: b has not followed yet: its role slow is still at work. See: hivemind role doctor slow\n')
-  t.equal(await warningOf('note'), '')
+  const warningOf = async (line: string): Promise<string> => expectOk(await cluster.run(line.split(' '))).stderr
+  const lag = (cause: string): string =>
+    `warning: b has not followed yet: its role slow ${cause}. See: hivemind role doctor slow\n`
+  t.equal(await warningOf('resource create brake error -d {}'), lag('fails'))
+  t.equal(await warningOf('resource remove brake/error --yes'), '', 'the repair is awaited')
+  t.equal(await warningOf('resource create brake hang -d {}'), lag('is still at work'))
+  t.equal(await warningOf('resource create note last -d {}'), '')
 })

@@ -27,6 +27,7 @@ export class CallRecord {
   /** The last entry that the command wrote; 0 for none. */
   #written = 0
   #changedAtMs: number | null = null
+  #isAwaited = true
   /** Set when a token is shown on a socket, where the account has rights of its own. */
   #socket: { readonly account: string, readonly node: string, readonly votes: boolean, readonly rank: number } | null =
     null
@@ -48,7 +49,7 @@ export class CallRecord {
         const reply = await client.call(route, ...args)
         if (PATHS[route].method !== 'GET' && !NOT_AWAITED.has(route) && !isDryRun(args[0]))
           this.#changedAtMs ??= sentAtMs
-        if (route === 'agent-stop' || route === 'leave') this.#changedAtMs = null // No agent is left to ask.
+        if (route === 'agent-stop' || route === 'leave') this.skipWait() // No agent is left to ask.
         note(route)
         this.#written = writtenBy(reply) || this.#written
         return reply
@@ -67,7 +68,10 @@ export class CallRecord {
   }
 
   /** When the command sent its first change, by `performance.now()`; null if it has nothing to wait for. */
-  get changedAtMs (): number | null { return this.#changedAtMs }
+  get changedAtMs (): number | null { return this.#isAwaited ? this.#changedAtMs : null }
+
+  /** The command ends without a wait, whatever it sends. */
+  skipWait (): void { this.#isAwaited = false }
 
   async #askAccess (client: Client): Promise<void> {
     // The command itself reports an agent that does not answer.

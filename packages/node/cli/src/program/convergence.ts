@@ -5,8 +5,8 @@ import type { Context } from '@hivemind/command'
 import { terminalText } from '@hivemind/command/output'
 
 const SHOWN_MAX = 5
-/** An agent of 0.1.3 lacks the route. */
-const NO_ROUTE = 'HIVE_API_NO_ROUTE'
+/** An agent of 0.1.3 lacks the route, and a command may have revoked its own token. */
+const CANNOT_WAIT: ReadonlySet<string> = new Set(['HIVE_API_NO_ROUTE', 'HIVE_API_UNAUTHENTICATED'])
 
 const CAUSES: Readonly<Record<LaggingNode['cause'], string>> = {
   silent: 'does not answer', log: 'is behind the log', services: 'lacks the newest services of other nodes',
@@ -32,6 +32,6 @@ export async function awaitConvergence ({ client, io, progress }: Context, chang
   } catch (error) {
     if (io.stop.aborted) return
     if (!(error instanceof HivemindError)) throw error
-    if (error.code !== NO_ROUTE) warn(`it is unknown whether all nodes have followed: ${error.message}`)
+    if (!CANNOT_WAIT.has(error.code)) warn(`it is unknown whether all nodes have followed: ${error.message}`)
   }
 }

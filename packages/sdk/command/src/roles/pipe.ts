@@ -24,6 +24,7 @@ type Send = (input: object) => Promise<unknown>
 export async function runPipe (
   context: Context, role: string, command: Sent & Pipe, input: unknown, on?: string
 ): Promise<ExitCode> {
+  context.calls.skipWait() // A session has had its effect when it ends.
   const { io } = context
   const ended = new AbortController()
   const signal = AbortSignal.any([io.stop, ended.signal])

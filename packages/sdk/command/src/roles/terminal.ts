@@ -28,6 +28,7 @@ type Terminal = { readonly terminal: NonNullable<RoleCommand['terminal']> }
 export async function runTerminal (
   context: Context, role: string, command: RoleCommand & Terminal, input: unknown, on?: string
 ): Promise<ExitCode> {
+  context.calls.skipWait() // A session has had its effect when it ends.
   const { io, progress } = context
   const leave = new AbortController()
   const signal = AbortSignal.any([io.stop, leave.signal])

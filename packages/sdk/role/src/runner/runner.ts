@@ -62,8 +62,8 @@ export class Runner {
   /** Equal to `#before`, or null when the present view must be reconciled again. */
   #reconciled: View | null = null
   #reconciling: Promise<void> | null = null
-  /** How many views it has had, and the number of the last one that was reconciled successfully. */
-  readonly #counts = { newest: 0, reconciled: 0 }
+  /** How many views it has had, and the numbers of the last ones whose `reconcile` has succeeded and failed. */
+  readonly #counts = { newest: 0, reconciled: 0, failed: 0 }
   #reconcilingSince = 0
   /** Whether `select` has failed on the newest state. */
   #lacksView = false
@@ -121,15 +121,16 @@ export class Runner {
     this.#counts.newest++
   }
 
+  /** Somebody waits for the answer. Their change may be the repair, so a new view does not wait for the backoff. */
   progress (): ViewProgress {
-    const { newest, reconciled } = this.#counts
+    const { newest, reconciled, failed } = this.#counts
     if (this.#lacksView) return { newest: newest + 1, reconciled, keepsFailing: true, isPending: false }
-    return {
-      newest,
-      reconciled,
-      keepsFailing: this.#tries >= FAILING_TRIES,
-      isPending: this.#role.pending?.() === true
+    if (failed < newest && this.#timer !== null) {
+      this.#scheduleRetry(null)
+      this.#reconcileIfNeeded()
     }
+    const keepsFailing = failed === newest && this.#tries >= FAILING_TRIES
+    return { newest, reconciled, keepsFailing, isPending: this.#role.pending?.() === true }
   }
 
   /**
@@ -274,6 +275,7 @@ export class Runner {
       this.#tries = 0
       this.#host.emit({ type: 'reconciled', index: input.index, ready })
     } catch (error) {
+      this.#counts.failed = newest
       if (!signal.aborted) this.#handleFailure(error)
     }
   }

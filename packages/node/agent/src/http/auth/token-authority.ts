@@ -39,11 +39,12 @@ export class TokenAuthority {
     const needed = permissionOf(route)
     if (needed === 'none') return caller
     if (caller.shown === undefined) return await this.#onSocket(caller, route, deadlineMs)
-    if (ASKS.has(route) && needed === 'viewer' && caller.permission !== 'viewer')
-      await awaitElection(this.#node, TIMES.electionWaitTicks, deadlineMs)
-    if (needed === 'viewer') return this.#hasLeader() || caller.permission === 'viewer'
-      ? caller
-      : { ...caller, permission: 'viewer', isCutOff: true }
+    if (needed === 'viewer') {
+      if (this.#hasLeader() || caller.permission === 'viewer') return caller
+      if (ASKS.has(route)) await awaitElection(this.#node, TIMES.electionWaitTicks, deadlineMs)
+      // If a leader has appeared, the token is checked again below, since it may have been revoked meanwhile.
+      if (!this.#hasLeader()) return { ...caller, permission: 'viewer', isCutOff: true }
+    }
     await this.#confirm(deadlineMs)
     const { token, address } = caller.shown
     const { permission, scope } = tokenHolder(token, this.#node.control(), this.#node.now(), address)

@@ -4,6 +4,7 @@
  *
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Role, RoleSpec } from '@hivemind/control'
 import {
   type ActionResult, type AskTerms, bootMs, type FromRole, type HeldRoleProgress, LIST_METRICS, LIST_PROBLEMS,
@@ -27,8 +28,8 @@ const OFFER_MS = 5_000
 /** Discards the rows of a sleeping role. They are computed only to notice changes that must wake it. */
 const NO_PROCESS = { keepsUp: true, send (): void {} }
 
-/** A role that computes for longer must not make its node look silent. */
-const PROGRESS_MS = 1_000
+/** A role that computes for longer must not delay its node's answer, so it is not asked again until it answers. */
+const PROGRESS_MS = { inTime: 500, atAll: 60_000 }
 
 export class RoleSupervisor {
   readonly #options: RoleSupervisorOptions
@@ -49,6 +50,7 @@ export class RoleSupervisor {
   readonly #calls = new PendingCalls()
   readonly #broadcasts: BroadcastDelivery
   readonly #lastChange = new LastChange()
+  #owesProgress = false
   #onStopped: (() => void) | null = null
   #stopReason: ReleaseReason | null = null
   /** The reason for which the process last ran `release`; null once it works again. */
@@ -181,7 +183,11 @@ export class RoleSupervisor {
     const fails =
       this.#refused + this.#launch.problem !== '' || (this.#restarts.isWaiting && this.#restarts.status.crashes > 1)
     if (!works) return { ...about, views: fails ? 'failing' : 'starting' }
-    const answer = this.canAct && await this.#call(VIEW_PROGRESS, null, true, PROGRESS_MS).catch(() => null)
+    if (!this.canAct || this.#owesProgress) return { ...about, views: 'working' }
+    this.#owesProgress = true
+    const asked = this.#call(VIEW_PROGRESS, null, true, PROGRESS_MS.atAll).catch(() => null)
+      .finally(() => { this.#owesProgress = false })
+    const answer = await Promise.race([asked, delay(PROGRESS_MS.inTime, null, { ref: false })])
     return { ...about, views: viewProgress.safeParse(answer).data ?? 'working' }
   }
 
