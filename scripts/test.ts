@@ -1,42 +1,48 @@
 /**
- * `npm test` and `npm run test:long`: run the tests of one suite; the last line is `N passed, N failed`.
+ * `npm test`, `test:gate` and `test:long`: run the tests of one suite; the last line is `N passed, N failed`.
  *
  * Starts the files; reads the file tree.
  */
 import { existsSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { installLine, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
 import { buildPackages } from './testing/build.ts'
-import { changedPaths, reachedTests } from './testing/changes.ts'
+import { changedPaths, reachedTests, recentChanges } from './testing/changes.ts'
+import { readDurations, recordDurations } from './testing/durations.ts'
 import { findTests, missingPaths, REPOSITORY_TEST, usesAgents } from './testing/files.ts'
 import { Report } from './testing/report.ts'
-import { runFiles, type Worker } from './testing/run-files.ts'
-import { isLong, longestFirst } from './testing/suites.ts'
-import type { TapEvent } from './testing/tap-stream.ts'
+import { runSuite } from './testing/run-suite.ts'
+import { chooseGate, longestFirst, shardOf } from './testing/schedule.ts'
+import { isExpectedSkip, isLong } from './testing/suites.ts'
 
-const USAGE = `usage: npm test -- [PATH... | --changed [REF]] [--fast] [--rewrite] [--list]
-       npm run test:long -- [PATH... | --changed [REF]] [--list]
+const USAGE = `usage: npm test -- [PATH... | --changed [REF]] [--fast] [--rewrite] [--list] [--record]
+       npm run test:long -- [PATH... | --changed [REF]] [--shard N/M] [--list] [--record]
+       npm run test:gate -- [--shard N/M] [--list]
   PATH        the test files there, of both suites
   --changed   only files that the changes since REF can reach (default: HEAD)
   --fast      no tests with real agents, and no checks of the repository
   --rewrite   as --fast, and text tests write their expected output anew; read the diff
+  --shard     only one of several parts that take equally long, such as 2/4
+  --record    note how long each file took, for the order of later runs and the size of the gate
   --list      print the files instead of running them`
 
 const root = join(import.meta.dirname, '..')
-/** Workers that may run real agents: `test/support/ports.ts` has so many ranges. */
-const AGENT_WORKERS = 4
-const SPARE_WORKERS = 3
+const durations = readDurations()
 const EXIT_INTERRUPTED = 130
 
 const flag = { type: 'boolean', default: false } as const
-const OPTIONS = { long: flag, changed: flag, fast: flag, rewrite: flag, list: flag }
-type Options = Readonly<Record<keyof typeof OPTIONS, boolean>>
+const FLAGS = { long: flag, gate: flag, changed: flag, fast: flag, rewrite: flag, list: flag, record: flag }
+type Options = Readonly<Record<keyof typeof FLAGS, boolean>>
 
 interface Selection {
   readonly files: readonly string[]
+  /** Printed before the run. */
+  readonly reasons?: string
+  /** Printed after it. */
   readonly advice: readonly string[]
+  /** Somebody who names files works on them, and wants a failure at once. */
+  readonly isNamed?: true
 }
 
 /** @throws {Error} for wrong arguments */
@@ -48,7 +54,7 @@ function select ({ long, changed, fast, rewrite }: Options, words: readonly stri
     if (absent.length > 0) throw new Error(`no such file or folder: ${absent.join(', ')}`)
     const files = findTests(root, paths).filter(isWanted)
     if (files.length === 0) throw new Error(`no test file (*.test.ts) in ${words.join(', ')}`)
-    return { files, advice: [] }
+    return { files, advice: [], isNamed: true }
   }
   if (words.length > 1) throw new Error(`--changed takes one commit, found ${words.join(' ')}`)
   const all = findTests(root, []).filter(isWanted)
@@ -58,6 +64,20 @@ function select ({ long, changed, fast, rewrite }: Options, words: readonly stri
   const command = ['npm run test:long', ...changed ? ['-- --changed', ...words] : []].join(' ')
   const left = long ? 0 : reached.length - files.length
   return { files, advice: left === 0 ? [] : [`to run the ${left} files of long tests too:\n  ${command}`] }
+}
+
+function selectGate ({ changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+  if (words.length > 0 || changed || fast || rewrite) throw new Error('the gate chooses its files itself')
+  const long = findTests(root, []).filter(isLong)
+  const { day, paths } = recentChanges(root)
+  const gate = chooseGate({ files: long, reached: reachedTests(root, long, paths), day, durations })
+  const files = Object.values(gate).flat()
+  const reasons = [
+    ['always in the gate:', ...gate.always],
+    ['reached by recently changed packages:', ...gate.changed],
+    [`drawn for ${day}:`, ...gate.drawn]
+  ].filter(lines => lines.length > 1).map(lines => `${lines.join('\n  ')}\n`).join('\n')
+  return { files, reasons, advice: [`to run the other ${long.length - files.length} long files too:\n  npm run test:long`] }
 }
 
 /** npm runs this in the root, and says in which folder it was called. A path may begin in either. */
@@ -72,29 +92,21 @@ function isOfChangedRole (file: string, changed: readonly string[]): boolean {
   return folder !== undefined && changed.some(path => path.startsWith(folder))
 }
 
-/** One worker more than there are cores, since files also wait. A worker that has finished its own helps the others. */
-function workersFor (files: readonly string[]): Worker[] {
-  const [agents, others] = [files.filter(usesAgents), files.filter(file => !usesAgents(file))]
-  const steady = availableParallelism() + 1
-  return Array.from({ length: steady + SPARE_WORKERS }, (_, at) => ({
-    queues: at === 0 ? [others, agents] : at < AGENT_WORKERS ? [agents, others] : [others], isSpare: at >= steady
-  }))
-}
-
-async function run ({ files, advice }: Selection, { rewrite }: Options): Promise<number> {
-  const report = new Report(files.length, console.log)
+async function run ({ files, reasons, advice, isNamed }: Selection, { rewrite, record }: Options): Promise<number> {
+  if (reasons !== undefined) console.log(reasons)
+  const report = new Report(files.length, console.log, reason => process.env['CI'] !== 'true' || isExpectedSkip(reason))
   if (files.some(usesAgents)) buildPackages(root)
   const env = rewrite ? { REWRITE: '1' } : {}
   const interruption = new AbortController()
   const stop = interruption.signal
   // npm passes Ctrl-C on, so it may arrive twice.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
-  const tell = (event: TapEvent): void => { if (!stop.aborted) report.add(event) }
-  await runFiles({ root, workers: workersFor(longestFirst(files)), env, stop, tell })
+  await runSuite(longestFirst(files, durations), report, { root, env, stop, repeatsFailures: isNamed !== true })
   if (stop.aborted) {
     console.error('interrupted; the processes and files of the running tests were removed')
     return EXIT_INTERRUPTED
   }
+  if (record) recordDurations(findTests(root, []), report.durations)
   const missing =
     report.totals.skipped === 0 ? [] : missingPackages(files.some(isLong) ? LONG_PACKAGES : QUICK_PACKAGES)
   report.end([
@@ -107,8 +119,10 @@ async function run ({ files, advice }: Selection, { rewrite }: Options): Promise
 /** @returns null after it has printed what is wrong */
 function readArguments (): { readonly options: Options, readonly selection: Selection } | null {
   try {
-    const { values, positionals } = parseArgs({ allowPositionals: true, options: OPTIONS })
-    return { options: values, selection: select(values, positionals) }
+    const { values: { shard = '1/1', ...options }, positionals } =
+      parseArgs({ allowPositionals: true, options: { ...FLAGS, shard: { type: 'string' } } })
+    const selection = (options.gate ? selectGate : select)(options, positionals)
+    return { options, selection: { ...selection, files: shardOf(shard, selection.files, durations).sort() } }
   } catch (error) {
     console.error(`${(error as Error).message.trim()}\n${USAGE}`)
     return null

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { findTests, missingPaths, usesAgents } from '../testing/files.ts'
-import { isLong, LONG_IN_PACKAGES, LONGEST, longestFirst, QUICK_SCENARIOS } from '../testing/suites.ts'
+import { ABOUT_TIMING, ALWAYS_IN_GATE, isLong, LONG_IN_PACKAGES, QUICK_SCENARIOS } from '../testing/suites.ts'
 
 const paths = [
   'packages/core/raft/test/a.test.ts',
@@ -39,13 +39,9 @@ t.test('a path selects the test files below it once, however it is typed', async
 
 const all = findTests(join(import.meta.dirname, '..', '..'), [])
 
-t.test('the longest files start first', async t => {
-  t.same(longestFirst(all).slice(0, LONGEST.length), LONGEST)
-  t.same(longestFirst(all).sort(), all)
-})
-
 t.test('every file that a suite names exists', async t => {
-  t.same([...QUICK_SCENARIOS, ...LONG_IN_PACKAGES].filter(file => !all.includes(file)), [])
+  const named = [...QUICK_SCENARIOS, ...LONG_IN_PACKAGES, ...ABOUT_TIMING, ...ALWAYS_IN_GATE]
+  t.same(named.filter(path => !all.some(file => file.startsWith(path))), [])
 })
 
 t.test('a new scenario is long, and a new test of a package is quick', async t => {

@@ -33,6 +33,17 @@ export function changedPaths (root: string, ref: string): string[] {
   return [...differing, ...git('ls-files', '--others', '--exclude-standard', '-z')]
 }
 
+const RECENT_SECONDS = 24 * 3_600
+
+/** The day of the last commit, and what has changed in packages during the 24 hours up to it. @throws when git fails */
+export function recentChanges (root: string): { readonly day: string, readonly paths: readonly string[] } {
+  const log = (...words: readonly string[]): string[] =>
+    execFileSync('git', ['log', ...words], { cwd: root, encoding: 'utf8', maxBuffer: Infinity }).trim().split(/\n+/)
+  const [day = '', seconds] = log('-1', '--format=%cs%n%ct')
+  const since = `--max-age=${Number(seconds) - RECENT_SECONDS}`
+  return { day, paths: [...new Set(log(since, '--format=', '--name-only', '--no-renames', '--', 'packages'))] }
+}
+
 export function reachedTests (root: string, tests: readonly string[], changed: readonly string[]): string[] {
   if (changed.some(path => REACHES_ALL.test(path))) return [...tests]
   const readers = READERS.filter(([paths]) => changed.some(path => paths.test(path))).map(([, reading]) => reading)

@@ -4,9 +4,9 @@
  */
 
 import { folderOfPackage } from '../workspaces.ts'
-import { REPOSITORY_TEST, usesAgents } from './files.ts'
+import { usesAgents } from './files.ts'
 
-/** One for each thing that the README promises, the longest first. */
+/** One for each thing that the README promises. */
 export const QUICK_SCENARIOS: readonly string[] = [
   'test/applications/update.test.ts', // An application that is updated and rolled back.
   'test/cluster/append-survives-kill.test.ts', // A cluster that loses its leader.
@@ -80,20 +80,34 @@ export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ..
 export const isLong = (file: string): boolean =>
   usesAgents(file) ? !QUICK_SCENARIOS.includes(file) : LONG_IN_PACKAGES.includes(file)
 
-/** Files that take about a minute or more start first: at the end, the others would wait for them. */
-export const LONGEST: readonly string[] = [
-  REPOSITORY_TEST,
-  ...QUICK_SCENARIOS,
-  ...[
-    'upgrade/previous-release', 'installation/system', 'installation/install-from-git', 'upgrade/second-release',
-    'upgrade/first-release', 'applications/applications', 'docker/conformance', 'backups/restores',
-    'upgrade/third-release', 'backups/lost-cluster', 'console/repairs',
-    'remedies/remedies', 'manual/applications', 'guests/vms', 'manual/traffic', 'guests/node-reboot',
-    'monitoring/monitoring', 'monitoring/problems', 'console/console', 'installation/install', 'manual/guests',
-    'manual/cluster', 'commands/lab-demos', 'security/bad-input', 'security/role-permissions', 'upgrade/command-lines'
-  ].map(name => `test/${name}.test.ts`),
-  ...inPackage('sim', 'simulations')
+const scenarios = (names: string): string[] => names.trim().split(/\s+/).map(name => `test/${name}.test.ts`)
+
+/** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
+export const ABOUT_TIMING: readonly string[] = scenarios(`
+  cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk
+`)
+
+export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
+
+/** Files and folders. The upgrade from the previous release also restores a backup and promotes a standby. */
+export const ALWAYS_IN_GATE: readonly string[] = [
+  'test/security/', 'test/faults/', ...inPackage('sim', 'simulations'),
+  ...scenarios('upgrade/first-release upgrade/second-release upgrade/third-release upgrade/previous-release')
 ]
 
-export const longestFirst = (files: readonly string[]): string[] =>
-  [...new Set([...LONGEST.filter(file => files.includes(file)), ...files])]
+export const isAlwaysInGate = (file: string): boolean => ALWAYS_IN_GATE.some(path => file.startsWith(path))
+
+/** A lost write or an open door is a fault even if it shows in one run of a hundred, so these get no second run. */
+const SAFETY: readonly RegExp[] = [
+  /^test\/(security|faults|recovery|backups|upgrade)\//,
+  /^packages\/(core\/(?!net\/)|tools\/sim\/)/,
+  /property|crash|survives|exactly-once|unique-keys|[/-]lease|fenc|losses|copied/,
+  /permission|access|rights|scope|secret|privacy|forged|strangers|own-headers/
+]
+
+export const guardsSafety = (file: string): boolean => SAFETY.some(pattern => pattern.test(file))
+
+/** Why tests may be skipped in CI, which runs as root and installs what they need. */
+const EXPECTED_SKIPS: readonly RegExp[] = [/^this machine may use KVM$/]
+
+export const isExpectedSkip = (reason: string): boolean => EXPECTED_SKIPS.some(pattern => pattern.test(reason))

@@ -3,9 +3,6 @@
  * three real agents with all shipped roles, in networks of their own. A type that is quick to cause is raised there;
  * the others come from the real function that finds them. All commands are typed on the real cluster.
  *
- * That is a sweep. CI checks that each type has a case, and `packages/node/cli/test/program/help.test.ts` that the
- * commands exist.
- *
  * Roles: all.
  */
 import { existsSync } from 'node:fs'
@@ -28,8 +25,7 @@ import { OPERATION } from './operation-cases.ts'
 import { Site } from './site.ts'
 import { TRAFFIC } from './traffic-cases.ts'
 
-const skip = (process.env['SWEEP'] !== 'all' && 'takes many minutes: npm run test:sweeps') ||
-  appsUnavailable() || unavailable('sshd', 'ssh-keygen', 'openssl', 'restic', 'btrfs') || NO_BROWSER
+const skip = appsUnavailable() || unavailable('sshd', 'ssh-keygen', 'openssl', 'restic', 'btrfs') || NO_BROWSER
 if (skip === false) enterOwnNetwork()
 
 const RUNNING = [...TRAFFIC, ...GUESTS, ...AGENT, ...OPERATION, ...LOST_VOTER]
