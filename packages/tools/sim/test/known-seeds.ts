@@ -27,6 +27,7 @@ export const REGRESSIONS: readonly Known[] = [
   kernel(7006732, 'a node that follows the log of a member that is no peer is not isolated'),
   kernel(7006681, 'an installed state no longer has the tombstone of a removed member'),
   kernel(4005085, 'a disk is lost while the third voter is being removed'),
+  kernel(7, 'a disk is lost while the third voter is replaced by a node that never catches up'),
   kernel(4005136, 'an installed state has a tombstone that is one epoch old'),
   kernel(1001805, 'the power goes while a log opens that was not synced when its process was killed'),
   kernel(900336, 'a pull that is stopped before it begins writes nothing'),
@@ -50,5 +51,6 @@ export const REGRESSIONS: readonly Known[] = [
 export const RARE: readonly Known[] = [
   kernel(94, 'two nodes join with a single-use token, and the second is fenced'),
   kernel(56, 'a peer tells a voter what it had on disk before it knows of the voter\'s last start'),
+  kernel(34, 'a voter whose disk was emptied joins again under its old key, and is fenced'),
   kernel(36, 'a bit flips on the disk of a node that is down')
 ]

@@ -144,18 +144,18 @@ export const mayHaveDiskFault = (sim: KernelSimulation): boolean =>
 
 /**
  * Whether the other voters can do without one node: all running members must know of three voters or more, and two
- * others must be running. That must hold for the applied voters, for those in the log, which Raft counts, and for the
- * wanted ones, since an unwanted voter may be removed at any time.
+ * others must be running. That must hold for the applied voters, for those in the log, which Raft counts, and for those
+ * that stay, since an unwanted voter may be removed at any time, even if its successor is silent.
  */
 export function mayLose ({ nodes }: KernelSimulation, lost: NodeId): boolean {
   const up = [...nodes.values()].flatMap(({ kernel }) => kernel?.phase === 'member' ? [kernel] : [])
   const well = up.filter(({ self, control }) => self !== lost && control.voters.includes(self))
   return well.length >= 2 && up.every(({ control, raft, mode }) =>
-    isEnough(control) && wantedVoters(control) >= 3 && (mode !== 'raft' || isEnough(status(raft).configuration)))
+    isEnough(control) && stayingVoters(control) >= 3 && (mode !== 'raft' || isEnough(status(raft).configuration)))
 }
 
-const wantedVoters = ({ members }: Control): number =>
-  [...members.values()].filter(({ wanted }) => wanted === 'voter').length
+const stayingVoters = ({ members, voters }: Control): number =>
+  voters.filter(id => members.get(id)?.wanted === 'voter').length
 
 const isEnough = ({ voters, outgoing = [] }: Pick<Configuration, 'voters' | 'outgoing'>): boolean =>
   voters.length >= 3 && (outgoing.length === 0 || outgoing.length >= 3)
