@@ -81,7 +81,7 @@ export function scaleRefusals (services: ReadonlyArray<{ readonly replicas: numb
 export const exposureRefusals = ({ length }: readonly Exposure[]): string[] =>
   length > EXPOSURES_MAX ? [`it has ${length} routes and ports, and at most ${EXPOSURES_MAX} are possible`] : []
 
-/** The names of its variables only make a later check more exact, so a release that lacks the room does without. */
+/** The names of its variables only make a later check more exact, so a release at its size limit omits them. */
 export function fittedRelease (release: Release): Release {
   const { variables, ...bare } = release
   return variables === undefined || bytesOf(release) > DEFINITION_BYTES_MAX ? bare : release

@@ -75,7 +75,7 @@ export async function probeCluster (named: readonly Machine[], cluster: Cluster 
 
 /**
  * A voter's package, or else the checkout's, or else one that a new machine has already. The files of a plain node are
- * never copied: whoever has broken into it would become root on the new machines.
+ * never copied: an attacker on it would become root on the new machines.
  */
 function findPackage (
   named: readonly Machine[],
