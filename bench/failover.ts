@@ -22,6 +22,8 @@ type Fault = keyof typeof P50_MS_MAX
 
 /** Time of undisturbed writes before each fault, and after the recovery. */
 const STABLE_MS = 400
+/** A restarted agent answers before it has loaded everything, and would take the processor from the next cluster. */
+const RESTART_MS = 1_500
 const WARM_MS = 3_000
 const RECOVERY_MS_MAX = 20_000
 
@@ -51,7 +53,7 @@ async function failLeader (cluster: Cluster, fault: Fault): Promise<number> {
     return writer.gapMs(failedAt)
   } finally {
     writer.stop()
-    if (fault === 'killed') await cluster.start(leader)
+    if (fault === 'killed') await cluster.start(leader).then(() => sleep(RESTART_MS))
     else process.kill(cluster.pid(leader), 'SIGCONT')
   }
 }
