@@ -1,6 +1,6 @@
 /**
- * The two suites. `npm test` must end within ten minutes on two cores, with its installs; `npm run test:long` has every
- * other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
+ * The two suites. `npm test` must end within eight minutes on two cores, with its installs; `npm run test:long` has
+ * every other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
  */
 
 import { folderOfPackage } from '../workspaces.ts'
