@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
 import t from 'tap'
+import { until } from '../../../../test/support/until.ts'
 import { newDirectory, type Test } from './fixtures/disk.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
@@ -121,7 +122,7 @@ t.test('an agent that waits for an address in use stops on SIGTERM and leaves no
   const { port } = server.address() as { port: number }
   const directory = await settled(t, { listen: [`127.0.0.1:${port}`] })
   const agent = run(t, ['run', '--data-dir', directory])
-  while (!existsSync(join(directory, 'last-error.json'))) await new Promise(resolve => setTimeout(resolve, 20))
+  await until(() => existsSync(join(directory, 'last-error.json')))
   t.equal(lastWord(directory).code, 'HIVE_NET_LISTEN')
   agent.child.kill('SIGTERM')
   t.equal(await agent.ended, 0)

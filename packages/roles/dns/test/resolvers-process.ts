@@ -8,6 +8,7 @@ import { writeFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { FeedRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
+import { until } from '../../../../test/support/until.ts'
 import { role } from '../src/index.ts'
 
 const ZONE = 'hive.example'
@@ -81,15 +82,7 @@ const RESOLVERS: Readonly<Record<string, (name: string) => Promise<readonly stri
 
 /** Try again while a resolver is starting. */
 async function resolved<Found> (resolve: () => Promise<Found>): Promise<Found | string> {
-  const end = Date.now() + 20_000
-  for (;;) {
-    try {
-      return await resolve()
-    } catch (error) {
-      if (Date.now() > end) return String(error)
-      await new Promise(resolve => setTimeout(resolve, 50))
-    }
-  }
+  return await until('an answer', resolve, 20_000).catch((error: Error) => String(error.cause))
 }
 
 const found: Record<string, Record<string, unknown>> = {}

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { conform } from '@hivemind/role/suite'
 import t from 'tap'
+import { until } from '../../../../test/support/until.ts'
 import { role } from '../src/index.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hm-host-'))
@@ -23,14 +24,6 @@ t.teardown(() => {
 
 type Facts = Readonly<Record<string, { readonly health: string }>>
 const published = (cluster: Harness): Facts => (cluster.published.get('services') ?? {}) as Facts
-async function until (cluster: Harness, wanted: (facts: Facts) => boolean): Promise<void> {
-  const end = Date.now() + 30_000
-  while (!wanted(published(cluster))) {
-    if (Date.now() > end) throw new Error(`timed out, published is ${JSON.stringify(published(cluster))}`)
-    await new Promise(resolve => setTimeout(resolve, 5))
-  }
-}
-
 t.test('a service is checked, and published when its health changes', async t => {
   let status = 204
   const web = createHttp((_request, response) => { response.writeHead(status).end() })
@@ -42,9 +35,9 @@ t.test('a service is checked, and published when its health changes', async t =>
   t.same(published(cluster), {})
   const check = { type: 'http', url: `http://127.0.0.1:${port}/` }
   await cluster.ask('register', { name: 'web', port, check, intervalMs: 100, rise: 1, fall: 1 })
-  await until(cluster, ({ 'service/web': one }) => one?.health === 'passing')
+  await until(() => published(cluster)['service/web']?.health === 'passing')
   status = 500
-  await until(cluster, ({ 'service/web': one }) => one?.health === 'failing')
+  await until(() => published(cluster)['service/web']?.health === 'failing')
   t.match(await cluster.ask('list'), {
     services: [{ service: { name: 'web' }, health: { state: 'failing', reason: 'HTTP 500' } }]
   })
@@ -79,7 +72,7 @@ t.test('headers of a check survive a restart, outside the file that release 0.1.
   const checkAfterRestart = async (): Promise<string | undefined> => {
     cluster.restart()
     await cluster.settled()
-    await until(cluster, ({ 'service/shop': one }) => one?.health !== 'unknown')
+    await until(() => published(cluster)['service/shop']?.health !== 'unknown')
     return published(cluster)['service/shop']?.health
   }
   await t.rejects(register(['Host']), /a header must be "NAME: VALUE"/)
@@ -118,7 +111,7 @@ t.test('a role that is revoked at once starts no checks', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()
   await cluster.ask('register', { name: 'brief', port: 80, check, intervalMs: 100 })
-  await until(cluster, ({ 'service/brief': one }) => one?.health === 'passing')
+  await until(() => published(cluster)['service/brief']?.health === 'passing')
   await cluster.revoke()
   const before = requests
   cluster.grant()

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { until } from '../../../../test/support/until.ts'
 import { PackageServer } from '../src/server.ts'
 import { readPackage } from '../src/store.ts'
 
@@ -63,9 +64,9 @@ t.test('further downloads are told to come back, until a client has left', async
   t.equal(second.status, 503)
   t.equal(second.headers.get('retry-after'), '5')
   await first.body?.cancel()
-  while (server.downloads > 0) await new Promise(resolve => setTimeout(resolve, 5))
+  await until(() => server.downloads === 0)
   const third = await fetch(`${url}/${SHA256}`)
   t.equal(third.status, 200)
   await third.body?.cancel()
-  while (server.downloads > 0) await new Promise(resolve => setTimeout(resolve, 5))
+  await until(() => server.downloads === 0)
 })

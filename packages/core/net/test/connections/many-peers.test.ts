@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { createIdentity, libp2pNet, type NetEvents, type PeerOptions } from '../../src/index.ts'
 import { NET_LIMITS } from '../../src/limits.ts'
 
@@ -32,11 +33,11 @@ t.test('unwatched peers that do not answer take turns, and delay no watched one'
   t.teardown(async () => { for (const socket of sockets.values()) socket.destroy(); await net.stop() })
   net.setPeers(peers)
   await net.start()
-  while (!sockets.has(count) || sockets.size <= NET_LIMITS.unwatchedDialsMax) await delay(10)
+  await until(() => sockets.has(count) && sockets.size > NET_LIMITS.unwatchedDialsMax)
   await delay(NET_LIMITS.dialBackoffMsMin * 2) // Every first dial is due by then.
   const failed = net.peers().filter(({ counters }) => counters.dialsFailed > 0).length
   t.ok(sockets.size <= NET_LIMITS.unwatchedDialsMax + 1 + failed, `${sockets.size} were dialled`)
   for (const socket of sockets.values()) socket.destroy()
-  while (sockets.size <= count) await delay(10)
+  await until(() => sockets.size > count)
   t.pass('the others follow')
 })

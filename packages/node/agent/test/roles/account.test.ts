@@ -14,6 +14,7 @@ import { fileURLToPath } from 'node:url'
 import { index, nodeId, wallMs } from '@hivemind/base'
 import { type Control, type Role, start } from '@hivemind/control'
 import t, { type Test } from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { PeerCalls } from '../../src/calls/peer-calls.ts'
 import { accountFor } from '../../src/processes/account.ts'
 import type { LocalRoleStatus } from '../../src/roles/process/local-status.ts'
@@ -92,15 +93,13 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
     request: async () => { throw new Error('no request is expected') }
   })
   t.teardown(async () => { await roles.stop() })
-  const until = async (holds: (status: LocalRoleStatus) => boolean): Promise<LocalRoleStatus> => {
-    for (const end = Date.now() + 60_000; ;) {
+  const awaitStatus = async (holds: (status: LocalRoleStatus) => boolean): Promise<LocalRoleStatus> =>
+    await until(String(holds), () => {
       const status = roles.localStatus('pages')
-      if (status !== null && holds(status)) return status
-      if (Date.now() > end) throw new Error(`timed out, the last status is ${JSON.stringify(status)}`)
-      await new Promise(resolve => setTimeout(resolve, 20))
-    }
-  }
-  return { roles, enable, until, lines }
+      if (status === null || !holds(status)) throw new Error(`the status is ${JSON.stringify(status)}`)
+      return status
+    })
+  return { roles, enable, awaitStatus, lines }
 }
 
 t.test('a role runs as its account in its own directory, and cannot read files outside it', { skip }, async t => {
@@ -113,7 +112,7 @@ t.test('a role runs as its account in its own directory, and cannot read files o
   symlinkSync(join(home, 'wal'), join(directory, 'directory-link'))
   const secrets = [join(home, 'agent.log'), join(home, 'wal', '1'), join(home, 'roles', 'other', 'x')]
   const node = runRole(t, home, { user: USER, config: { secrets } }, code)
-  const status = await node.until(({ state }) => state === 'ready')
+  const status = await node.awaitStatus(({ state }) => state === 'ready')
   const { uid, gid } = statSync(join(directory, 'mine'))
   t.equal(status.report, `${uid},${gid},${USER},EACCES,EACCES,EACCES`)
   t.not(uid, 0)
@@ -127,32 +126,32 @@ t.test('a role runs as its account in its own directory, and cannot read files o
   })
 
   node.enable(2, { user: undefined } as never)
-  const again = await node.until(({ state, report }) => state === 'ready' && report.startsWith('0'))
+  const again = await node.awaitStatus(({ state, report }) => state === 'ready' && report.startsWith('0'))
   t.match(again.report, /^0,/)
 
   lchownSync(directory, 1, 1)
   node.enable(3)
-  const another = await node.until(({ state }) => state === 'refused')
+  const another = await node.awaitStatus(({ state }) => state === 'refused')
   t.match(another.problem, /belongs to uid 1; move it away/, 'files of another account are not taken over')
 })
 
 t.test('a role whose account is missing, or cannot read its code, is refused with the reason', { skip }, async t => {
   const { home, code, directory } = makePlace(t)
   const node = runRole(t, home, { user: 'no-such-account' }, code)
-  const status = await node.until(({ state }) => state === 'refused')
+  const status = await node.awaitStatus(({ state }) => state === 'refused')
   t.match(status.problem, /^HIVE_ROLE_USER: there is no account "no-such-account" on this node/)
   t.equal(status.pid, null)
   t.match(node.lines, [/HIVE_ROLE_USER/])
   chmodSync(code, 0o700)
   node.enable(2, { user: USER })
-  const denied = await node.until(({ problem }) => problem.includes('may not'))
+  const denied = await node.awaitStatus(({ problem }) => problem.includes('may not'))
   t.match(denied, { state: 'refused', problem: new RegExp(`cannot run as "${USER}" here: it may not read ${code}`) })
   t.equal(statSync(home).mode & 0o777, 0o755, 'no permission was changed')
   t.notOk(existsSync(join(directory, 'mine')))
   await t.rejects(node.roles.inspection.describe({ type: 'path', at: code }, {}, USER), { code: 'HIVE_ROLE_USER' })
   chmodSync(code, 0o755)
   node.enable(3, { user: USER })
-  await node.until(({ state }) => state === 'ready')
+  await node.awaitStatus(({ state }) => state === 'ready')
 })
 
 t.test('an agent that is not root runs roles only as itself, and changes no permission', { skip }, async t => {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import type { FeedRow, MemberRow } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import type { DynamicUpdateStatus } from '../../src/dynamic-update/client.ts'
 import { role } from '../../src/index.ts'
 import { readResponse } from '../../src/wire/response-reader.ts'
@@ -34,13 +35,6 @@ const report = (seq: number, health: string): FeedRow => ({
 const server = (origin: string): FeedRow =>
   ({ topic: 'dns', origin, boot: 1, seq: 1, at: 0, facts: { server: { host: '127.0.0.1', port: 53 } } })
 
-async function until (what: () => Promise<boolean>, report: () => string): Promise<void> {
-  for (let tries = 0; tries < 600; tries++) {
-    if (await what()) return
-    await new Promise(resolve => setTimeout(resolve, 50))
-  }
-  throw new Error(`timed out: ${report()}`)
-}
 const pushed = async (cluster: Harness): Promise<DynamicUpdateStatus> =>
   (await cluster.ask('check') as { readonly driver: DynamicUpdateStatus }).driver
 
@@ -68,9 +62,11 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
     const { state, problem } = await pushed(cluster)
     return problem === null ? state : problem
   }
-  let last = ''
-  const comes = (to: string): Promise<void> =>
-    until(async () => { last = await state(); return last === to }, () => `${last}; knot: ${knot.output.slice(-500)}`)
+  const comes = async (to: string): Promise<boolean> => await until(`the state ${to}`, async () => {
+    const found = await state()
+    if (found !== to) throw new Error(`${found}; knot: ${knot.output.slice(-400)}`)
+    return true
+  })
   const answers = async (question: string): Promise<readonly string[] | null> => {
     const answer = await client.query(encodeQuery(question), 1_000)
     return answer === null ? null : decode(answer).answers
@@ -105,7 +101,7 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
   await knot.stop()
   cluster.apply({ feeds: [report(4, 'failing')] })
   await cluster.settled()
-  await until(async () => (await pushed(cluster)).problem !== null, () => 'no problem')
+  await until(async () => (await pushed(cluster)).problem !== null)
   knot = new Knot(choices)
   await comes('equal')
   t.same(await answers('old.hive.test A'), [], 'a server that lost its data gets the whole zone')
@@ -134,11 +130,7 @@ t.test('a server that does not know the key is reported as a problem', skip === 
     rmSync(directory, { recursive: true, force: true })
   })
   await cluster.settled()
-  let last: string | null = null
-  await until(async () => {
-    last = (await pushed(cluster)).problem
-    return last !== null && /signature|refuses/.test(last)
-  }, () => String(last))
+  await until('the refusal', async () => /signature|refuses/.test((await pushed(cluster)).problem ?? ''))
   t.equal((await pushed(cluster)).updates, 0)
 })
 

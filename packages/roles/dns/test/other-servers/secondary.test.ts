@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import type { FeedRow, MemberRow, ResourceRow } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { role } from '../../src/index.ts'
 import { type Decoded, decode, encodeQuery } from '../dns-messages.ts'
 import { freePort, Knot, missingProgram, UdpClient } from '../knot.ts'
@@ -54,16 +55,6 @@ const resources: ResourceRow[] = [
   record('deep.a.b.c.hive.test', 'A', '10.4.4.4'),
   record('_sip._udp.hive.test', 'SRV', '1 2 3 a.node.hive.test')
 ]
-
-async function until<Found> (what: () => string, look: () => Promise<Found | null | false>): Promise<Found> {
-  const end = Date.now() + 60_000
-  for (;;) {
-    const found = await look()
-    if (found !== null && found !== false) return found
-    if (Date.now() > end) throw new Error(`timed out waiting for ${what()}`)
-    await new Promise(resolve => setTimeout(resolve, 20))
-  }
-}
 
 interface Zones { readonly zones: ReadonlyArray<{ readonly name: string, readonly serial: number }> }
 interface Records { readonly records: ReadonlyArray<{ readonly name: string }> }
@@ -137,10 +128,10 @@ async function compared (
   const below = randomSource(seed)
   try {
     for (const { name, serial } of zones) {
-      await until(() => `serial ${serial} of ${name} in knot, whose output is\n${knot.output}`, async () => {
+      await until(`serial ${serial} of ${name} in knot`, async () => {
         const answer = await them.query(drawnSoa(name), 500)
         return answer !== null && decode(answer).answers.some(row => row.includes(` ${serial} `))
-      })
+      }).catch((cause: unknown) => { throw new Error(`the output of knot is\n${knot.output}`, { cause }) })
     }
     const { records } = await cluster.ask('records') as Records
     const names = [...new Set(records.map(({ name }) => name))]

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Order, Provider } from '@hivemind/clouds'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { local } from '../../src/local/local.ts'
 
 /** Starts a process that loses its parent, and one with a cleared environment, as roles and their programs do. */
@@ -33,7 +34,7 @@ const order = (machine: string, over: Partial<Order> = {}): Order => ({
 
 async function fileOf (machine: string, name: string): Promise<string> {
   const path = join(directory, machine, name)
-  while (!existsSync(path)) await new Promise(resolve => setTimeout(resolve, 10))
+  await until(() => existsSync(path))
   return readFileSync(path, 'utf8')
 }
 

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Provider } from '@hivemind/clouds'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { local } from '../../src/local/local.ts'
 import { interfaceOf } from '../../src/local/network.ts'
 
@@ -61,7 +62,7 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     return await open().create({ cluster: 'C1', machine, region: '-', size: '-', image: '-', userData })
   }
   const called = async (count: number): Promise<void> => {
-    while (calls.length < count) await new Promise(resolve => setTimeout(resolve, 10))
+    await until(() => calls.length >= count)
   }
 
   t.test('machines reach the voter, and leave nothing behind', async t => {

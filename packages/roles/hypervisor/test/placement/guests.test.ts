@@ -3,7 +3,6 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { GUEST_NETWORKS, REPLICAS_FEATURE, startedReplica } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
@@ -139,7 +138,7 @@ t.test('a node offers no replicas before its upgrade is finished, and tells whet
     t.equal(offer().runsReplicas, definition !== replica)
   }
   ordered({})
-  while (existsSync(join(directory, 'guests', 'V9'))) await delay(10)
+  await until(() => !existsSync(join(directory, 'guests', 'V9')))
 })
 
 t.test('several people use the console of a guest, and each gets what belongs to them', async t => {

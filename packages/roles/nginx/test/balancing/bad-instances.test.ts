@@ -3,6 +3,7 @@ import { request } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { FILES } from '../../src/files.ts'
 import { socketAt } from '../../src/routes/instance.ts'
 import { Nginx, route, skip } from '../nginx.ts'
@@ -92,7 +93,7 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
       JSON.parse(
         (await nginx.ask('', '/errors', { socket: FILES.control, method: 'PUT', body: '["overloaded-"]' })).text
       )['overloaded-']
-    while ((await counted()).errors < 1_000) await delay(10) // A busy worker counts later.
+    await until(async () => (await counted()).errors >= 1_000) // A busy worker counts later.
     t.has(await counted(), { requests: 1_000, errors: 1_000 })
   })
 

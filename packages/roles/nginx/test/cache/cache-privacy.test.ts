@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import type { Route } from '../../src/routes/route.ts'
 import { writeUserFiles } from '../../src/secrets/user-files.ts'
 import { Nginx, route, skip } from '../nginx.ts'
@@ -209,7 +210,7 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
     const changed = async (settings: object): Promise<string> => {
       const { workers } = nginx
       await nginx.reload([cached('tenant.test', settings)])
-      while (nginx.workers.some(pid => workers.includes(pid))) await delay(20)
+      await until(() => !nginx.workers.some(pid => workers.includes(pid)))
       return await user()
     }
     t.same([await user(), await user()], ['ann', 'kept ann'])

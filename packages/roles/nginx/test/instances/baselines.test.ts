@@ -6,6 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseTestRequest, WAITS } from '@hivemind/contracts'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { FILES } from '../../src/files.ts'
 import { InstanceTests } from '../../src/instances/instance-tests.ts'
 import { AnswerWindow, serviceReports } from '../../src/monitoring/wait-reports.ts'
@@ -97,7 +98,7 @@ t.test('the report has the median of requests, and those that are open', { skip 
     answers.add(counts, 0)
     return open
   }
-  while ((await read())[slow.id] !== 1) await delay(10)
+  await until(async () => (await read())[slow.id] === 1)
   const facts = serviceReports(
     [{ name: 'shop', instances: [slow], routes: [{ name: shop.name, baselineMs: 12.34 }] }],
     answers,

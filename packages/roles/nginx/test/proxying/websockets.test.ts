@@ -6,6 +6,7 @@ import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import type { Instance } from '../../src/routes/instance.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -82,11 +83,11 @@ t.test('websockets are balanced, and survive reloads', { skip }, async t => {
     await nginx.reload(routes)
     const startMs = performance.now()
     await nginx.putInstances({ 'service:chat': [one, two] })
-    while ((counts['two'] ?? 0) < 4) await delay(20)
+    await until(() => (counts['two'] ?? 0) >= 4)
     t.ok(moves <= 2 + (performance.now() - startMs) / 900, 'one each second')
     t.ok(moves <= 5, `${moves} have moved`)
     await nginx.putInstances({ 'service:chat': [one] })
-    while (counts['one'] !== 10) await delay(20)
+    await until(() => counts['one'] === 10)
     t.equal(await echo(kept.socket), 'ping', 'those of other routes stay')
   })
 })

@@ -2,9 +2,9 @@
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { setTimeout as delay } from 'node:timers/promises'
 import { readIfAny } from '@hivemind/system'
 import type { Test } from 'tap'
+import { until } from '../../../../../test/support/until.ts'
 import { makeSessionDirectory } from '../../src/ssh-proxy/accounting/journal.ts'
 import { Gate } from '../../src/ssh-proxy/gate/gate.ts'
 import { readLines } from '../../src/ssh-proxy/gate/key-lines.ts'
@@ -49,13 +49,13 @@ export async function visit (t: Test, gate: Gate): Promise<Visitor> {
   const pid = gate.connections.at(-1)?.pid ?? 0
   t.teardown(async () => {
     client.destroy()
-    while (gate.connections.some(one => one.pid === pid)) await delay(10)
+    await until(() => !gate.connections.some(one => one.pid === pid))
   })
   const claim = async (name: Name): Promise<string> => {
     const before = readIfAny(FILES.log) ?? ''
     const [key] = readLines(lineOf(name, 'db:1'), new Map()).keys()
     client.write(`Accepted publickey for nobody from 127.0.0.1 port 1 ssh2: ED25519 ${key}\r\n`)
-    while ((readIfAny(FILES.log) ?? '') === before) await delay(10)
+    await until(() => (readIfAny(FILES.log) ?? '') !== before)
     return readIfAny(FILES.log)?.slice(before.length) ?? ''
   }
   return { pid, claim }

@@ -1,6 +1,7 @@
 /** A role lets nodes join and removes nodes that are gone, as far as its manifest declares it. */
 import t from 'tap'
 import * as z from 'zod'
+import { until } from '../../../../../test/support/until.ts'
 import { defineRole, type RoleDefinition } from '../../src/definition/definition.ts'
 import { harness } from '../../src/harness.ts'
 
@@ -32,6 +33,6 @@ t.test('a role cannot change the membership unless it declares the event by name
   }))
   t.teardown(() => cluster.stop())
   cluster.grant()
-  while (cluster.failures.length === 0) await new Promise(resolve => setTimeout(resolve, 1))
+  await until(() => cluster.failures.length !== 0)
   t.match(cluster.failures[0], /^role fleet does not declare token-created in "proposes.events"/)
 })

@@ -1,6 +1,7 @@
 /** Settings that a node cannot use: refused while they are proposed, and later replaced by the last good ones. */
 import t from 'tap'
 import * as z from 'zod'
+import { until } from '../../../../../test/support/until.ts'
 import { type ConfigCheck, defineRole } from '../../src/definition/definition.ts'
 import { chooseSettings, waitUntilUsable } from '../../src/runner/settings-check.ts'
 
@@ -46,7 +47,7 @@ t.test('a role that is enabled with settings that it cannot use keeps the last g
 t.test('the new settings are used when they become usable', async t => {
   const checks = seen.length
   const usable = waitUntilUsable(role, { self, config: { key: 'late.key' }, lastGood }, lastGood.config)
-  while (seen.length < checks + 2) await new Promise(resolve => setTimeout(resolve, 1))
+  await until(() => seen.length >= checks + 2)
   files.add('late.key')
   await usable
   t.pass('it was noticed')

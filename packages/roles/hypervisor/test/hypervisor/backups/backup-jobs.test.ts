@@ -6,7 +6,6 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import {
   BACKUP_JOB,
   BACKUP_JOBS,
@@ -196,7 +195,7 @@ t.test('a replica restarts for a conversion, after which backups and copies of i
     const counts = await Promise.all(ids.map(async id => await lines(id)))
     t.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join(' '))
   }
-  while (await lines('one', 'starts') < 2) await delay(10)
+  await until(async () => await lines('one', 'starts') >= 2)
   const parts = await backUp({ guests: ['one', 'two'] })
   await Promise.all(['one', 'two', 'plain'].map(async of =>
     await install(`${of}-copy`, { ...VOLUME, copy: { set: 'shadow', count: 3, of, freezeSeconds: 600 } })))

@@ -15,7 +15,6 @@ import {
 } from 'node:fs'
 import { hostname, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import {
   copyStatus, type ObservedReplica,
   type ReplicaOrder, replicaStatus, startedReplica, stoppedReplica, volumeDefinition
@@ -140,7 +139,7 @@ t.test('a replica gets its secret, also after a reboot, and no disk, fact or mes
   await restart(true)
   await until(() => existsSync('guests/web/container/run.json'))
   await reaches('web', 'running')
-  while (await inside('web', SHOW) !== `${PASSWORD} ${KEY} 400 33`) await delay(20)
+  await until(async () => await inside('web', SHOW) === `${PASSWORD} ${KEY} 400 33`)
   change('web', stoppedReplica)
   await reaches('web', 'stopped')
   t.notMatch(readFileSync('/proc/self/mounts', 'utf8'), home, 'its tmpfs goes with it')

@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import type { Guest } from '../../../src/hypervisor/driver.ts'
 import { driver } from '../../../src/hypervisor/drivers/qemu/driver.ts'
 import { listenAtFreePort, PORTS } from '../../../src/hypervisor/drivers/qemu/migration/connection.ts'
@@ -50,7 +50,7 @@ async function move (from: Guest, to: Guest): Promise<readonly string[]> {
   await driver.define(to)
   const ports = await driver.migration?.receive(to, key, driver.migration.machineOf?.(from)) ?? {}
   await driver.migration?.send(from, { host: '127.0.0.1', ports, key }, text => said.push(text))
-  while ((await driver.status(to)).process !== 'held') await delay(5)
+  await until(async () => (await driver.status(to)).process === 'held')
   await driver.stop(from)
   await driver.resume(to)
   return said
@@ -60,7 +60,7 @@ async function move (from: Guest, to: Guest): Promise<readonly string[]> {
 async function isIntact (guest: Guest): Promise<boolean> {
   const read = (): string => readFileSync(join(guest.directory, 'console.log'), 'latin1')
   const from = read().length
-  while (read().length < from + 2) await delay(10)
+  await until(() => read().length >= from + 2)
   return !read().includes('!')
 }
 
@@ -102,7 +102,7 @@ t.test('a guest keeps its processor, its other disks and the variables of UEFI w
   const name = Buffer.from('BootOrder', 'utf16le')
   t.notOk(readFileSync('/usr/share/OVMF/OVMF_VARS_4M.fd').includes(name))
   // The firmware tries the disks after it has written their order.
-  while (!readFileSync(join(from.directory, 'console.log'), 'latin1').includes('BdsDxe')) await delay(50)
+  await until(() => readFileSync(join(from.directory, 'console.log'), 'latin1').includes('BdsDxe'))
   await driver.snapshots?.create(from, 'one')
   t.ok(variablesOf(join(from.disks, 'snapshots', 'one')).includes(name), 'a snapshot has them')
   t.match((await move(from, to)).join('\n'), /copying its memory: .* left in round/)

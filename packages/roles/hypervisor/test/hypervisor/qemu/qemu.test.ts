@@ -138,10 +138,10 @@ t.test('a crashed guest can be started again, and the image stays as it is', { s
   t.equal(execFileSync('isoinfo', ['-R', '-i', seed, '-x', '/user-data'], { encoding: 'utf8' }), '#!/bin/sh\n')
 
   const log = join(guest.directory, 'console.log')
-  while (statSync(log).size <= 1_000) await delay(20)
+  await until(() => statSync(log).size > 1_000)
   limitConsoleLog(guest, 1_000)
   t.match(readFileSync(`${log}.old`, 'latin1'), /^[ok]{1000}$/)
-  while (statSync(log).size === 0) await delay(20)
+  await until(() => statSync(log).size !== 0)
   t.match(readFileSync(log, 'latin1'), /^[ok]/, 'QEMU goes on at the beginning, without a hole before it')
 
   const pid = processId(guest) ?? 0

@@ -5,7 +5,6 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import t from 'tap'
 import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
@@ -34,7 +33,7 @@ for (const node of ['A', 'B']) cluster.start(node)
 
 const handOver = async (...standbys: readonly string[]): Promise<boolean> =>
   await until(cluster.orderHandover(...standbys))
-const awaitNoParents = async (files: string): Promise<void> => { while (parentsAt(files) > 0) await delay(200) }
+const awaitNoParents = async (files: string): Promise<void> => { await until(() => parentsAt(files) === 0) }
 const parentsAt = (files: string): number => shell('btrfs subvolume list .', files).match(/parent\./g)?.length ?? 0
 const write = async (files: string, mebibytes: number): Promise<unknown> =>
   await run('dd', ['if=/dev/zero', `of=${files}/table`, 'bs=1M', `count=${mebibytes}`, 'conv=notrunc,fsync'])

@@ -6,8 +6,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { copyContainer } from '../../../src/hypervisor/archives/containers.ts'
 import type { Guest } from '../../../src/hypervisor/driver.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
@@ -84,7 +84,7 @@ async function begin (guest: Guest, script: string): Promise<void> {
 /** @returns what it has printed */
 async function execute (guest: Guest, script: string): Promise<string> {
   await begin(guest, `echo BEGIN; ${script}; true`)
-  while ((await container.status(guest)).process !== 'none') await delay(10)
+  await until(async () => (await container.status(guest)).process === 'none')
   return (await text(await container.console(guest))).split('BEGIN').at(-1)?.replaceAll('\r', '').trim() ?? ''
 }
 
@@ -164,8 +164,8 @@ t.test('two containers share a volume, which does not move while one of them run
   await t.rejects(volume.stop(shared), /a container still uses it/)
   await t.rejects(volume.deprovision(shared), /a container still uses it/)
   await execute(writer, 'touch /out/done')
-  while ((await container.status(waiter)).process !== 'none') await delay(10)
-  while (deviceOf(volumeFile(shared)) !== null) await delay(10)
+  await until(async () => (await container.status(waiter)).process === 'none')
+  await until(() => deviceOf(volumeFile(shared)) === null)
   t.match(await volume.status(moving), { process: 'none' })
 })
 
@@ -177,7 +177,7 @@ t.test('a stopped container is exported with its changes and volumes, and keeps 
   await copyContainer(guest, ['saved'], [], target)
   t.ok(readFileSync(join(target, 'root.tar')).includes('own-42'))
   t.ok(readFileSync(join(target, 'volume-saved.tar')).includes('row-42'))
-  while (deviceOf(volumeFile(saved)) !== null) await delay(10)
+  await until(() => deviceOf(volumeFile(saved)) === null)
 })
 
 const lacksBtrfs = (await protectionProblem()) ?? false
@@ -193,7 +193,7 @@ t.test(
       `rm -r /db /var/db; mkdir /var/db; touch /var/db/second
     while :; do echo >> /log; echo >> /plain/log; echo >> /protected/log; usleep 2000; done`
     )
-    while (!existsSync(join(guest.directory, 'container/mounts/volume-protected/data/log'))) await delay(10)
+    await until(() => existsSync(join(guest.directory, 'container/mounts/volume-protected/data/log')))
     const target = mkdtempSync(join(directory, 'archive-'))
     await copyContainer(guest, ['plain', 'protected'], [], target)
     t.match(await findContainer(guest), { status: 'running' })
@@ -212,7 +212,7 @@ t.test(
 t.test('a pause ends after its time, whatever this process does', async t => {
   const guest = await makeContainer('limited-pause')
   await begin(guest, 'sleep 600')
-  const work = async (): Promise<void> => { while ((await findContainer(guest))?.status === 'paused') await delay(10) }
+  const work = async (): Promise<void> => { await until(async () => (await findContainer(guest))?.status !== 'paused') }
   await t.rejects(whilePaused([guest], work, 0.05), /went on while its files were copied/)
 })
 
@@ -248,7 +248,7 @@ t.test('a container keeps its changes when its disk gets a size, and can be stop
   const guest = sized(unlimited, 16)
   t.match(await execute(guest, 'cat /note; ls /var/db; cat /dev/zero > /all'), /^kept\n[^\n]*No space left on device$/)
   await begin(guest, 'cat /dev/zero >> /all; sleep 600')
-  while ((await container.status(guest)).problem === undefined) await delay(10)
+  await until(async () => (await container.status(guest)).problem !== undefined)
   t.match(await container.status(guest), { process: 'running', problem: /its disk is full/ })
   await container.stop(guest)
   t.equal(await execute(sized(guest, 48), 'head -c 20000000 /dev/zero > /more; cat /note'), 'kept')

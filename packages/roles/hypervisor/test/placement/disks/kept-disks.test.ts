@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { role as hypervisor } from '../../../src/hypervisor/index.ts'
 import { role as placement } from '../../../src/placement/index.ts'
 import { GUESTS, HYPERVISORS } from '../../../src/shared/facts.ts'
@@ -154,7 +155,7 @@ t.test('disks expire after vm undefine, and not because their resource is gone',
   await replaceLog('third', cluster.log.resources.filter(one => one.id !== shop.id), 0)
   await cluster.kept(1)
   await cluster.run('undefine', { names: ['db'] })
-  while (existsSync(join(directory, 'guests', db.id))) await delay(10)
+  await until(() => !existsSync(join(directory, 'guests', db.id)))
   t.notOk(existsSync(join(directory, 'san', db.id, 'root')))
   t.match(await cluster.kept(1), [{ name: 'shop', expiresAt: null }])
   await t.rejects(cluster.run('discard', { guest: 'shop' }), /To confirm it, add: --name shop/)
@@ -215,7 +216,7 @@ t.test('a node that lacks the disks of a guest makes no empty ones', async t => 
   cluster.log.apply({
     resources: [...cluster.log.resources, { ...row, id: 'V4', kind: 'vm', name: 'V4', parent: 'A', definition }]
   })
-  while (!/its disks are not on this node/.test(JSON.stringify(await cluster.node.problems()))) await delay(10)
+  await until(async () => /its disks are not on this node/.test(JSON.stringify(await cluster.node.problems())))
   t.notOk(existsSync(join(directory, 'disks/V4/root')))
 })
 
