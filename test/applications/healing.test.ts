@@ -101,7 +101,8 @@ t.test('after a loss of power, a service starts when its database is healthy', a
 })
 
 t.test('why quotes the error with which a replica keeps crashing', async t => {
-  await until('a healthy replica', async () => (await exec(': > /damaged')).code === 0)
+  await until('a replica that runs programs', async () => expectOk(await exec('true')))
+  expectOk(await exec(': > /damaged'))
   await exec('kill $(busybox pidof httpd)')
   const top = await until('the cause', async () => {
     const lines = topOf(await cluster.hivemind('why', WEB))

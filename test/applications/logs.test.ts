@@ -42,7 +42,8 @@ const greetings = (lines: readonly LogLine[]): string[] => lines.map(({ text }) 
 const thrice = (...texts: readonly string[]): string[] => texts.flatMap(text => [text, text, text])
 
 t.test('a reader follows the replicas of three nodes through an update', async t => {
-  await cluster.fleet.voters(HOSTS.length)
+  await cluster.fleet.init('a')
+  for (const name of HOSTS.slice(1)) await cluster.fleet.join(name, 'a')
   await cluster.hivemind('role', 'enable', 'hypervisor')
   const image = join(cluster.fleet.directory, 'box.tar')
   writeFileSync(image, dockerArchive({}, [[{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]]))

@@ -302,8 +302,8 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t => vis
     for (const page of [...tabs, viaProxy]) await banner(page, /agent does not answer/).waitFor()
     await banner(onMember, /quorum/).waitFor()
     await fleet.start('a')
-    await until('a write', async () =>
-      await fleet.agent('a').client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } }))
+    await until('the quorum', async () => !(await fleet.agent('a').client.status()).degraded)
+    await fleet.agent('a').client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
     for (const page of [...tabs, viaProxy]) await text(page, 'after=restart').waitFor()
     for (const page of [...tabs, viaProxy, onMember]) await banner(page, /./).waitFor({ state: 'detached' })
   })

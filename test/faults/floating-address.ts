@@ -55,8 +55,7 @@ export class FloatingAddress {
       this.#network.configure(name, `address add fd00::${at + 1}/64 dev eth0 nodad`)
     for (const name of BALANCERS) this.#startNginx(name)
     await this.#hivemind('role', 'enable', 'floating-ip', '--on', BALANCERS.join())
-    const add = ['address', 'add', `${ADDRESS}/24`, '--check', 'http://127.0.0.1:80/']
-    await until('the role', async () => (await this.fleet.run('a', add)).code === 0)
+    await this.#hivemind('address', 'add', `${ADDRESS}/24`, '--check', 'http://127.0.0.1:80/')
     this.#client = await this.#ask(ADDRESS)
   }
 

@@ -74,7 +74,11 @@ t.test('connections that stalled during a partition are replaced', { skip: netwo
   await until('the follower misses the leader', async () => (await follower.client.status()).leader === null)
   await pause(PARTITION_MS)
   network.cut([])
-  await until('the follower to write again', write)
+  await until('the follower to have a leader again', async () => {
+    const status = await follower.client.status()
+    return status.leader !== null && !status.degraded
+  })
+  await write()
   const log = agents.map(({ dataDir }) => readFileSync(join(dataDir, 'agent.log'), 'utf8')).join('')
   t.ok(log.includes('replacing stalled connections'))
 })

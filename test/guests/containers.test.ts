@@ -72,7 +72,7 @@ t.test('a laptop signs in at a node that does not vote', async () => {
   const token = await onVoter('access-token', 'create', 'laptop', '--permission', 'admin')
   mkdirSync(env.HOME)
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
-  await until('the token on b', async () => expectOk(await laptop(['auth', 'login'], `${token}\n`)))
+  expectOk(await laptop(['auth', 'login'], `${token}\n`))
 })
 
 t.test('the start of a container that crashes fails, and shows its last lines', async t => {
@@ -147,7 +147,8 @@ t.test('a volume that gets a backup schedule is converted when its container reb
   await onVoter('vm', 'reboot', 'writer')
   t.match(await inside('echo second >> /in/note; grep " /in " /proc/mounts'), 'btrfs')
   await onVoter('node', 'add', 'b', '--role', 'hypervisor')
-  await until('its move to b', async () => await onVoter('vm', 'migrate', 'writer', '--to', 'b'))
+  await until('the report of b', async () => /^b +ready /m.test(await onVoter('vm', 'nodes')))
+  await onVoter('vm', 'migrate', 'writer', '--to', 'b')
   t.match(await inside('cat /in/note; grep " /in " /proc/mounts'), /^first\nsecond\n.*btrfs/)
   await onVoter('vm', 'migrate', 'writer', '--to', 'a')
 })

@@ -6,7 +6,6 @@
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
@@ -17,6 +16,7 @@ import { factName, GUESTS, HYPERVISORS } from '../../packages/roles/hypervisor/s
 import { PROTECTION_FEATURE, resourceNameOf } from '../../packages/roles/hypervisor/src/shared/volume.ts'
 import { OFFER } from '../../packages/roles/hypervisor/test/placement/placement-cluster.ts'
 import { FAKED, type FakedName, FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
+import { until } from '../support/until.ts'
 
 /** The clock moves only when a test moves it. */
 let now = Date.now()
@@ -83,14 +83,6 @@ class Site {
       ? 'promoted'
       : await this.problem('fence-fails') ?? await this.problem('failover-withheld'))
   }
-}
-
-async function until<Value> (look: () => Value | Promise<Value>): Promise<NonNullable<Value>> {
-  for (const deadline = performance.now() + 120_000; performance.now() < deadline; await delay(10)) {
-    const found = await look()
-    if (found) return found
-  }
-  throw new Error(`it never happened: ${look}`)
 }
 
 async function open (t: Test, settings: object = {}, name: FakedName = 'hetzner'): Promise<Site> {

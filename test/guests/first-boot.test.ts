@@ -38,8 +38,7 @@ class Site {
   async start (): Promise<void> {
     await this.#cluster.fleet.init('a')
     await this.hivemind('role', 'enable', 'hypervisor', '--config', '{"reservedMiB":0,"shutdownSeconds":300}')
-    await until('placement', async () =>
-      await this.hivemind('network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53'))
+    await this.hivemind('network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53')
   }
 
   path (name: string): string { return join(this.#cluster.fleet.directory, name) }

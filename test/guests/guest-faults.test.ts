@@ -41,7 +41,8 @@ t.test('a node with a guest is not removed before a drain has moved it', async t
   await fleet.join('d', 'a')
   expectOk(await hivemind('node tag d disks=big'))
   expectOk(await hivemind('vm define db --driver sleeper --memory 8M --node-tags disks=big'))
-  await until('db to be installed', async () => expectOk(await hivemind('vm provision db --name db')))
+  await until('the report of d', async () => /^d +ready /m.test((await hivemind('vm nodes')).stdout))
+  expectOk(await hivemind('vm provision db --name db'))
   const refusal = { code: 6, stderr: /"d" has the data of vm\/db/ }
   t.match(await hivemind('node remove d --yes'), refusal)
   t.match(await hivemind('leave --yes', 'd'), refusal)

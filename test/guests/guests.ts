@@ -128,7 +128,7 @@ export class GuestCluster {
     return row as unknown as { definition: Definition, parent: string, version: number }
   }
 
-  /** `placement` may change something else at the same time. */
+  /** A compare-and-set, which starts over if `placement` has changed something else since the read. */
   async #order (change: object): Promise<void> {
     await until('the order to be written', async () => {
       const { definition, version } = await this.#read()

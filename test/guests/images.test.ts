@@ -106,10 +106,10 @@ t.test('an operator pulls with the password of the cluster, and starts the image
   const pull = async (): Promise<CommandResult> => await as('operator', 'image', 'pull', `${host}/team/app:3`)
   t.match(await pull(), { stderr: /"plainHttp"/ })
   await onVoter('role', 'update', 'hypervisor', '--set', `registries={"${host}":{"plainHttp":true}}`)
-  await until('the setting', async () => /needs an account/.test((await pull()).stderr))
+  t.match(await pull(), { stderr: /needs an account/ })
   const input = JSON.stringify({ auths: { [host]: { username: 'ann', password: 'secret' } } })
   expectOk(await fleet.run('a', ['secret', 'set', 'registry-credentials', '--roles', 'hypervisor'], { input }))
-  await until('the secret', async () => expectOk(await pull()))
+  expectOk(await pull())
   for (const [grant, result] of [
     ['images', { stderr: /--grant registries/ }],
     ['registries', { code: 0 }]

@@ -63,7 +63,7 @@ export const numberedLines = (count: number): readonly string[] =>
 
 /**
  * Add a task for each line, in order and through any agent. A task that exists already was added by an attempt without
- * an answer.
+ * an answer. Attempts are repeated because the torture run kills the very agents that are asked.
  */
 export async function addTasks (clients: () => readonly Client[], lines: readonly string[]): Promise<void> {
   for (const [at, line] of lines.entries()) {

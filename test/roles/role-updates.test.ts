@@ -1,6 +1,6 @@
 /**
  * Goal: a role that leaks or crashes harms no agent, and its new versions reach one member after the other. Method:
- * three voters and a plain member, and a hand-written role on two of them.
+ * a voter, and a hand-written role on two plain members.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,8 +17,8 @@ t.teardown(async () => {
 })
 
 t.before(async () => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
+  await fleet.init('a')
+  for (const name of ['c', 'd']) await fleet.join(name, 'a')
 })
 
 const shown = async (agent: string, name: string): Promise<Role> =>
@@ -52,12 +52,12 @@ t.test('a leaking role is stopped without harm to its agent; new versions are ro
   t.ok(after.rssBytes - before.rssBytes < 48e6, `the agent has not grown: ${before.rssBytes} to ${after.rssBytes} bytes`)
   await client.log.append({ type: 'test.written', payload: {} })
 
-  const good = expectOk(await fleet.run('b', ['role', 'update', 'versioned', versioned('1.1.0', '')]))
+  const good = expectOk(await fleet.run('a', ['role', 'update', 'versioned', versioned('1.1.0', '')]))
   t.match(good.stdout, /updating versioned to 1\.1\.0, revision 2/)
   t.match(good.stderr, /versioned runs version 1\.1\.0 on 2 nodes/)
   // If the crash loop has lasted long enough to be a problem, that ends only some checks later.
   await until('the doctor to find nothing', async () => expectOk(await fleet.run('d', ['role', 'doctor', 'versioned'])))
-  const bad = await fleet.run('b', ['role', 'update', 'versioned', versioned('1.2.0', 'process.exit(3)')])
+  const bad = await fleet.run('a', ['role', 'update', 'versioned', versioned('1.2.0', 'process.exit(3)')])
   t.equal(bad.code, 10)
   t.match(bad.stderr, /versioned 1\.2\.0 failed on [cd], which returned to 1\.1\.0: it exited 3 times/)
   const stopped = await shown('a', 'versioned')

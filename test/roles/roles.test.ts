@@ -1,6 +1,6 @@
 /**
  * Goal: a role written outside of this repository runs on the assigned members, reacts to entries without a restart,
- * and moves to another member. Method: three voters and a plain member; roles from `role scaffold` and hand-written
+ * and moves to another member. Method: a voter and three plain members; roles from `role scaffold` and hand-written
  * ones, in a directory without packages.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,8 +18,8 @@ t.teardown(async () => {
 })
 
 t.before(async () => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
+  await fleet.init('a')
+  for (const name of ['b', 'c', 'd']) await fleet.join(name, 'a')
 })
 
 const ok = (result: CommandResult): CommandResult => {
@@ -36,7 +36,7 @@ t.test('a scaffolded role reacts to entries without a restart of its member', as
   t.ok(readFileSync(join(path, 'index.ts'), 'utf8').split('\n').length < 50)
   const { pid } = fleet.agent('d')
   const files = join(room, 'files')
-  const { client } = fleet.agent('b')
+  const { client } = fleet.agent('a')
   t.match(
     ok(await fleet.run('a', ['role', 'enable', path, '--on', 'd', '--config', JSON.stringify({ directory: files })]))
       .stdout,

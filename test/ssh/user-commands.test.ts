@@ -30,7 +30,6 @@ t.test('commands for users', { skip }, async t => {
   const key = join(fleet.directory, 'bob')
   spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key])
   await hivemind('user', 'add', 'bob', readFileSync(`${key}.pub`, 'utf8'), '--groups', 'dba', '--groups', 'ops')
-  await until('bob on the proxy', async () => (await fleet.run('a', ['user', 'show', 'bob'])).code === 0)
 
   await t.test('they can be tried, say what they remove, and tell an unknown user by their exit code', async t => {
     const before = await users()

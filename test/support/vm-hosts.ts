@@ -55,8 +55,7 @@ export class VmHosts {
     await this.fleet.voters(HOSTS.length)
     await this.hivemind('role', 'enable', 'hypervisor', '--on', HOSTS.join(), '--config', '{"reservedMiB":0}')
     // With a name server that does not exist, instead of those of this machine.
-    const lan = ['network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53']
-    await until('the role placement', async () => await this.hivemind(...lan))
+    await this.hivemind('network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53')
     await this.hivemind('image', 'import', 'demo', '--demo')
     const image = join(this.fleet.directory, 'box.tar')
     writeFileSync(image, dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/srv'] }, [[

@@ -84,7 +84,6 @@ t.test('HTTPS by ACME', { skip }, async t => {
   await hivemind(...enable, listen, 'nginx', '--on', 'a,b')
   const settings = { agreed: true, contact: 'ops@example.com', directory: pebble.url, caFile: pebble.caFile }
   await hivemind(...enable, JSON.stringify(settings), 'certificates')
-  await until('the role nginx', async () => (await fleet.run('a', ['route', 'list'])).code === 0)
 
   await t.test('a new route gets a certificate, which both balancers serve', async t => {
     await hivemind('route', 'add', 'shop.test', '--to', to)

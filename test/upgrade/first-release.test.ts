@@ -107,6 +107,7 @@ async function fill (): Promise<void> {
   await on('d', ['node', 'tag', 'd', 'zone=ams', 'ssd'])
   await on('a', ['config', 'set', 'members.failed', 'remove-after=72h'])
   await on('a', ['role', 'enable', 'host'])
+  // `role enable` of the first release returns before the role is ready.
   await until('the role host works on b', async () => await on('b', ['service', 'register', 'web', '--port', '8080']))
   const config = JSON.stringify({ folder: join(directory, 'seen') })
   await on('a', ['role', 'enable', join(directory, 'greeter'), '--config', config])
@@ -118,7 +119,8 @@ async function fill (): Promise<void> {
 async function count (name: Name, from: number, to: number): Promise<void> {
   const lines = Array.from({ length: to - from + 1 }, (_, at) => JSON.stringify({ n: from + at }))
   const words = ['log', 'append', '--type', 'counted', '-', '--data-dir', dataDir(name)]
-  // The node that was just stopped may have been the leader. A write that was repeated after all shows in the count.
+  // The node that was just stopped may have been the leader, and the first release does not wait for the next one.
+  // A write that was repeated after all shows in the count.
   expectOk(await until('a leader', async () => {
     const result = await run(words, program.get(name), { input: lines.join('\n') })
     return !/HIVE_DEGRADED.*nothing was changed/s.test(result.stderr) && result
