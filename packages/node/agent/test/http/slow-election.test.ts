@@ -36,7 +36,7 @@ t.test('an ask waits for the new leader, and its token is then checked again', a
 t.test('the wait for an effect outlasts an election, and ends at once without a quorum', async t => {
   async function lagging (ageTicks: number): Promise<unknown> {
     const call = { node: electing(ageTicks), readIndex, query: { sinceMs: 0 }, deadlineMs: DEADLINE_MS, tickMs: 20 }
-    return (await handlers['convergence-wait'](call as never)).items
+    return (await handlers['convergence-wait'](call as never) as { items: unknown }).items
   }
   t.strictSame(await lagging(TIMES.electionWaitTicks), LAGGING)
   t.strictSame(await lagging(TIMES.electionWaitTicks + 1), [])
