@@ -120,7 +120,8 @@ async function overview (ofTeam: readonly AnyCommand[]): Promise<string> {
     ...teamWords.length === 0 ? [] : wrap(`${TEAM_TITLE}: ${teamWords.join(', ')}`, WIDTH),
     '',
     '"hivemind app" lists the commands of a noun, and "hivemind app logs --help" explains one.',
-    '"hivemind help --all" has every command, the global options and the exit codes.\n'
+    '"hivemind help --all" has every command, the global options and the exit codes.',
+    '"hivemind-lite" quickly shows the status, the nodes and the health, and changes nothing.\n'
   ].join('\n')
 }
 

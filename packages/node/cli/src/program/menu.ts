@@ -12,16 +12,16 @@ interface Section {
 export const SECTIONS: readonly Section[] = [
   {
     title: 'See what is going on',
-    main: ['status', 'problems', 'why', 'ui'],
-    more: ['doctor', 'log', 'notice', 'debug']
+    main: ['status', 'problems', 'why', 'log', 'ui'],
+    more: ['doctor', 'notice', 'debug']
   },
   { title: 'Run applications', main: ['apply', 'plan', 'app', 'volume', 'backup'], more: ['image', 'shadow'] },
   { title: 'Send traffic to them', main: ['route'], more: ['certificate', 'service', 'dns', 'address'] },
   {
-    title: 'Build the cluster', main: ['setup', 'node', 'upgrade'],
+    title: 'Build the cluster', main: ['setup', 'init', 'join', 'node', 'upgrade'],
     more: [
-      'init', 'join', 'leave', 'join-token', 'join-request', 'cp', 'agent', 'member', 'config', 'export', 'inventory',
-      'recover', 'state', 'epoch'
+      'leave', 'join-token', 'join-request', 'cp', 'agent', 'member', 'config', 'export', 'inventory', 'recover',
+      'state', 'epoch'
     ]
   },
   { title: 'Give access', main: ['person'], more: ['access-token', 'auth', 'context', 'secret'] },

@@ -82,6 +82,12 @@ t.test('the overview names every first word within 45 lines', async t => {
   }
 })
 
+t.test('the overview gives init, join and log a line each, and names hivemind-lite', async t => {
+  const { out } = await ran(['--help'])
+  t.same(out.match(/(?<=^ {2})(init|join|log)(?= )/gm), ['log', 'init', 'join'])
+  t.match(out, /^"hivemind-lite" /m)
+})
+
 t.test('help --all shows every command', async t => {
   const { out } = await ran(['help', '--all'])
   for (const name of commandNames()) t.match(out, `\n  ${name}`)
