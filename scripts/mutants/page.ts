@@ -1,5 +1,5 @@
 /**
- * Writes and reads the generated part of docs/internals/mutants.md, which lies between two marks.
+ * Writes and reads the generated part of scripts/mutants/results.md, which lies between two marks.
  *
  * Pure.
  */
@@ -9,7 +9,7 @@ import type { Mutant } from './mutant.ts'
 import { KINDS, type Kind } from './test-kinds.ts'
 import { isFound, type MutantResult, type Verdict } from './test-run.ts'
 
-export const PAGE = 'docs/internals/mutants.md'
+export const PAGE = 'scripts/mutants/results.md'
 const BEGIN = '<!-- generated from scripts/mutants -->'
 const END = '<!-- end -->'
 const HEAD = '| bug id | class | what the code does | text | unit | property | simulation |'

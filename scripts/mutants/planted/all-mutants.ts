@@ -1,5 +1,5 @@
 /**
- * All planted bugs, in the order of docs/internals/mutants.md.
+ * All planted bugs, in the order of scripts/mutants/results.md.
  *
  * Pure.
  */
