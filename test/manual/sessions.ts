@@ -4,6 +4,7 @@ const installed = (...names: readonly string[]): readonly string[] =>
   ['install', ...names].map(name => `docs/how-to/${name}.md`)
 
 export const SESSIONS = {
+  core: [['docs/start/cluster-tutorial.md']],
   cluster: [
     installed(
       'access', 'console', 'secrets', 'monitoring', 'mute',
