@@ -140,8 +140,8 @@ const ANSWERS: readonly Mutant[] = [
   {
     id: 'kernel-waits-for-ever', rows: ['C3'], file: 'requests/request-forwarding.ts',
     bug: 'a request that was sent has no deadline',
-    text: '  if (kernel.tick < deadlineAt && !hasLostQuorum) return null\n',
-    becomes: '  if ((kernel.tick < deadlineAt || sent) && !hasLostQuorum) return null\n'
+    text: '  if (kernel.tick < deadlineAt && !givesUp) return null\n',
+    becomes: '  if ((kernel.tick < deadlineAt || sent) && !givesUp) return null\n'
   },
   {
     id: 'kernel-never-degraded', rows: ['C4'], file: 'consensus/known-leader.ts',

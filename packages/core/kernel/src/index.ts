@@ -1,4 +1,4 @@
-export { degradedReason, isCaughtUp, isDegraded, unreachedLeader } from './consensus/known-leader.ts'
+export { degradedReason, hasLostQuorum, isCaughtUp, isDegraded, unreachedLeader } from './consensus/known-leader.ts'
 export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type { AppliedRow, Effect, Peer } from './effect.ts'
 export { errors } from './errors.ts'

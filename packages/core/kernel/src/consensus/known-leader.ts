@@ -22,6 +22,10 @@ export function unreachedLeader (kernel: Kernel): string | null {
 export const isDegraded = (kernel: Kernel): boolean =>
   kernel.phase === 'member' && kernel.tick - kernel.leaderSeenAt > TIMES.degradedTicks
 
+/** Whether the cluster has been degraded for longer than any election takes, so that it is useless to wait. */
+export const hasLostQuorum = (kernel: Kernel): boolean =>
+  isDegraded(kernel) && kernel.tick - kernel.leaderSeenAt > TIMES.electionWaitTicks
+
 /** Whether this node has caught up with a leader that its own log names as a voter. */
 export function isCaughtUp (kernel: Kernel): boolean {
   const { control, mode, raft, upstream } = kernel

@@ -4,9 +4,9 @@
  * Pure. Every request ends with a result, an error, or an unknown outcome when a leader received it but did not answer
  * in time. Every draft has a session, so it is never applied twice, even if it is sent to a second leader.
  */
-import { type ErrorDetails, LIMITS, type NodeId, TIMES, ticks } from '@hivemind/base'
+import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
-import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
+import { currentLeader, degradedReason, hasLostQuorum, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Answer, AskMessage, Request } from '../message.ts'
@@ -175,9 +175,9 @@ export function retryPending (kernel: Kernel, effects: Effects): void {
 function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | null {
   const { sent, deadlineAt } = pending
   const changed = changedOnFailure(pending)
-  const waitTicks = pending.owner.type === 'client' ? TIMES.electionWaitTicks : 0 // A newcomer asks again by itself.
-  const hasLostQuorum = isDegraded(kernel) && kernel.tick - kernel.leaderSeenAt > waitTicks
-  if (kernel.tick < deadlineAt && !hasLostQuorum) return null
+  // A newcomer asks again by itself.
+  const givesUp = pending.owner.type === 'client' ? hasLostQuorum(kernel) : isDegraded(kernel)
+  if (kernel.tick < deadlineAt && !givesUp) return null
   if (isDegraded(kernel)) return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed })
   if (sent) return errorOf('HIVE_TIMEOUT', 'the leader did not answer before the deadline', { changed })
   const leader = unreachedLeader(kernel)

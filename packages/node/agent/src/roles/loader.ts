@@ -4,7 +4,7 @@
  */
 
 import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
-import { type Answer, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
+import { type Answer, hasLostQuorum, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { NodeProgress, ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
@@ -75,6 +75,7 @@ export class RoleLoader {
   readonly #hasFootprint: boolean
   readonly #stopping = new AbortController()
   readonly #ownFacts: RoleReachOptions['ownFacts']
+  readonly #hasLostQuorum: () => boolean
   readonly #subscribe: (listener: () => void) => void
 
   constructor (
@@ -118,6 +119,7 @@ export class RoleLoader {
     }
     this.#hasFootprint = hasRecords(dataDirectory) || hasPrograms(dataDirectory)
     this.#ownFacts = topic => kernel.topics.get(topic)?.own ?? null
+    this.#hasLostQuorum = () => hasLostQuorum(kernel)
     this.#subscribe = listener => {
       runtime.appliedIndex.onStateChanged(listener)
       runtime.onChanged(onTopics(kernel, listener))
@@ -200,7 +202,8 @@ export class RoleLoader {
     const { self: { id: self }, control, audit } = this.#node
     this.#reach ??= import('./reach/role-reach.ts').then(({ RoleReach }) =>
       new RoleReach({
-        self, control, audit, calls: this.#calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts
+        self, control, audit, calls: this.#calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts,
+        hasLostQuorum: this.#hasLostQuorum
       }))
     return this.#reach
   }

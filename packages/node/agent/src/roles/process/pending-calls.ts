@@ -2,13 +2,17 @@
  * The asks and actions that a role process has been sent and has not answered yet. Each has a number, and ends with its
  * answer or with the process.
  */
-import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
+import { type ErrorDetails, EXIT, errorFactory, HivemindError } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
+import { errors as kernelErrors } from '@hivemind/kernel'
 import {
   type ActionRequest, type ActionResult, type FromAgent, type FromRole, type LogPosition, roleErrorOf, roleErrors
 } from '@hivemind/role/protocol'
 
 const PENDING_CALLS_MAX = 64
+/** A role passes on the errors of its own writes, such as that of a lost quorum. */
+const ERRORS = { ...kernelErrors, ...roleErrors }
+const errorOf = errorFactory(ERRORS)
 
 interface PendingCall {
   readonly resolve: (value: unknown) => void
@@ -68,9 +72,7 @@ export class PendingCalls {
 
 /** The error that a role process reported, with the hint of its code. */
 export function detailsOf ({ code, message }: { readonly code: string, readonly message: string }): ErrorDetails {
-  return Object.hasOwn(roleErrors, code)
-    ? roleErrorOf(code as keyof typeof roleErrors, message)
-    : errorFromCode(code, message)
+  return Object.hasOwn(ERRORS, code) ? errorOf(code as keyof typeof ERRORS, message) : errorFromCode(code, message)
 }
 
 /** The answer to an ask that wrote to the log. */

@@ -30,11 +30,13 @@ const RESTART_MS = 1_000
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
+interface Options extends RoleReachOptions { readonly hasLostQuorum: () => boolean }
+
 export class RoleReach {
-  readonly #options: RoleReachOptions
+  readonly #options: Options
   readonly #handlers: Readonly<Record<string, CallHandler>>
 
-  constructor (options: RoleReachOptions) {
+  constructor (options: Options) {
     this.#options = options
     this.#handlers = roleCallHandlers(options)
   }
@@ -88,12 +90,18 @@ export class RoleReach {
         }
         return
       } catch (error) {
-        const isMoving = !answered && isElsewhere(error) && this.#options.control().roles.has(role)
+        const isMoving = !answered && isElsewhere(error) && this.#mayStart(role)
         if (!isMoving || performance.now() > endMs) throw error
       }
       missed()
       await delay(RETRY_MS, undefined, { signal })
     }
+  }
+
+  /** A role with a fixed number of holders needs a lease, which only a quorum gives. */
+  #mayStart (name: string): boolean {
+    const role = this.#options.control().roles.get(name)
+    return role !== undefined && (role.holders === 0 || !this.#options.hasLostQuorum())
   }
 
   /** As `askSoon`, for a query that the role can answer from the log: it does so here if no holder answers. */

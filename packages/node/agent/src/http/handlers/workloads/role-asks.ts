@@ -2,6 +2,7 @@
 import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
 import { HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import { checkAsker, checkRemoteAsker, fenceOf } from '@hivemind/control'
+import { errors as kernelErrors } from '@hivemind/kernel'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../../../compat.ts'
 import type { AnswerPart, RoleAsk } from '../../../roles/reach/handlers.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
@@ -79,7 +80,9 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
 function withLostQuorum (error: unknown, node: AskCall['node']): unknown {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') return error
   const { degraded, degradedReason } = node.view()
-  return degraded ? new HivemindError({ ...error.details, message: `${error.message}, and ${degradedReason}` }) : error
+  if (!degraded) return error
+  const { hint } = kernelErrors.HIVE_DEGRADED
+  return new HivemindError({ ...error.details, message: `${error.message}, and ${degradedReason}`, hint })
 }
 
 /** Choose the nodes to ask, and return the parts of their answers as they arrive. */
