@@ -3,9 +3,6 @@
  *
  * Starts three agents, which all run the role, and measures each change on each of them: first with a role that selects
  * its view, then with one that tracks changes. `--resources 10000`, `--runs 200`, `--json`.
- *
- * In one run on two cores of a Xeon, a change took 5.7 ms of CPU time in the first role, and 0.7 ms in the
- * second.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
