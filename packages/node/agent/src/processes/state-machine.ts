@@ -13,7 +13,7 @@ export interface DesiredState {
   readonly version: number
   /** A process that was started under a lower version than this is restarted; 0 for none. */
   readonly restarted: number
-  /** Restarts in a row; after one more exit it is not started again. */
+  /** Restarts in a row; after one more exit it is FAILED. */
   readonly restarts: number
   readonly stop: StopPolicy
   /** Whether it has a health check. Without one it is online after running for a moment. */
@@ -62,6 +62,13 @@ export const STEADY_MS = 500
 export const START_MS = 30_000
 /** A killed process that is still there after this time cannot be ended. */
 export const KILL_MS = 5_000
+/** A FAILED process without a health check has recovered after running for this long. */
+export const RECOVERY_MS = 10_000
+/**
+ * The default of `restarts` is used up in eight seconds, and what a process depends on may be away for longer. So a
+ * FAILED process is still retried, unless its template asks for fewer restarts than this.
+ */
+const DEFAULT_RESTARTS = 5
 const CHECK_MS = 500
 const WATCH_MS = 2_000
 
@@ -73,6 +80,10 @@ export const initialLifecycle = (desired: DesiredState, nowMs: number): Lifecycl
 /** Whether a process of it runs, as far as is known. */
 export const isRunning = ({ phase }: Pick<Lifecycle, 'phase'>): boolean =>
   phase === 'starting' || phase === 'on' || phase === 'stopping' || phase === 'killing' || phase === 'stuck'
+
+/** A process that has exited too often stays FAILED during further attempts, so that its problem does not flap. */
+const isRetrying = ({ phase, state }: Lifecycle): boolean =>
+  state === 'FAILED' && (phase === 'pausing' || phase === 'starting')
 
 export function step (lifecycle: Lifecycle, input: Input, nowMs: number): readonly Effect[] {
   switch (input.type) {
@@ -95,9 +106,10 @@ function setDesired (lifecycle: Lifecycle, desired: DesiredState, nowMs: number)
   const isNewRequest = desired.version > lifecycle.desired.version
   lifecycle.desired = desired
   if (!isNewRequest) return
-  if (lifecycle.phase === 'spent') {
+  if (lifecycle.phase === 'spent' || isRetrying(lifecycle)) {
     lifecycle.ends = 0
-    enter(lifecycle, 'off', 'OFFLINE')
+    if (isRunning(lifecycle)) enter(lifecycle, 'starting', 'STARTING')
+    else enter(lifecycle, 'off', 'OFFLINE')
   }
   if (lifecycle.phase === 'pausing' && needsRestart(lifecycle)) [lifecycle.ends, lifecycle.deadlineMs] = [0, nowMs]
   // The process survived the last attempt to stop it. Under the new request it is either kept or signalled again.
@@ -120,10 +132,12 @@ function handleExit (lifecycle: Lifecycle, reason: string, nowMs: number): void 
   lifecycle.ends = countExits(lifecycle.ends, nowMs - lifecycle.startedMs)
   if (lifecycle.desired.wanted !== 'online') return enter(lifecycle, 'off', 'OFFLINE', reason)
   const problem = `${reason} (${lifecycle.ends} in a row)`
-  if (lifecycle.ends > lifecycle.desired.restarts)
+  const hasFailed = lifecycle.ends > lifecycle.desired.restarts
+  if (hasFailed && lifecycle.desired.restarts < DEFAULT_RESTARTS)
     return enter(lifecycle, 'spent', 'FAILED', `${problem}; it is not started again`)
   lifecycle.deadlineMs = nowMs + restartDelayMs(lifecycle.ends)
-  enter(lifecycle, 'pausing', 'STARTING', problem)
+  if (hasFailed) enter(lifecycle, 'pausing', 'FAILED', `${problem}; it is tried again within a minute`)
+  else enter(lifecycle, 'pausing', 'STARTING', problem)
 }
 
 function handleCheck (lifecycle: Lifecycle, { verdict, problem }: Input & { type: 'checked' }): void {
@@ -169,13 +183,14 @@ function start (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   lifecycle.startedVersion = lifecycle.desired.version
   lifecycle.deadlineMs = nowMs + START_MS
   lifecycle.nextCheckMs = nowMs + CHECK_MS / 5
-  enter(lifecycle, 'starting', 'STARTING', lifecycle.problem)
+  enter(lifecycle, 'starting', isRetrying(lifecycle) ? 'FAILED' : 'STARTING', lifecycle.problem)
   return [{ type: 'start' }]
 }
 
 function awaitReady (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   if (!lifecycle.desired.checks) {
-    if (nowMs - lifecycle.startedMs >= STEADY_MS) enter(lifecycle, 'on', 'ONLINE')
+    const steadyMs = isRetrying(lifecycle) ? RECOVERY_MS : STEADY_MS
+    if (nowMs - lifecycle.startedMs >= steadyMs) enter(lifecycle, 'on', 'ONLINE')
     return []
   }
   if (nowMs >= lifecycle.deadlineMs) {

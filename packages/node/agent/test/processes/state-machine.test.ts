@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  type DesiredState, type Effect, type Input, initialLifecycle, isRunning, KILL_MS, type Lifecycle, START_MS, STEADY_MS,
-  step
+  type DesiredState, type Effect, type Input, initialLifecycle, isRunning, KILL_MS, type Lifecycle, RECOVERY_MS,
+  START_MS, STEADY_MS, step
 } from '../../src/processes/state-machine.ts'
 
 const desired = (over: Partial<DesiredState> = {}): DesiredState => ({
@@ -72,6 +72,37 @@ t.test('a process that exits is restarted with backoff, and is FAILED after too 
   // After running for a minute, the next exit counts as the first.
   driver.end(60_000)
   t.equal(driver.lifecycle.ends, 1)
+})
+
+/** A process with the default number of restarts, which has used them up. */
+function failedProcess (): Driver {
+  const driver = new Driver(desired({ restarts: 5 }))
+  for (const pauseMs of [0, 250, 500, 1_000, 2_000, 4_000]) {
+    driver.tick(pauseMs)
+    driver.end(10)
+  }
+  return driver
+}
+
+t.test('a FAILED process is retried with backoff, and stays FAILED until it has recovered', async t => {
+  const driver = failedProcess()
+  t.same([driver.tick(7_999), driver.tick(1), driver.tick(STEADY_MS)], ['', 'start', ''])
+  t.equal(driver.lifecycle.state, 'FAILED')
+  driver.end(10)
+  t.same([driver.tick(15_999), driver.tick(1), driver.tick(RECOVERY_MS)], ['', 'start', ''])
+  t.same([driver.lifecycle.state, driver.lifecycle.problem], ['ONLINE', ''])
+})
+
+t.test('a request ends the FAILED state of a process, between its retries and during one', async t => {
+  for (const [waitMs, wanted, ...expected] of [
+    [0, 'online', 'start', 'STARTING'], [0, 'offline', '', 'OFFLINE'],
+    [8_000, 'online', '', 'STARTING'], [8_000, 'offline', 'SIGTERM', 'STOPPING']
+  ] as const) {
+    const driver = failedProcess()
+    driver.tick(waitMs)
+    const effects = driver.do({ type: 'desired', desired: desired({ restarts: 5, version: 2, wanted }) })
+    t.same([effects, driver.lifecycle.state], expected)
+  }
 })
 
 t.test('a process that ignores its signal is killed, or is FAILED where killing is not allowed', async t => {
