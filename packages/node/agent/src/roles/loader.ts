@@ -105,7 +105,10 @@ export class RoleLoader {
       endedGrants: () => kernel.grantHistory.ended,
       catchUp: async timeoutMs => {
         const answer = await runtime.request({ type: 'read-index' }, timeoutMs)
-        return answer.type === 'read-index' && await runtime.appliedIndex.waitFor(answer.index, timeoutMs)
+        if (answer.type !== 'read-index') return false
+        // The runtime announces an index only after all writes that are queued for the disk. Leases must not wait so.
+        const isApplied = kernel.control.appliedIndex >= answer.index
+        return isApplied || await runtime.appliedIndex.waitFor(answer.index, timeoutMs)
       },
       silentMs: async (member, timeoutMs) => {
         const answer = await runtime.request({ type: 'read-index', lastReadOf: member }, timeoutMs)

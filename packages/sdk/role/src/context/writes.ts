@@ -92,8 +92,12 @@ export interface BatchInput { readonly facts: readonly BatchFact[], readonly cau
 /** The answer of the agent: for each write its position, or the error. */
 export type BatchAnswer = ReadonlyArray<LogPosition | Refusal>
 
-/** Writes in one request, and their JSON: well below the longest line of a role. */
-export const BATCH_MAX = 500
+/**
+ * Writes in one request. Every agent handles a batch in one piece, while heartbeats and the renewals of leases wait.
+ * The next batch is sent only when this node has applied the last one, so no queue builds up in front of them.
+ */
+export const BATCH_MAX = 100
+/** The JSON of a batch stays well below the longest line of a role. */
 const BATCH_CHARACTERS_MAX = 800_000
 
 function * batchesOf (facts: readonly BatchFact[]): Generator<readonly BatchFact[], void, void> {

@@ -50,7 +50,8 @@ export class RoleLeases {
   readonly #confirmed = new Map<string, { readonly fence: number, readonly untilMs: number }>()
   readonly #predecessors = new Map<string, readonly Predecessor[]>()
   #endedIndex = 0
-  #renewing = false
+  /** When the latest successful renewal began. */
+  #renewedMs = 0
   #nextRenewalMs = 0
 
   constructor (options: RoleLeasesOptions) {
@@ -85,7 +86,7 @@ export class RoleLeases {
     for (const role of this.#predecessors.keys()) this.#dropReleased(role)
     const awake = this.#held().filter(([role]) => this.#options.isAsleep?.(role) !== true)
     for (const [role] of awake) this.#shortenWaits(role)
-    if (!this.#renewing && awake.length > 0 && this.#options.now() >= this.#nextRenewalMs) void this.#renew()
+    if (awake.length > 0 && this.#options.now() >= this.#nextRenewalMs) void this.#renew()
   }
 
   #waitFor (role: string, member: NodeId | null, fence: number, endedMs = this.#options.now()): void {
@@ -129,18 +130,20 @@ export class RoleLeases {
     })
   }
 
-  /** One confirmation serves all roles. The lease counts from before the request, when no successor could exist. */
+  /**
+   * One confirmation serves all roles. The lease counts from before the request, when no successor could exist.
+   * Renewals may overlap, so that a slow one does not take the time of the next one.
+   */
   async #renew (): Promise<void> {
     const { now, catchUp, changed } = this.#options
     const startedMs = now()
-    this.#renewing = true
     this.#nextRenewalMs = startedMs + RENEW_MS
-    const caughtUp = await catchUp(CONFIRM_TIMEOUT_MS)
-    this.#renewing = false
-    if (!caughtUp) {
-      this.#nextRenewalMs = startedMs
+    if (!await catchUp(CONFIRM_TIMEOUT_MS)) {
+      if (this.#nextRenewalMs === startedMs + RENEW_MS) this.#nextRenewalMs = startedMs // No later one is on its way.
       return
     }
+    if (startedMs < this.#renewedMs) return
+    this.#renewedMs = startedMs
     this.#confirmed.clear()
     for (const [role, fence] of this.#held()) this.#confirmed.set(role, { fence, untilMs: startedMs + LEASE_MS })
     changed()

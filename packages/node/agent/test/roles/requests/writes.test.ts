@@ -61,7 +61,7 @@ t.test('a role reads the resources that it declares, and no others', async t => 
   await roles.stop()
 })
 
-t.test('many writes go to the leader in one request, and each has a result', async t => {
+t.test('many writes go to the leader in batches, and each has a result', async t => {
   const { roles, grant, enable, drafts, requests, lines } = makeNode()
   enable(role('many', writeSimpleRole('many', `reconcile: async (_, { proposeAll, log }) => {
     const eventOf = (_, payload) => ({ type: 'event-appended', body: { event: 'x', payload } })
@@ -71,7 +71,7 @@ t.test('many writes go to the leader in one request, and each has a result', asy
   }`)))
   grant('many', 7)
   await until('the results', () => lines.includes('written: 501'))
-  t.same(requests, [500, 1])
+  t.same(requests, [100, 100, 100, 100, 100, 1])
   t.match(drafts.at(-1), {
     type: 'role-wrote',
     cause: '5',

@@ -24,7 +24,8 @@ function makeNode ({ lastFence = 0, startedMs = 1_000_000, holder = null as Node
   }
   if (holder !== null) grant(holder, fence)
   const world = {
-    now: 1_000_000, quorum: true, released: 0, silentMs: null as number | null, ended: [] as EndedGrant[]
+    now: 1_000_000, quorum: true as boolean | Promise<boolean>, released: 0, silentMs: null as number | null,
+    ended: [] as EndedGrant[]
   }
   const leases = new RoleLeases({
     self: SELF, control: () => control, endedGrants: () => world.ended, catchUp: async () => world.quorum,
@@ -62,6 +63,20 @@ t.test('a holder without a quorum stops when its lease has expired', async t => 
   world.quorum = true
   await pass(250)
   t.ok(works(), 'it works again with a quorum')
+})
+
+t.test('a slow renewal neither delays the next ones, nor shortens the lease when it ends', async t => {
+  const { world, grant, pass, works } = makeNode()
+  const slow = Promise.withResolvers<boolean>()
+  grant(SELF, 20)
+  world.quorum = slow.promise
+  await pass(250)
+  world.quorum = true
+  await pass(LEASE_MS)
+  t.ok(works())
+  slow.resolve(true)
+  await pass(250)
+  t.ok(works())
 })
 
 t.test('a new holder waits for the lease of the one before it', async t => {
