@@ -19,6 +19,7 @@ import { address } from './address.ts'
 import type { Fault, FaultCluster } from './fault.ts'
 import { guests } from './guests.ts'
 import { history } from './history.ts'
+import { imports } from './imports.ts'
 import { roles } from './roles.ts'
 
 /** Event numbers reserved for one cycle. */
@@ -141,6 +142,6 @@ const full: Fault = {
 /** By the name in `--faults`. */
 export const FAULTS: ReadonlyMap<string, readonly Fault[]> = new Map([
   ['power', [power('ext4'), power('xfs')]], ['cuts', [cuts]], ['fsync', [fsync]], ['full', [full]], ['stop', [stop]],
-  ['roles', [roles]], ['address', [address]],
+  ['roles', [roles]], ['imports', [imports]], ['address', [address]],
   ['guests', [guests]], ['history', [history]]
 ])

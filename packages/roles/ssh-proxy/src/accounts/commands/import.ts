@@ -1,9 +1,9 @@
 /** `hivemind user import`: writes the users of a file. */
 import { randomBytes } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { USER } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
+import { isFailover } from '../../shared/failover.ts'
 import { resetUsage } from '../enforcement.ts'
 import { type ImportStep, planImport } from '../import/plan.ts'
 import { type FileProblem, readUserFile } from '../import/user-file.ts'
@@ -21,17 +21,19 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
 }), async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
   const dryRun = isTrial || context.dryRun
-  const { users, rows } = context.view
   const read = readUserFile(file, name, ignore)
-  await nextTurn() // Parsing thousands of keys takes long, so let the agent's messages through in between.
+  await context.refresh() // The view must have what an interrupted import has written.
+  const { users, rows } = context.view
   const plan = planImport(read, users)
   context.view.expectSupported(plan.steps.map(({ fields }) => fields))
   const refused: FileProblem[] = [...plan.refused]
   const count = { created: 0, changed: 0 }
   if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)
   const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => userWriteOf(step, rows)))
-  const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
-  if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
+  // These users may exist, or the next attempt will write them, so they must not be listed as refused.
+  for (const { error } of results) {
+    if (error !== undefined && (error.details.changed === 'unknown' || isFailover(error))) throw error
+  }
   for (const [index, { line, name, user }] of plan.steps.entries()) {
     const error = results[index]?.error
     if (error !== undefined) refused.push({ line, name, problem: error.message })

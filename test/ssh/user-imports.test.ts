@@ -1,0 +1,34 @@
+/**
+ * Goal: a large import of users costs no lease, and continues after a failover.
+ * Method: three voters. `npm run torture -- --faults imports` repeats the first test on a busy machine.
+ *
+ * Roles: ssh-proxy.
+ */
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { countsOf, UserImports, userTable } from './user-imports.ts'
+
+const USERS = 5_000
+const fleet = new Fleet()
+const imports = new UserImports(fleet)
+t.teardown(async () => await fleet.stop())
+t.before(async () => await imports.start())
+
+t.test('the role keeps its lease during an import', async t => {
+  t.same(await imports.check('a', 'first', USERS), [])
+})
+
+t.test('an import continues on another node when the holder is killed', async t => {
+  const { node: holder } = await imports.holder()
+  const other = holder === 'a' ? 'b' : 'a'
+  const table = userTable('second', USERS)
+  const importing = imports.send(other, table)
+  await until('the first user', async () =>
+    await fleet.agent(other).client.call('resource-show', { params: { name: 'second0' } }))
+  await fleet.kill(holder)
+  const result = expectOk(await importing)
+  t.match(result.stderr, /the import was interrupted/)
+  const { created, unchanged, refused } = countsOf(result)
+  t.same([created + unchanged, refused], [USERS, 0])
+  t.equal(countsOf(await imports.send(other, table)).unchanged, USERS)
+})
