@@ -5,16 +5,17 @@
  * Starts agents, sshd and ssh clients on loopback. `--members 20`, `--users 5000`, `--changes 50`, `--runs 10`,
  * `--json`.
  *
- * A change counts from the request to the role until sshd has it, on each node.
+ * A change counts from the request to the role until sshd has it, on each node. The users are imported before the
+ * other nodes join, because 20 proxies that follow an import would overload one machine.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Client } from '@hivemind/api'
-import { run, until } from '../test/support/fleet.ts'
+import { userTable } from '../test/ssh/user-imports.ts'
+import { expectOk, run, until } from '../test/support/fleet.ts'
 import { freePort } from '../test/support/ports.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { startHivemindGroup } from './measure/membership/hivemind-group.ts'
@@ -23,6 +24,7 @@ import { quantilesOf } from './measure/quantiles.ts'
 const CHANGE_P99_MS_MAX = 5_000
 const DISABLE_MS_MAX = 1_000
 const SESSIONS = 20
+const START_MS = 600_000
 /** Only they change users without an access token. */
 const VOTERS = ['a', 'b', 'c']
 
@@ -40,14 +42,9 @@ const [members, users, changes, runs] =
 const login = userInfo().uid === 0 ? 'nobody' : userInfo().username
 const group = await startHivemindGroup()
 
-const field = (bytes: Buffer): Buffer => {
-  const length = Buffer.alloc(4)
-  length.writeUInt32BE(bytes.length)
-  return Buffer.concat([length, bytes])
+async function command (words: readonly string[], input = ''): Promise<void> {
+  expectOk(await run([...words, '--data-dir', group.directory('a')], undefined, { input }))
 }
-/** Nobody has the private one. */
-const randomKey = (): string =>
-  `ssh-ed25519 ${Buffer.concat([field(Buffer.from('ssh-ed25519')), field(randomBytes(32))]).toString('base64')}`
 
 const ask = async (ask: string, input: object, client: Client = group.client('a')): Promise<void> => {
   await client.askRole({ role: 'accounts', ask, input, deadlineMs: 120_000 })
@@ -63,13 +60,20 @@ interface ListenerState {
   readonly connections: ReadonlyArray<{ readonly user: string }>
 }
 
+/** A node that still works on an earlier change would seem to have the next one too soon. */
+async function untilSynced (): Promise<void> {
+  await until('all proxies to have all users', async () => {
+    const { item } = await group.client('a').call('role-look', { params: { name: 'ssh-proxy', ask: 'user-sync' } })
+    return (item.answer as Array<{ state: string }>).filter(({ state }) => state === 'synced').length === members
+  }, START_MS)
+}
+
 /** @returns how long each node took */
 async function measureChange (names: readonly string[], change: () => Promise<void>): Promise<readonly number[]> {
   const before = new Map(names.map(name => [name, stateOf(name).applied]))
   const startMs = performance.now()
   const timesMs: number[] = []
-  const changed = change()
-  await until('the change on all nodes', async () => {
+  const followed = until('the change on all nodes', async () => {
     for (const [name, applied] of before) {
       if (stateOf(name).applied === applied) continue
       before.delete(name)
@@ -77,7 +81,7 @@ async function measureChange (names: readonly string[], change: () => Promise<vo
     }
     return before.size === 0
   })
-  await changed
+  await Promise.all([change(), followed])
   return timesMs
 }
 
@@ -99,17 +103,18 @@ function connect (key: string, host: string, port: number): ChildProcess {
 const sessionsOn = (name: string): number => stateOf(name).connections.filter(({ user }) => user === 'ada').length
 
 try {
+  await command(['role', 'enable', 'accounts', '--on', VOTERS.join()])
+  const importMs = performance.now()
+  await command(['user', 'import', '-'], userTable('u', users))
+  console.error(`imported ${users} users in ${((performance.now() - importMs) / 1_000).toFixed(1)} s`)
   await group.grow(members)
   const names = group.running()
   const hosts = Object.fromEntries(names.map((name, at) => [name, `127.0.1.${at + 1}`]))
   const port = await freePort()
   const config = { port, address: hosts, targets: ['127.0.0.1:1'], groups: { dba: ['127.0.0.1:2'] } }
-  await group.client('a').call('role-enable', { body: { source: { type: 'package', at: 'ssh-proxy' }, config } })
-  await until('sshd on all nodes', async () => names.every(name => stateOf(name).applied !== ''), 180_000)
-  const rows = Array.from({ length: users }, (_, at) => `u${at},${randomKey()}`)
-  const importMs = performance.now()
-  await ask('user-import', { file: ['name,key', ...rows].join('\n') })
-  console.error(`imported ${users} users in ${((performance.now() - importMs) / 1_000).toFixed(1)} s`)
+  const body = { source: { type: 'package', at: 'ssh-proxy' }, config } as const
+  await group.client('a').call('role-enable', { body }, { deadlineMs: 120_000 })
+  await untilSynced()
   const key = join(group.directory('a'), 'ada.key')
   spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key])
   await measureChange(
@@ -129,6 +134,7 @@ try {
     await until('all sessions', async () =>
       names.reduce((sum, name) => sum + sessionsOn(name), 0) === SESSIONS)
     disableMs.push(await measureDisable(clients))
+    await untilSynced()
     await measureChange(names, async () => await ask('user-enable', { name: 'ada' }))
   }
   group.check()
