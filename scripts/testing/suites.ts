@@ -62,7 +62,7 @@ const WAITING: readonly string[] = [
     processes/processes replication/log-client http/exactly-once`),
   ...inPackage('net', `contract-noise contract-tls connections/admission-gate connections/keepalive
     connections/redundant-connections connections/bulk-connections`),
-  ...inPackage('role', 'scaffold runner/lease'),
+  ...inPackage('role', 'scaffold'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),
   ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images

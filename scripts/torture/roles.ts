@@ -1,6 +1,6 @@
 /**
- * The fault `roles`: a role with one holder calls an outside system all the time, while its agent and its process are
- * frozen and killed, its host is cut off, and clocks step. Measures the time without calls.
+ * The fault `roles`: a role with one holder and its script call an outside system all the time, while its agent and its
+ * process are frozen and killed, its host is cut off, and clocks step. Measures the time without calls.
  *
  * Uses agents, signals, network namespaces and files for their clocks.
  */
@@ -14,7 +14,21 @@ import { newLedger } from '../../test/support/writers.ts'
 import type { Fault } from './fault.ts'
 
 const HOSTS = ['a', 'b', 'c']
-const FAULTS = ['agent frozen', 'role frozen', 'host cut off', 'agent killed', 'role killed', 'clocks stepped'] as const
+
+/** The signals that a fault sends to the holder's agent, and to the process of its role. */
+const SIGNALS = {
+  'agent frozen': ['SIGSTOP', null],
+  'agent killed': ['SIGKILL', null],
+  'role frozen': [null, 'SIGSTOP'],
+  'role killed': [null, 'SIGKILL'],
+  'both frozen': ['SIGSTOP', 'SIGSTOP'],
+  'both killed': ['SIGKILL', 'SIGKILL'],
+  'agent frozen, role killed': ['SIGSTOP', 'SIGKILL'],
+  'agent killed, role frozen': ['SIGKILL', 'SIGSTOP']
+} as const
+const FAULTS = [
+  'host cut off', 'host cut off, role frozen', ...Object.keys(SIGNALS) as Array<keyof typeof SIGNALS>, 'clocks stepped'
+] as const
 /** Calls of a holder before the next fault. */
 const STEADY_CALLS = 50
 
@@ -55,30 +69,36 @@ class HeldRole {
     return this.#holders.calls().slice(length - 1)
   }
 
-  async #disturb (fault: typeof FAULTS[number], { node, pid }: Call): Promise<void> {
-    const agent = this.fleet.agent(node)
+  async #disturb (fault: typeof FAULTS[number], last: Call): Promise<void> {
+    const { node, pid } = last
     switch (fault) {
-      case 'agent frozen':
-        process.kill(agent.pid, 'SIGSTOP')
-        try { await this.#holders.nextHolder() } finally { process.kill(agent.pid, 'SIGCONT') }
-        return
-      case 'agent killed':
-        await this.fleet.kill(node)
-        await this.#holders.nextHolder()
-        return await this.fleet.start(node)
       case 'host cut off':
+      case 'host cut off, role frozen':
+        if (fault !== 'host cut off') process.kill(pid, 'SIGSTOP')
         this.#network.cut(HOSTS.filter(host => host !== node).flatMap(host => [[host, node], [node, host]] as const))
         try { await this.#holders.nextHolder() } finally { this.#network.cut([]) }
-        return
-      case 'role frozen':
-      case 'role killed':
-        process.kill(pid, fault === 'role frozen' ? 'SIGSTOP' : 'SIGKILL')
-        await until('another process of the role', async () => this.#holders.calls().at(-1)?.pid !== pid)
         return
       case 'clocks stepped':
         for (const host of HOSTS) this.#clocks.set(host, '+1h')
         await pause(2_000)
         for (const host of HOSTS) this.#clocks.set(host, '+0')
+        return
+      default: return await this.#signal(SIGNALS[fault], last)
+    }
+  }
+
+  async #signal ([toAgent, toRole]: typeof SIGNALS[keyof typeof SIGNALS], { node, pid }: Call): Promise<void> {
+    const agent = this.fleet.agent(node)
+    if (toAgent !== null) process.kill(agent.pid, 'SIGSTOP') // It must not react to what happens to the role.
+    if (toRole !== null) process.kill(pid, toRole)
+    if (toAgent === null) {
+      await until('another process of the role', async () => this.#holders.calls().at(-1)?.pid !== pid)
+    } else if (toAgent === 'SIGSTOP') {
+      try { await this.#holders.nextHolder() } finally { process.kill(agent.pid, 'SIGCONT') }
+    } else {
+      await this.fleet.kill(node)
+      await this.#holders.nextHolder()
+      await this.fleet.start(node)
     }
   }
 }

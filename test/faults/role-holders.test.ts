@@ -2,6 +2,7 @@
  * Goal: a role with one holder never works on two nodes. Method: its holder is frozen, killed and drained, and another
  * node takes over.
  */
+import { hasOthersInGroup } from '@hivemind/system'
 import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { overlaps, RoleHolders } from './role-holders.ts'
@@ -15,9 +16,10 @@ t.before(async () => {
   await holders.enable()
 })
 
-t.test('a role whose agent is frozen stops before another node begins', async t => {
+t.test('a role and its script stop before another node begins, even if agent and role are frozen', async t => {
   const { pid } = fleet.agent(holders.holder())
   process.kill(pid, 'SIGSTOP')
+  process.kill(Number(holders.calls().at(-1)?.pid), 'SIGSTOP')
   try {
     t.comment(`${await holders.nextHolder()} ms without a holder`)
   } finally { process.kill(pid, 'SIGCONT') }
@@ -46,4 +48,11 @@ t.test('a drained node hands over as soon as its process has ended', async t => 
   t.comment(`${ms} ms without a holder`)
   t.ok(holders.calls().length > length)
   t.same(overlaps(holders.calls()), [])
+})
+
+t.test('a script that its role has left running ends when the node has no quorum', async t => {
+  const [holder, group] = [holders.holder(), Number(holders.calls().at(-1)?.pid)]
+  t.ok(hasOthersInGroup(group))
+  for (const name of fleet.agents.keys()) if (name !== holder) await fleet.kill(name)
+  await until('the end of the script', () => !hasOthersInGroup(group))
 })

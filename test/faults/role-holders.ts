@@ -1,6 +1,7 @@
 /**
  * A role with one holder that calls an outside system all the time, while its agents and processes are stopped, killed
- * and cut off. The outside system is a file; each line has the time, the fence and the node.
+ * and cut off. The outside system is a file; each line has the time, the fence and the node. The role also runs a
+ * script, whose child makes such calls too, and knows nothing of the lease.
  *
  * Sends signals to agents and to processes of roles.
  */
@@ -17,14 +18,21 @@ export interface Call {
   readonly pid: number
 }
 
+/** The calls come from a grandchild of the role. Its arguments are the file, and the rest of the line. */
+const SCRIPT = `(while read -r now idle </proc/uptime && echo "\${now%.*}\${now#*.}0 $2" >>"$1"; do sleep 0.05; done) &
+wait`
+
 /** `confirm` does not exist in the first release, whose roles also have to work. */
-const source = (calls: string): string => `import { appendFileSync } from 'node:fs'
+const source = (calls: string): string => `import { spawn } from 'node:child_process'
+import { appendFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
+const words = ['-c', ${JSON.stringify(SCRIPT)}, 'script', '${calls}']
 export const role = defineRole({
   name: 'caller', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0,
   async reconcile (_view, { confirm, fence, self, signal }) {
+    spawn('sh', [...words, [fence, self.name, process.pid].join(' ')], { stdio: 'ignore' })
     const call = async () => {
       while (!signal.aborted) {
         await confirm?.()

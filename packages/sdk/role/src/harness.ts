@@ -298,6 +298,6 @@ export class Harness {
 }
 
 /** A harness has one holder at a time. */
-const NO_LEASE = { leftMs: () => Infinity, waitFor: () => Promise.resolve(), guard: () => {} }
+const NO_LEASE = { leftMs: () => Infinity, waitFor: () => Promise.resolve() }
 
 export const harness = (role: Role, options?: HarnessOptions): Harness => new Harness(role, options)

@@ -48,10 +48,7 @@ class RoleMain {
   #awaited: SystemPackages = {}
 
   constructor (socket: Socket) {
-    socket.on('close', () => { // The agent exited.
-      this.#lease.abandon()
-      process.exit(0)
-    })
+    socket.on('close', () => process.exit(0)) // The agent exited.
     this.#lines = new NdjsonStream({
       stream: socket,
       lineMax: AGENT_LINE_MAX,
@@ -75,7 +72,7 @@ class RoleMain {
       case 'rows': return this.#runner?.apply(message)
       case 'now': return this.#runner?.update(message)
       case 'again': return this.#runner?.again()
-      case 'lease': return this.#lease.renew(message.untilMs, message.renewals)
+      case 'lease': return this.#lease.renew(message.untilMs)
       case 'revoke': return void this.#revoke(message)
       case 'answer': return this.#answer(message)
       case 'reply': return this.#takeReply(message)
@@ -115,7 +112,9 @@ class RoleMain {
     const receives = receivedTopics(role.asks)
     const reason = unusable === null ? {} : { unusable: { code: unusable.code, message: unusable.message } }
     this.#awaited = role.systemPackages ?? {}
+    const hasLease = manifest.holders !== 'every' && manifest.degraded === 'stop'
     const needed = {
+      endsChildren: role.endsChildren ?? hasLease,
       releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages(),
       sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }
@@ -181,7 +180,6 @@ class RoleMain {
 
   async #revoke ({ reason, after }: FromAgent & { type: 'revoke' }): Promise<void> {
     await this.#runner?.revoke(reason, after)
-    this.#lease.release()
     this.#send({ type: 'revoked' })
   }
 }

@@ -13,7 +13,7 @@ export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
 export {
-  commandLineOf, environmentOf, identityOf, isAlive, isBeforeExec, type ProcessIdentity, type ProcessStat, processIds,
-  sendSignal, statOf, usageOf
+  commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, type ProcessIdentity,
+  type ProcessStat, processIds, sendSignal, statOf, usageOf
 } from './processes.ts'
 export { findProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync } from './programs.ts'

@@ -123,11 +123,20 @@ const connect = ({ host, port }: TcpProbe, signal: AbortSignal): Promise<string>
   })
 })
 
+/** This process enforces the time limit of a script. When it is killed, the input of this shell ends. */
+const KILL_AT_END_OF_INPUT = 'read -r line; kill -KILL "-$1"'
+
 const runScript = ({ argv: [program = '', ...args] }: ScriptProbe, signal: AbortSignal): Promise<string> =>
   new Promise((resolve, reject) => {
     const { spawn } = process.getBuiltinModule('node:child_process')
     // The program gets its own process group, so that its child processes end with it.
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+    if (child.pid !== undefined) {
+      const words = ['-c', KILL_AT_END_OF_INPUT, 'hivemind-watchdog', String(child.pid)]
+      const watchdog = spawn('/bin/sh', words, { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+      watchdog.on('error', () => {}) // The time limit still holds while this process lives.
+      child.on('close', () => watchdog.kill('SIGKILL'))
+    }
     let output = ''
     const append = (chunk: Buffer): void => { output = (output + chunk.toString('utf8')).slice(-REASON_MAX) }
     child.stdout.on('data', append)

@@ -69,6 +69,10 @@ export function isAlive ({ pid, start, boot }: ProcessIdentity): boolean {
 export const processIds = (): number[] =>
   existsSync('/proc/self/stat') ? readdirSync('/proc').filter(name => /^\d+$/.test(name)).map(Number) : []
 
+/** Whether processes besides its leader run in a process group. */
+export const hasOthersInGroup = (leader: number): boolean =>
+  processIds().some(pid => pid !== leader && statOf(pid)?.group === leader)
+
 const wordsOf = (text: string): string[] => text === '' ? [] : text.replace(/\0$/, '').split('\0')
 
 /** The program and its arguments; none when no such process runs. */

@@ -57,15 +57,23 @@ function endingText ({ exitCode, signal, code }: Ending): string {
 const settingsOf = ({ timeoutMs = 0, cwd, env, encoding = 'utf8' }: RunOptions) =>
   ({ timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_MAX, cwd, env, encoding }) as const
 
+interface AsyncRunOptions extends RunOptions {
+  readonly signal?: AbortSignal | undefined
+  /** Let it finish if the caller's process group is killed, because an interruption could damage data. */
+  readonly detached?: boolean
+}
+
 /** @throws {ProgramError} unless it exits with 0; an `AbortError` when `signal` has ended it */
 export async function run (
-  program: string, args: readonly string[], options: RunOptions & { readonly signal?: AbortSignal | undefined } = {}
+  program: string, args: readonly string[], options: AsyncRunOptions = {}
 ): Promise<ProgramOutput> {
   const { execFile } = process.getBuiltinModule('node:child_process')
+  // `execFile` cannot detach. A missing program is run directly, so that its error is ENOENT.
+  const needsSetsid = options.detached === true && findProgram(program) !== undefined
   return await new Promise((resolve, reject) => {
     const child = execFile(
-      program,
-      args,
+      needsSetsid ? 'setsid' : program,
+      needsSetsid ? [program, ...args] : args,
       { ...settingsOf(options), signal: options.signal },
       (error, stdout, stderr) => {
         if (error === null) return resolve({ stdout, stderr })

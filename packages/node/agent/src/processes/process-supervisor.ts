@@ -11,7 +11,7 @@ import { open } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { environmentOf, type Process, type ProcessDefinition } from '@hivemind/control'
-import { identityOf, isAlive, type ProcessIdentity, runProbe } from '@hivemind/system'
+import { hasOthersInGroup, identityOf, isAlive, type ProcessIdentity, runProbe } from '@hivemind/system'
 import type { Logger } from '../os/logging.ts'
 import { RunningTime } from '../os/time.ts'
 import type { Account } from './account.ts'
@@ -20,7 +20,7 @@ import type { ProcessStatus } from './process-status.ts'
 import {
   findByHome, HOME_VARIABLE, loadState, removeHome, saveState, signalGroup, signalProcess
 } from './saved-state.ts'
-import { setChildPriority, spawnChild } from './spawn.ts'
+import { SYSTEM_PATH, setChildPriority, spawnChild } from './spawn.ts'
 import {
   type DesiredState, type Effect, type Input, initialLifecycle, isRunning, type Lifecycle, step
 } from './state-machine.ts'
@@ -37,6 +37,8 @@ interface ProcessSupervisorOptions {
   readonly account: (user: string, directory: string, program: string) => Promise<Account | null>
   /** Called when the status changed. */
   readonly changed: () => void
+  /** Whether the children that the process leaves behind are stopped when it exits. */
+  readonly endsChildren?: boolean
   /** How often `tick` is called. */
   readonly ticksEveryMs: number
 }
@@ -47,7 +49,6 @@ export type SupervisedProcess = Pick<Process, 'definition'> & {
 }
 
 const PROBLEM_MAX = 120
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 const desiredStateOf = (
   { resource: { version }, definition: { wanted, restarted = 0, restarts, stop, check } }: SupervisedProcess
@@ -209,7 +210,7 @@ export class ProcessSupervisor {
     const { definition: { command: [program = '', ...args] } } = this.#process
     const cwd = this.#workingDirectory
     const [user, ids] = account === null ? [{}, {}] : [{ USER: account.user }, { uid: account.uid, gid: account.gid }]
-    const env = { PATH, HOME: cwd, ...user, ...environmentOf(this.#process, node), [HOME_VARIABLE]: home }
+    const env = { PATH: SYSTEM_PATH, HOME: cwd, ...user, ...environmentOf(this.#process, node), [HOME_VARIABLE]: home }
     let child: ChildProcess
     try {
       mkdirSync(cwd, { recursive: true, mode: 0o700 })
@@ -255,7 +256,18 @@ export class ProcessSupervisor {
     this.#input({ type: 'checked', ...result })
   }
 
+  /** The children get the time to stop that the process has: a script may have exited before the server that it ran. */
+  #stopChildren (leader: ProcessIdentity): void {
+    const { phase, desired: { stop: { signal, ms, kills } } } = this.#lifecycle
+    // If a process has the leader's pid again, the group of that number is another one.
+    const areLeft = (): boolean => identityOf(leader.pid) === null && hasOthersInGroup(leader.pid)
+    if (!areLeft()) return
+    if (phase === 'starting' || phase === 'on') signalGroup(leader, signal as NodeJS.Signals)
+    if (kills) setTimeout(() => { if (areLeft()) signalGroup(leader, 'SIGKILL') }, ms).unref()
+  }
+
   #handleExit (reason: string): void {
+    if (this.#options.endsChildren === true && this.#identity !== null) this.#stopChildren(this.#identity)
     this.#accountLookup = null
     this.#child = null
     this.#identity = null

@@ -7,6 +7,9 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { constants, devNull, getPriority, setPriority } from 'node:os'
 
+/** The `PATH` of the agent's children. */
+export const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+
 interface ChildOptions extends SpawnOptions {
   /** What the child gets on purpose, by file descriptor. */
   stdio: Array<'ignore' | 'pipe' | number>

@@ -162,6 +162,16 @@ t.test('a process that exits is restarted, and is FAILED when it exits too often
   t.equal(startedPids(node, 'p1').length, 4)
 })
 
+t.test('a process that exits takes its children with it, even those that ignore its stop signal', async t => {
+  const node = startNode()
+  const script = 'sleep 600 & echo $! >> began; trap "" TERM; sleep 600 & echo $! >> began'
+  node.put('p1', shell(script, { restarts: 0, stop: { signal: 'SIGTERM', ms: 100, kills: true } }))
+  await node.becomes('p1', 'FAILED')
+  const pids = startedPids(node, 'p1').map(Number)
+  t.equal(pids.length, 3)
+  await until('the end of the children', () => !pids.some(isRunning))
+})
+
 t.test('a restart replaces the process once, even when the agent restarts in between', async t => {
   const node = startNode()
   node.put('p1', shell(FOREVER))

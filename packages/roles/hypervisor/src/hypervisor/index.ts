@@ -43,6 +43,7 @@ export const role = defineRole({
   about: 'Runs virtual machines and containers. They go on when the agent or the role stops.',
   holders: 'every',
   degraded: 'continue',
+  endsChildren: true,
   performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES],
   watches: {
     members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND, BACKUP_JOB.name],

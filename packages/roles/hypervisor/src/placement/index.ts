@@ -50,6 +50,7 @@ export const role = defineRole({
   holders: 'one',
   // Lists keep working without a quorum. This is safe, because the log refuses the writes of an earlier holder.
   degraded: 'continue',
+  endsChildren: true,
   watches: {
     members: true,
     resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, ...ACCESS_KINDS],

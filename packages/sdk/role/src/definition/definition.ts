@@ -97,6 +97,8 @@ export interface RoleDefinition<
   readonly memoryMiB?: number
   /** How far its CPU priority is below that of the agent: a nice value from 0 to 19, 5 by default. */
   readonly nice?: number
+  /** Whether its child processes end with it, unless they are detached. Those of a role with a lease always do. */
+  readonly endsChildren?: boolean
   /** Lets it give up its process while it has nothing to do. */
   readonly sleep?: Sleep<z.output<Schema>, NoInfer<View>>
   /** Readiness check, run after each `reconcile`. By default a role is ready after the first success. */
@@ -183,6 +185,7 @@ export interface Role {
   readonly release?: Release
   /** Absent for roles of earlier versions of this package. */
   readonly limits?: ProcessLimits
+  readonly endsChildren?: true
   /** Absent for roles without `every` or `schedules`, and those of earlier versions of this package. */
   readonly timedWork?: readonly TimedWork[]
   /** Absent for roles that keep their process. */
@@ -221,7 +224,7 @@ export function defineRole<
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, sleep, pending, ...rest
+    metrics, ports, sleep, pending, endsChildren, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -245,7 +248,7 @@ export function defineRole<
     ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
     reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
     ready: async context => ready === undefined || await ready(context as Given),
-    ...pending !== undefined && { pending },
+    ...pending !== undefined && { pending }, ...endsChildren === true && { endsChildren },
     health: health === undefined ? null : async context => await health(context as Given),
     ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
     ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health }),

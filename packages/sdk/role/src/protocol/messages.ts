@@ -131,9 +131,9 @@ export const fromAgent = z.discriminatedUnion('type', [
   z.object({ type: z.literal('now'), index, fence: index.min(1), degraded: z.boolean() }),
   /**
    * This node has confirmed with a quorum that it holds the role: it may work until then, in milliseconds since the
-   * system started. Null for a role without a lease. `renewals`: the file descriptor on which the watchdog gets it.
+   * system started. Null for a role without a lease.
    */
-  z.object({ type: z.literal('lease'), untilMs: z.number().nullable(), renewals: index.optional() }),
+  z.object({ type: z.literal('lease'), untilMs: z.number().nullable() }),
   /**
    * Stop all work, clean up for this reason, and answer `revoked`. `after`: the fence under which an earlier process of
    * the role has worked, which did not clean up.
@@ -166,6 +166,8 @@ export const fromRole = z.discriminatedUnion('type', [
     unusable: error.optional(),
     /** Time that the role may need to clean up after `revoke`. */
     releaseMs: index.optional(),
+    /** Whether its process group must end with it. */
+    endsChildren: z.boolean().optional(),
     /** Topics whose broadcasts it handles. */
     receives: z.array(id).max(64).optional(),
     /** Present if it can sleep. */

@@ -63,7 +63,6 @@ export function makeContext (
     },
     process: process => controlProgram(role, process, context, {
       request: async input => await request('process', input),
-      runs: (program, pid) => lease.guard(program, pid),
       restarted: () => { if (!signal.aborted) again(Date.now()) }
     }),
     ...makePublishing(role, host, fence, signal)

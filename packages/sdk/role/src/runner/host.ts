@@ -39,7 +39,7 @@ export interface RunnerHost {
   readonly self: Self
   readonly cluster: Cluster
   readonly config: unknown
-  readonly lease: Pick<Lease, 'leftMs' | 'waitFor' | 'guard'>
+  readonly lease: Pick<Lease, 'leftMs' | 'waitFor'>
   /** Write to the log. @returns when `apply` and `update` were called with what was written */
   readonly propose: (fact: RoleFact, fence: number, cause: string, origin?: Origin) => Promise<LogPosition>
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void

@@ -11,8 +11,6 @@ import { errorOf } from '../errors.ts'
 export interface ProgramHost {
   /** Send a request about a program to the agent. */
   readonly request: (request: ProgramRequest) => Promise<unknown>
-  /** Called when the pid of a program changes; null when it has stopped. */
-  readonly runs: (name: string, pid: number | null) => void
   /** Called after it exited by itself and was started again. */
   readonly restarted: () => void
 }
@@ -95,7 +93,6 @@ class ProgramControl implements ProcessControl {
 
   async #whenReady (request: ProgramRequest): Promise<ProcessStatus> {
     const started = await this.#send(request)
-    this.#host.runs(this.#name, started.pid)
     this.#follow(started.pid)
     const { isReady } = this.#program
     const endMs = performance.now() + READY_MS
@@ -114,15 +111,14 @@ class ProgramControl implements ProcessControl {
     const names = followed.get(signal) ?? new Set()
     if (names.has(this.#name)) return
     followed.set(signal, names.add(this.#name))
-    this.#reportPids(pid).catch(() => names.delete(this.#name))
+    this.#reportRestarts(pid).catch(() => names.delete(this.#name))
   }
 
-  async #reportPids (first: number | null): Promise<never> {
+  async #reportRestarts (first: number | null): Promise<never> {
     for (let known = first;;) {
       const { pid, exits } = await this.#send({ action: 'watch', name: this.#name, pid: known })
       if (pid === known) continue
       known = pid
-      this.#host.runs(this.#name, pid)
       if (pid !== null && exits > 0) this.#host.restarted()
     }
   }

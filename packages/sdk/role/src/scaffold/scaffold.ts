@@ -41,6 +41,7 @@ export const role = defineRole({
   name: '${name}',
   version: '1.0.0',
   holders: 'every', // or 'one', or a number: the cluster chooses them
+  endsChildren: true, // programs that it starts end with it, unless they are detached
   degraded: 'continue', // keep working without a quorum
   watches: { resources: ['${name}'] },
   kinds: { '${name}': { type: 'object', properties: { port: { type: 'integer', minimum: 1, maximum: 65535 } } } },

@@ -12,7 +12,7 @@ t.test('a check waits for the first reconcile under a new fence', async t => {
   })
   const runner = new Runner(role, {
     self: { id: '12D3KooWa', name: 'a' }, cluster: { id: 'c1', name: 'lab' }, config: {},
-    lease: { leftMs: () => Infinity, waitFor: async () => {}, guard: () => {} },
+    lease: { leftMs: () => Infinity, waitFor: async () => {} },
     emit () {}, publish () {}, observe () {}, propose: async () => ({ index: 1, term: 1, epoch: 1 }),
     request: async () => null
   })

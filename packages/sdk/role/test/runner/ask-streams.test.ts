@@ -17,7 +17,7 @@ const streaming = (values: Values): Role => defineRole({
 function serve (t: Test, values: Values) {
   const runner = new Runner(streaming(values), {
     self: { id: '12D3KooWa', name: 'a' }, cluster: { id: 'c1', name: 'lab' }, config: {},
-    lease: { leftMs: () => Infinity, waitFor: async () => {}, guard: () => {} },
+    lease: { leftMs: () => Infinity, waitFor: async () => {} },
     emit () {}, publish () {}, observe () {}, propose: async () => ({ index: 1, term: 1, epoch: 1 }),
     request: async () => null
   })

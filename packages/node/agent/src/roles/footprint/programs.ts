@@ -1,17 +1,19 @@
 /**
  * The programs that the roles of this node run, such as a web server. The agent is their parent and restarts them; the
  * role decides when each starts and stops. They end when the role is released, unless they outlive that.
+ * Each program of a role with a lease has a watchdog, so that it outlives neither the lease nor the agent.
  */
 import { isAbsolute, join } from 'node:path'
 import { canonical, HivemindError } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import {
-  type ProcessStatus, type ProgramRequest, programRequest, type ReleaseReason, roleErrorOf
+  bootMs, type ProcessStatus, type ProgramRequest, programRequest, type ReleaseReason, roleErrorOf
 } from '@hivemind/role/protocol'
 import { accountFor } from '../../processes/account.ts'
 import { readOutputLog } from '../../processes/output-log.ts'
 import { ProcessSupervisor } from '../../processes/process-supervisor.ts'
 import { findLeftover, homeOf, leftoverHomes, removeHome } from '../../processes/saved-state.ts'
+import { Watchdog } from '../../processes/watchdog.ts'
 import { RecordDirectory } from '../../storage/record-directory.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
@@ -23,11 +25,14 @@ interface Program {
   state: ProgramState
   readonly supervisor: ProcessSupervisor
   lastExit: string
+  watchdog: Watchdog | null
 }
 
 /** Lines of output that are shown of a program, as many as of the role itself. */
 const OUTPUT_LINES = 20
 const TICK_MS = 250
+/** A program that does not stop in time is killed so long before the lease ends. */
+const KILL_MS = 300
 /** A request to follow a program is answered after this time, even if nothing happened. */
 const WATCH_MS = 30_000
 const OFFLINE: ProcessStatus = { state: 'OFFLINE', pid: null, ports: {}, exits: 0, lastExit: '' }
@@ -38,6 +43,8 @@ export class Programs {
   readonly #node: NodeServices
   readonly #changed: () => void
   readonly #programs = new Map<string, Program>()
+  /** End of the last lease of each role, by `bootMs`; `Infinity` for a role that needs none. */
+  readonly #leaseEnds = new Map<string, number>()
   readonly #files: RecordDirectory
   readonly #waiting = new Set<() => void>()
   readonly #timer: NodeJS.Timeout
@@ -93,12 +100,29 @@ export class Programs {
     return this.#statusOf(id)
   }
 
-  /**
-   * The role was released: stop its programs, except for those that outlive that. Resolves when they have exited.
-   *
-   * @param leftMs - time until they are killed, if that is less than what they ask for
-   */
-  async release (role: string, reason: ReleaseReason, leftMs = Infinity): Promise<void> {
+  /** @param untilMs - by `bootMs`; `Infinity` for a role without a lease */
+  renewLease (role: string, untilMs: number): void {
+    if (untilMs === this.#leaseEndOf(role)) return
+    this.#leaseEnds.set(role, untilMs)
+    for (const program of this.#programs.values()) if (program.state.role === role) this.#guard(program)
+  }
+
+  #leaseEndOf (role: string): number { return this.#leaseEnds.get(role) ?? Infinity }
+
+  /** Keep a watchdog for the present process of a program, and end the children of the process before it. */
+  #guard (program: Program): void {
+    const pid = program.supervisor.status()?.pid ?? null
+    const untilMs = this.#leaseEndOf(program.state.role)
+    if (program.watchdog?.group !== pid) {
+      void program.watchdog?.close()
+      program.watchdog = pid === null || untilMs === Infinity ? null : new Watchdog(pid)
+    }
+    program.watchdog?.renew(untilMs)
+  }
+
+  /** The role was released: stop its programs, except for those that outlive that. Resolves when they have exited. */
+  async release (role: string, reason: ReleaseReason): Promise<void> {
+    const leftMs = this.#leaseEndOf(role) - bootMs() - KILL_MS
     const ending = [...this.#programs].filter(([, { state }]) =>
       state.role === role && !(state.spec.outlives as readonly string[]).includes(reason))
     await Promise.all(ending.map(async ([id]) => {
@@ -152,7 +176,9 @@ export class Programs {
         what: 'a process', dataDirectory, directory, reads: isAbsolute(program) ? [program] : []
       })
     }, supervisedProcess(state))
-    this.#programs.set(id, { state, supervisor, lastExit: '' })
+    const added: Program = { state, supervisor, lastExit: '', watchdog: null }
+    this.#programs.set(id, added)
+    this.#guard(added)
   }
 
   #homeOf (id: string): string { return join(homeOf(this.#node.dataDirectory), id) }
@@ -167,6 +193,7 @@ export class Programs {
   #handleChange (id: string): void {
     const program = this.#programs.get(id)
     if (program === undefined) return // It is being added.
+    this.#guard(program)
     if (program.supervisor.hasFailed) {
       const problem = program.supervisor.status()?.problem ?? ''
       const [output = ''] = readOutputLog(this.#homeOf(id), 1)
@@ -216,6 +243,7 @@ export class Programs {
 
   #forget (id: string): void {
     this.#programs.get(id)?.supervisor.detach()
+    void this.#programs.get(id)?.watchdog?.close()
     this.#programs.delete(id)
     this.#files.remove(programFile(id))
     removeHome(this.#homeOf(id))

@@ -6,7 +6,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import { bootMs, isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
+import { isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
 import { ObservationFeed } from '../../facts/observations.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
@@ -21,8 +21,6 @@ import { RoleFacts } from './role-facts.ts'
 
 const CATCH_UP_MS = 5_000
 const CATCH_UP_AGAIN_MS = 1_000
-/** A program that does not stop in time is killed so long before the lease ends. */
-const KILL_MS = 300
 
 export class RoleFootprint {
   readonly #node: NodeServices
@@ -37,8 +35,6 @@ export class RoleFootprint {
    * has lost.
    */
   #isCurrent = false
-  /** End of the last lease of each role that has one, by `bootMs`. */
-  readonly #leaseEnds = new Map<string, number>()
   /** Answers to requests of roles. */
   readonly handlers: { readonly process: RoleRequestHandler, readonly serve: RoleRequestHandler }
 
@@ -90,17 +86,15 @@ export class RoleFootprint {
     const { id, revision } = role
     this.#facts.update()
     const hasLease = leaseMs < Infinity
-    if (hasLease && leaseMs > 0) this.#leaseEnds.set(id, leaseMs)
-    // Programs of a role with a lease end with its process, whose watchdog would stop them if this agent froze.
+    if (leaseMs > 0) this.#programs.renewLease(id, leaseMs)
+    // Programs of a role with a lease end with its process.
     if (!supervisor.isActive && !supervisor.isAsleep && (hasLease || (degraded && role.degraded === 'stop')))
-      void this.#programs.release(id, 'degraded', this.#leftMs(id))
+      void this.#programs.release(id, 'degraded')
     if (supervisor.presentSettings === null || supervisor.revision !== revision) return
     // The role is ready, so what only the version before it needed can go.
     this.#facts.withdrawServices(id, revision)
     this.#programs.stopOthers(id, revision)
   }
-
-  #leftMs (role: string): number { return (this.#leaseEnds.get(role) ?? Infinity) - bootMs() - KILL_MS }
 
   /** The node has lost a role: it gets no more traffic, and may still finish its work. */
   withdraw (role: string): void {
@@ -115,13 +109,12 @@ export class RoleFootprint {
    */
   async remove (role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
     const { control, log } = this.#node
-    await this.#programs.release(role, reason, this.#leftMs(role)) // Cleaning up may take longer than the lease.
+    await this.#programs.release(role, reason) // Cleaning up may take longer than the lease.
     const worked = this.#cleanups.get(role)
     const isClean = releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')
     const problem = worked === null || isClean
       ? null
       : await cleanUp(this.#supervisorOptions(role), worked, reason, control()).catch(String)
-    this.#leaseEnds.delete(role)
     if (problem === null) return this.#cleanups.forget(role)
     this.#cleanups.fail(role, problem)
     log.warn({ role }, `the role was ${reason}, and could not clean up on this node: ${problem}`)
@@ -129,8 +122,7 @@ export class RoleFootprint {
 
   /** The agent stops. */
   async stop (): Promise<void> {
-    await Promise.all(this.#programs.roles.map(async role =>
-      await this.#programs.release(role, 'stopping', this.#leftMs(role))))
+    await Promise.all(this.#programs.roles.map(async role => await this.#programs.release(role, 'stopping')))
     this.#programs.stop()
   }
 }

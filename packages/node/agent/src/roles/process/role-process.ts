@@ -3,20 +3,25 @@
  *
  * A process that breaks the protocol, floods the agent, uses too much memory or stops responding is killed. Its
  * environment holds little more than its name, its home and a plain PATH.
+ *
+ * It leads a process group, which its children share. If the role has a lease or declares `endsChildren`, a watchdog
+ * ends that group with the process, the lease or the agent.
  */
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
-import type { Duplex, Readable, Writable } from 'node:stream'
+import type { Duplex, Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { MALLOC_SETTINGS } from '@hivemind/base'
 import {
-  bootMs, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
+  DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
   type ReleaseReason, ROLE_LINE_MAX, readFromRole
 } from '@hivemind/role/protocol'
+import { hasOthersInGroup } from '@hivemind/system'
 import type { Logger } from '../../os/logging.ts'
 import { RunningTime } from '../../os/time.ts'
 import type { Account } from '../../processes/account.ts'
-import { setChildPriority, spawnChild } from '../../processes/spawn.ts'
+import { SYSTEM_PATH, setChildPriority, spawnChild } from '../../processes/spawn.ts'
+import { Watchdog, type WatchdogOutcome } from '../../processes/watchdog.ts'
 import { HangDetector, threadStateOf } from './hang-detector.ts'
 
 export interface RoleProcessOptions {
@@ -48,8 +53,12 @@ const SEMI_SPACE_MB = 1
 const MIB = 1024 * 1024
 /** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
 const MESSAGES_PER_SECOND = 2_000
-/** The watchdog of its lease reads from this file descriptor. */
-const RENEWALS_FD = 4
+
+const KILL_REASONS: Readonly<Record<WatchdogOutcome, string>> = {
+  expired: 'its lease expired: the agent did not confirm it with a quorum in time, since it is cut off or overloaded',
+  failed: 'its watchdog was killed or could not be started; that needs bash or BusyBox',
+  closed: 'it was ended by SIGKILL, and not by the agent; the kernel does that when memory runs out'
+}
 
 export class RoleProcess {
   readonly #options: RoleProcessOptions
@@ -61,7 +70,7 @@ export class RoleProcess {
   /** Measures the silence of the process, without the pauses of the agent itself. */
   readonly #time = new RunningTime(ROLE_TIMES.pingMs)
   readonly #hangs = new HangDetector()
-  readonly #renewals: Writable
+  #watchdog: Watchdog | null = null
   #messages = 0
   #secondAt = 0
   /** How long the agent's event loop had been busy at the last message. */
@@ -77,8 +86,7 @@ export class RoleProcess {
   #revokeTimer: NodeJS.Timeout | undefined
   #revokedFor: ReleaseReason | null = null
   #leaseMs = Infinity
-  /** When a renewal last came after the end of the lease. */
-  #lateRenewalMs = -Infinity
+  #hasLapsed = false
 
   constructor (options: RoleProcessOptions) {
     this.#options = options
@@ -92,7 +100,7 @@ export class RoleProcess {
       cwd: directory,
       env: {
         HIVEMIND_ROLE: role,
-        PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+        PATH: SYSTEM_PATH,
         HOME: directory,
         ...MALLOC_SETTINGS,
         // Of the agent's environment, a role gets only which certificate authorities to trust, and Node's cache.
@@ -102,9 +110,9 @@ export class RoleProcess {
         ...(account === null ? { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] } : { USER: account.user })
       },
       ...(account === null ? {} : { uid: account.uid, gid: account.gid }),
-      stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe']
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe']
     })
-    this.#renewals = (this.#child.stdio[RENEWALS_FD] as Writable).on('error', () => {}) // Its exit follows.
     setChildPriority(this.#child.pid, limits)
     this.#output = new Output((stream, line) => log.info({ role, stream }, line))
     this.#output.read('stdout', this.#child.stdout as Readable)
@@ -118,7 +126,7 @@ export class RoleProcess {
       broken: reason => this.kill(`it sent an invalid message: ${reason}`)
     })
     this.#child.on('error', error => this.#exit(`it could not be started: ${error.message}`))
-    this.#child.on('exit', (code, signal) => this.#exit(this.#exitReason(code, signal)))
+    this.#child.on('exit', (code, signal) => void this.#handleExit(code, signal))
     this.#timer = setInterval(() => this.#checkHealth(), ROLE_TIMES.pingMs).unref()
   }
 
@@ -138,11 +146,16 @@ export class RoleProcess {
 
   /** Tell the process how long it may work, by `bootMs`; `Infinity` for a role without a lease. */
   renewLease (untilMs: number): void {
+    if (untilMs !== Infinity) this.#startWatchdog()
+    this.#watchdog?.renew(untilMs)
     if (untilMs === this.#leaseMs) return
-    if (this.#leaseMs <= bootMs()) this.#lateRenewalMs = bootMs()
     this.#leaseMs = untilMs
-    if (untilMs !== Infinity) this.#renewals.write(`${untilMs}\n`)
-    this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs, renewals: RENEWALS_FD })
+    this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs })
+  }
+
+  #startWatchdog (): void {
+    const { pid, exitCode, signalCode } = this.#child
+    if (pid !== undefined && (exitCode ?? signalCode) === null) this.#watchdog ??= new Watchdog(pid)
   }
 
   /** The reason of the last revocation. */
@@ -163,8 +176,15 @@ export class RoleProcess {
     this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
   }
 
-  /** Whether the lease has expired. The process then kills itself, which does not count as a crash. */
-  get hasLapsed (): boolean { return this.#leaseMs <= bootMs() || bootMs() - this.#lateRenewalMs < ROLE_TIMES.pingMs }
+  /** A role that has stopped its work may wait for a quorum beyond its lease, unless it has left children running. */
+  #handleRevoked (): void {
+    clearTimeout(this.#revokeTimer)
+    if (this.#revokedFor === 'degraded' && this.#leaseMs !== Infinity && !hasOthersInGroup(this.pid))
+      this.#watchdog?.renew(Infinity)
+  }
+
+  /** Whether it was killed because its lease expired, which does not count as a crash. */
+  get hasLapsed (): boolean { return this.#hasLapsed }
 
   /** Kill it at once. @param reason - reported as the reason of its exit */
   kill (reason: string): void {
@@ -189,7 +209,8 @@ export class RoleProcess {
     if (message === null) return this.kill(`it sent an invalid message: ${JSON.stringify(value)?.slice(0, 120)}`)
     if (message.type === 'answered') this.#messages-- // There are no more than the agent asked for.
     if (message.type === 'hello') this.#releaseMs = message.releaseMs ?? 0
-    if (message.type === 'revoked') clearTimeout(this.#revokeTimer)
+    if (message.type === 'hello' && message.endsChildren === true) this.#startWatchdog()
+    if (message.type === 'revoked') this.#handleRevoked()
     if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
     if (message.type !== 'pong') return this.#options.received(message)
     this.#reconcilingMs = message.reconcilingMs ?? 0
@@ -205,12 +226,12 @@ export class RoleProcess {
     return this.#messages > MESSAGES_PER_SECOND
   }
 
-  #exitReason (code: number | null, signal: string | null): string {
-    if (signal === null) return `it exited with code ${code}`
-    if (signal !== 'SIGKILL') return `it was ended by ${signal}`
-    return this.hasLapsed
-      ? 'its lease expired: the agent did not confirm it with a quorum in time, since it is cut off or overloaded'
-      : 'it was ended by SIGKILL, and not by the agent; the kernel does that when memory runs out'
+  /** The children are killed before the exit is reported, because that report lets the lease pass on. */
+  async #handleExit (code: number | null, signal: string | null): Promise<void> {
+    const outcome = await this.#watchdog?.close() ?? 'closed'
+    this.#hasLapsed = outcome === 'expired'
+    if (signal === 'SIGKILL') this.#exit(KILL_REASONS[outcome])
+    else this.#exit(signal === null ? `it exited with code ${code}` : `it was ended by ${signal}`)
   }
 
   #checkHealth (): void {
@@ -227,7 +248,6 @@ export class RoleProcess {
     this.#exited = true
     clearInterval(this.#timer)
     clearTimeout(this.#revokeTimer)
-    this.#renewals.destroy()
     this.#options.exited(this.#killReason ?? reason)
   }
 }

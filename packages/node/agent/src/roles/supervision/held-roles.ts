@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Publication } from '@hivemind/feed'
-import { identityOf, isAlive, type ProcessIdentity } from '@hivemind/system'
+import { identityOf, isAlive, type ProcessIdentity, sendSignal } from '@hivemind/system'
 import { RecordDirectory } from '../../storage/record-directory.ts'
 
 /** How long the end of a role stays published. No successor waits for a lease that long. */
@@ -31,7 +31,8 @@ export class HeldRoles {
       const held = readHeld(join(directory, name))
       if (held === null) continue
       this.#held.set(name, held)
-      if (held.process !== null && isAlive(held.process)) process.kill(held.process.pid, 'SIGKILL')
+      if (held.process === null || !isAlive(held.process)) continue
+      for (const target of [-held.process.pid, held.process.pid]) sendSignal(target, 'SIGKILL')
     }
   }
 

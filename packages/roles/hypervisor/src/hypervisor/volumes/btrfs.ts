@@ -58,7 +58,7 @@ export async function btrfs (...words: readonly string[]): Promise<string> { ret
 /** Run a script that has the top level at `$1`. The mount is in a private namespace, and ends with the script. */
 export async function runMounted (file: string, script: string): Promise<void> {
   const mount = `mount -t btrfs -o ${BTRFS_MOUNT} "$0" "$1"`
-  await run('unshare', ['--mount', 'sh', '-c', `${mount} && ${script}`, file, dirname(file)])
+  await run('unshare', ['--mount', 'sh', '-c', `${mount} && ${script}`, file, dirname(file)], { detached: true })
 }
 
 /** Make a file system with one empty subvolume. */

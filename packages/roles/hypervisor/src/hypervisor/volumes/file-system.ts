@@ -159,7 +159,7 @@ export const withOwnMount = (file: string, point: string): readonly string[] => 
 /** Check an ext4, which must not be mounted. @throws when its damage needs the decision of a person */
 export async function repairFileSystem (file: string, signal?: AbortSignal): Promise<void> {
   // Exit code 1 means that e2fsck has corrected something, such as replaying the journal.
-  await run('e2fsck', ['-f', '-p', file], { signal }).catch((error: ProgramError) => {
+  await run('e2fsck', ['-f', '-p', file], { signal, detached: true }).catch((error: ProgramError) => {
     if (error.exitCode !== 1) throw error
   })
 }
@@ -196,7 +196,7 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
       }
       await repairFileSystem(file)
     }
-    await (isBtrfs ? growBtrfs(file) : run('resize2fs', [device ?? file]))
+    await (isBtrfs ? growBtrfs(file) : run('resize2fs', [device ?? file], { detached: true }))
     return ''
   } catch (error) {
     return `it cannot grow: ${(error as Error).message}`

@@ -109,14 +109,16 @@ t.test('another file system that has taken the place of a volume is not frozen',
   await t.rejects(whileFrozen([volumeFile(originals.one)], 600, async () => {}), /no longer mounted/)
 })
 
-t.test('a volume thaws when the process that has frozen it is killed', async t => {
+t.test('a volume thaws when the process that has frozen it is killed with its whole group', async t => {
   const module = JSON.stringify(import.meta.resolve('../../../src/hypervisor/volumes/freeze.ts'))
   const code = `const { whileFrozen } = await import(${module})
     await whileFrozen([process.argv[1]], 600, () => new Promise(() => console.log('frozen')))`
-  const role = spawn(process.execPath, ['--conditions=hivemind-src', '-e', code, volumeFile(originals.two)])
+  const role = spawn(process.execPath, ['--conditions=hivemind-src', '-e', code, volumeFile(originals.two)], {
+    detached: true
+  })
   await once(role.stdout, 'data')
   t.throws(() => execFileSync('fsfreeze', ['--freeze', two], { stdio: 'pipe' }), /busy/)
-  role.kill('SIGKILL')
+  process.kill(-Number(role.pid), 'SIGKILL')
   await t.resolves(writeFile(join(two, 'after'), ''))
 })
 

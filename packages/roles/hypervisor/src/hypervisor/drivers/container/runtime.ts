@@ -44,7 +44,8 @@ function dropStaleState (place: Place): void {
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
 async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
   dropStaleState(place)
-  const { stdout } = await run('runc', [...runcOptions(place), ...command, containerIdOf(place), ...after])
+  const words = [...runcOptions(place), ...command, containerIdOf(place), ...after]
+  const { stdout } = await run('runc', words, { detached: true })
     .catch((error: ProgramError) => { throw failureOf(error) })
   return stdout
 }

@@ -76,7 +76,7 @@ const createEmpty = async (path: string, sizeMiB: number, signal: AbortSignal): 
 async function createFile (
   path: string, bytes: number, options: readonly string[], signal?: AbortSignal
 ): Promise<void> {
-  await run('qemu-img', ['create', '-q', '-f', 'qcow2', ...options, path, String(bytes)], { signal })
+  await run('qemu-img', ['create', '-q', '-f', 'qcow2', ...options, path, String(bytes)], { signal, detached: true })
   await syncFile(path)
 }
 
@@ -96,7 +96,9 @@ export async function attachImage (path: string, image: ImageFile | null, signal
   if (!isDisk(image)) throw changedDisk(`${path} is said to be made from an image that is no disk`)
   const found = await inspect(path, 'qcow2', signal)
   if (found['backing-filename'] !== image.path || found['backing-filename-format'] !== image.format)
-    await run('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', image.path, '-F', image.format, path], { signal })
+    await run('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', image.path, '-F', image.format, path], {
+      signal, detached: true
+    })
 }
 
 /** Before a start: grow disks, and make those that the definition has gained. */
@@ -118,7 +120,7 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
     }
     if (name === from?.disk) await attachImage(path, image, signal)
     if (sizeMiB > 0 && sizeMiB * MIB > (await inspect(path, 'qcow2', signal))['virtual-size'])
-      await run('qemu-img', ['resize', '-q', '-f', 'qcow2', path, String(sizeMiB * MIB)], { signal })
+      await run('qemu-img', ['resize', '-q', '-f', 'qcow2', path, String(sizeMiB * MIB)], { signal, detached: true })
   }
 }
 

@@ -146,6 +146,7 @@ class Parents {
   }
 
   async #delete (prefix: string, kept: string): Promise<void> {
-    await run('unshare', ['--mount', 'sh', '-c', DELETE, this.#headroom.sysfs, this.#volume.directory, prefix, kept])
+    const words = [DELETE, this.#headroom.sysfs, this.#volume.directory, prefix, kept]
+    await run('unshare', ['--mount', 'sh', '-c', ...words], { detached: true })
   }
 }
