@@ -34,3 +34,9 @@ t.test('a program is found in the directories of a path', async t => {
   t.equal(findProgram('tool', `/nowhere:${directory}`), `${directory}/tool`)
   t.equal(findProgram('tool', '/nowhere'), undefined)
 })
+
+t.test('a detached program leads a process group, and fails like any other', async t => {
+  const script = 'test "$(cut -d " " -f 5 /proc/$$/stat)" = $$ && exit 7'
+  await t.rejects(run('sh', ['-c', script], { detached: true }), { message: 'sh exited with 7' })
+  await t.rejects(run('no-such-program', [], { detached: true }), { code: 'ENOENT' })
+})
