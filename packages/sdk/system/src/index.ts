@@ -5,7 +5,7 @@
  * milliseconds at its start, and the agent memory.
  */
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
-export { ConnectProbes, type Endpoint } from './connect-probes.ts'
+export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, SelfCheck } from './connect-probes.ts'
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory, syncFile } from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export { parseMoment } from './moment.ts'
@@ -13,7 +13,8 @@ export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
 export {
-  commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, type ProcessIdentity,
-  type ProcessStat, processIds, sendSignal, statOf, usageOf
+  childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
+  type ProcessIdentity, type ProcessStat, processIds, sendSignal, statOf, usageOf
 } from './processes.ts'
 export { findProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync } from './programs.ts'
+export { mappingsOf, replacedFilesOf } from './replaced-files.ts'

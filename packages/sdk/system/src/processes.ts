@@ -29,6 +29,13 @@ export function statOf (pid: number): ProcessStat | null {
   return { parent: Number(parent), group: Number(group), start }
 }
 
+/** Whether a signal such as SIGSTOP has stopped a process. One that a debugger holds has another state. */
+export const isStopped = (pid: number): boolean => statFields(pid)[0] === 'T'
+
+/** The processes that the main thread of a process has started. */
+export const childrenOf = (pid: number): number[] =>
+  read(`${pid}/task/${pid}/children`).match(/\d+/g)?.map(Number) ?? []
+
 const PF_FORKNOEXEC = 0x40
 
 /** Whether a process runs, and has not called execve(2) since it was forked. No program can set that flag again. */

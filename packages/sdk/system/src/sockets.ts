@@ -1,9 +1,10 @@
 /** The sockets of this machine, from the tables of proc_net(5). */
-import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { SocketAddress } from 'node:net'
 import { endianness } from 'node:os'
 import type { Endpoint } from './connect-probes.ts'
+import { processIds } from './processes.ts'
 
 export interface Listener extends Endpoint { readonly inode: string }
 export type Protocol = 'tcp' | 'udp'
@@ -15,19 +16,32 @@ const BOUND = /^ *\d+: (\w+):(\w+) \S+ 07(?: +\S+){5} +(\d+) .*\n/gm
 /** Matches the remote address and port of a socket that a program still holds, even if it is half closed. */
 const OPEN = /^ *\d+: \S+ (\w+):(\w+) \w\w(?: +\S+){5} +[1-9]/gm
 const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
-const UDP_TABLES = ['/proc/net/udp', '/proc/net/udp6']
 const CONNECTED = /^ *\d+: \S+ \S+ (?!0A)\w\w /m
 
 /** One spelling of each address, also of IPv4 in IPv6. */
 export const canonicalAddress = (address: string): string => address.includes(':')
   ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
 
-export function readListeners (protocol: Protocol): readonly Listener[] {
+/** @param pid - a process whose network namespace is meant */
+export function readListeners (protocol: Protocol, pid: number | 'self' = 'self'): readonly Listener[] {
+  const tables = [protocol, `${protocol}6`].map(name => `/proc/${pid}/net/${name}`).filter(existsSync)
   const lines = protocol === 'udp'
-    ? UDP_TABLES.filter(existsSync).flatMap(path => [...readFileSync(path, 'latin1').matchAll(BOUND)])
-    : TABLES.filter(existsSync).flatMap(path => [...readHead(path).matchAll(LISTENING)])
+    ? tables.flatMap(path => [...readFileSync(path, 'latin1').matchAll(BOUND)])
+    : tables.flatMap(path => [...readHead(path).matchAll(LISTENING)])
   return lines.map(([, host = '', port = '', inode = '']) =>
     ({ host: decodeAddress(host), port: Number.parseInt(port, 16), inode }))
+}
+
+/** The programs that listen on a port, as `NAME (pid N)`. It reads the files of all processes, so call it rarely. */
+export function programsAt (port: number, protocols: readonly Protocol[]): readonly string[] {
+  const sockets = new Set(protocols.flatMap(protocol => readListeners(protocol))
+    .filter(one => one.port === port).map(({ inode }) => `socket:[${inode}]`))
+  return (sockets.size === 0 ? [] : processIds()).flatMap(pid => {
+    try {
+      const hasOne = readdirSync(`/proc/${pid}/fd`).some(file => sockets.has(readlinkSync(`/proc/${pid}/fd/${file}`)))
+      return hasOne ? `${readFileSync(`/proc/${pid}/comm`, 'utf8').trim()} (pid ${pid})` : []
+    } catch { return [] } // It has ended, or belongs to another account.
+  })
 }
 
 /** How many connections the programs of this machine have to each endpoint. */
