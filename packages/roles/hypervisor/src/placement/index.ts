@@ -29,6 +29,7 @@ import { orderAsks, orderCommands } from './commands/orders.ts'
 import { consoleAsks, consoleCommands, programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { checkConfig, config } from './config.ts'
+import { readListed } from './kept/discard-advice.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
@@ -87,7 +88,9 @@ export const role = defineRole({
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, Date.now())),
-  problems: context => [...placementProblems(context.view, Date.now()), ...placement.fencing.problems(context)],
+  problems: async context => [
+    ...placementProblems(context.view, Date.now(), await readListed(context)), ...placement.fencing.problems(context)
+  ],
   every: { fences: { ms: 10_000, run: async context => await placement.fencing.check(context) } },
   sleep: placement.sleep,
   actions,

@@ -9,6 +9,7 @@ import { keptProblems } from './cluster/kept-disks.ts'
 import { currentFact } from './cluster/nodes.ts'
 import { DISKS_LOST, WAITS_TO_LEAVE } from './guests/revisions.ts'
 import { guestState } from './guests/state.ts'
+import { discardObstacle, type Listed } from './kept/discard-advice.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
 import { setsOf } from './standbys/groups.ts'
 import { standbyProblems } from './standbys/status.ts'
@@ -19,11 +20,11 @@ import type { PlacementView } from './view.ts'
 const SLOW_MINUTES = 10
 const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping'])
 
-export const placementProblems = (view: PlacementView, now: number): readonly Problem[] => [
+export const placementProblems = (view: PlacementView, now: number, listed: Listed = null): readonly Problem[] => [
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
   ...clearNetworkProblems(view),
   ...standbyProblems(view, now),
-  ...keptProblems(view),
+  ...keptProblems(view, name => discardObstacle(name, view, listed)),
   ...runcProblems(view, now),
   ...view.invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,

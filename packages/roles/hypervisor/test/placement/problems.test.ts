@@ -2,6 +2,7 @@
 import t from 'tap'
 import { Restarts } from '../../src/hypervisor/guests/guest-actions.ts'
 import { GuestReport, NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
+import type { Listed } from '../../src/placement/kept/discard-advice.ts'
 import { placementProblems } from '../../src/placement/problems.ts'
 import type { Host, PlacementView } from '../../src/placement/view.ts'
 import { startAdvice, whereAdvice } from '../../src/shared/advice.ts'
@@ -11,6 +12,18 @@ import { Cluster, OFFER } from './placement-cluster.ts'
 
 const NOW = 3_600_000
 const VM: Vm = { ...newVm('web'), id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 }
+
+function viewOf (vm: Partial<Vm>, fact: Partial<GuestFact>, over: Partial<Host>): PlacementView {
+  const host: Host = {
+    id: 'a', name: 'a', reachable: true, isDraining: false, tags: {}, fence: null, offer: hypervisorFact.parse(OFFER),
+    guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
+  }
+  return {
+    vms: new Map([[VM.id, classify({ ...VM, ...vm })]]),
+    hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
+    invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
+  }
+}
 
 const CASES: ReadonlyArray<readonly [string, Partial<Vm>, Partial<GuestFact>, Partial<Host>, RegExp]> = [
   ['a guest that runs', {}, {}, {}, /^$/],
@@ -24,18 +37,30 @@ const CASES: ReadonlyArray<readonly [string, Partial<Vm>, Partial<GuestFact>, Pa
 ]
 for (const [what, vm, fact, over, expected] of CASES) {
   t.test(what, async t => {
-    const host: Host = {
-      id: 'a', name: 'a', reachable: true, isDraining: false, tags: {}, fence: null, offer: hypervisorFact.parse(OFFER),
-      guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
-    }
-    const view: PlacementView = {
-      vms: new Map([[VM.id, classify({ ...VM, ...vm })]]),
-      hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
-      invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
-    }
+    const view = viewOf(vm, fact, over)
     t.match(placementProblems(view, NOW).map(one => `${one.severity} ${one.type}: ${one.cause}`).join('\n'), expected)
   })
 }
+
+t.test('discarding kept disks is advised only while their application has no other problem', async t => {
+  const kept = {
+    id: 'R0', name: 'web', why: 'it was replaced', install: 1, origin: 0, run: null, isShared: false, addresses: [],
+    deleteAt: 0
+  }
+  const advisesDiscard = (listed: Listed, state: GuestFact['state'] = 'running'): boolean | undefined => {
+    const guests =
+      new Map<string, GuestFact>([['r0', { ...NO_FACT, kept }], ['r1', { ...NO_FACT, state, install: 1, run: 1 }]])
+    return placementProblems(viewOf({ tags: { 'hivemind-app': 'shop' } }, {}, { guests }), NOW, listed)
+      .find(({ type }) => type === 'kept-disks')?.remedy.includes('vm discard')
+  }
+  t.equal(advisesDiscard([{ type: 'kept-disks', object: 'vm/web' }]), true)
+  t.equal(advisesDiscard([{ type: 'no-instance', object: 'route/blog', dependsOn: ['app/blog/web'] }]), true)
+  t.equal(advisesDiscard([{ type: 'no-instance', object: 'route/shop', dependsOn: ['app/shop/web'] }]), false)
+  t.equal(advisesDiscard([{ type: 'replicas-missing', object: 'app/shop/db' }]), false)
+  t.equal(advisesDiscard([{ type: 'server-errors', object: 'route/shop' }]), false)
+  t.equal(advisesDiscard([], 'starting'), false, 'before the problem is listed')
+  t.equal(advisesDiscard(null), false, 'while problems are unknown')
+})
 
 t.test('a guest that keeps crashing has a problem until it is stable, or gets another order', async t => {
   const restarts = new Restarts()

@@ -102,15 +102,20 @@ export function whyKept (kept: KeptDisks, view: View): string {
 /**
  * A problem for each guest with kept disks that never expire. An object can have only one problem of a type, so that
  * problem covers all copies.
+ *
+ * @param obstacleOf - why the disks of a guest may still be needed; empty if nothing speaks for that
  */
-export function keptProblems (view: View): readonly Problem[] {
+export function keptProblems (view: View, obstacleOf: (name: string) => string): readonly Problem[] {
   const waiting = allKept(view).filter(kept => neverExpires(kept) && !isIgnored(kept.host, kept.id, kept.run))
     .sort((one, other) => (lastReplacedAt(other, view) ?? 0) - (lastReplacedAt(one, view) ?? 0))
   return [...Map.groupBy(waiting, ({ name }) => name).values()].map(copies => {
     const [first, ...others] = copies as [KeptDisks, ...KeptDisks[]]
     const { id, name, run, host } = first
     const more = others.length === 0 ? '' : `; there are more on ${[...new Set(others.map(one => one.host.name))].join(', ')}`
-    const remedy = successorOf(id, view) === undefined
+    const [obstacle, isReplaced] = [obstacleOf(name), successorOf(id, view) !== undefined]
+    const use = isReplaced ? '' : ` To use them: hivemind vm adopt ${name} --node ${host.name}`
+    const remedy = obstacle !== '' ? `Keep them while ${obstacle}, because they may be the only good copy.${use}`
+      : !isReplaced
       ? `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
         `hivemind vm discard ${name} --node ${host.name} --name ${name}`
       : `If the restored data is right, delete them: hivemind vm discard ${id} --node ${host.name} --name ${name}`
