@@ -9,14 +9,15 @@ import { get } from './load.ts'
 export const [APP, WEB, DB] = ['shop', 'shop.test', 'db.test']
 
 /** `unfit` fails its test, and `flaky` passes it and fails a fifth of the other requests. */
-export type Flaw = 'none' | 'crash' | 'unfit' | 'flaky'
+export type Flaw = 'none' | 'crash' | 'unfit' | 'flaky' | 'loopback'
 
 const FILES = {
   'image/Dockerfile': 'FROM scratch\nCOPY busybox /bin/busybox\nCOPY busybox /bin/sh\n',
   // After SIGTERM it takes no more connections, and ends with the last request.
   'site/serve.sh': `test "$FLAW" = crash && echo "cannot read the settings" && exit 3
 trap 'kill $server; while busybox pidof httpd > /dev/null; do sleep 0.05; done; exit 0' TERM
-httpd -f -p 8000 -h /site & server=$!
+test "$FLAW" = loopback && host=127.0.0.1:
+httpd -f -p \${host}8000 -h /site & server=$!
 wait
 `,
   'site/cgi-bin/index.cgi': `#!/bin/sh

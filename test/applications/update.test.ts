@@ -85,3 +85,9 @@ t.test('a route has the settings of its file', async t => {
   upload.destroy()
   t.equal(answer.statusCode, 413)
 })
+
+t.test('a server that listens only on the loopback is named as such', async t => {
+  expectOk(await cluster.fleet.run('a', ['apply', '-f', shop.write('4', 'loopback'), '-f', ports, '--yes', '--detach']))
+  const shown = async (): Promise<string> => (await cluster.fleet.run('a', ['app', 'show', 'shop'])).stdout
+  await t.resolves(until('the cause', async () => /at port 8000 only on 127\.0\.0\.1/.test(await shown()), 60_000))
+})

@@ -1,7 +1,7 @@
 /**
  * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
  */
-import { GUEST_KINDS, isStranded } from '@hivemind/contracts'
+import { GUEST_KINDS, GUEST_TOPICS, isStranded } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { ServiceVersion } from '../state/applications.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
@@ -131,10 +131,21 @@ function replicaRestarts (
 
 /** The objects whose problem would explain why a replica does not work. */
 function dependenciesOf (
-  { spec }: ServiceVersion, replica: Replica | undefined, { name }: RolloutState
+  { spec }: ServiceVersion, replica: Replica | undefined, { name, snapshot }: RolloutState
 ): readonly string[] {
-  const guests = [replica?.row.name ?? [], spec.volumes.map(volume => volumeResource(name, volume))].flat()
+  // A volume explains only why a replica cannot start. Its late standby, for example, makes no program fail.
+  const hasStarted = replica?.phase === 'running' || (replica?.exit?.outcome ?? 'asked') !== 'asked'
+  const volumes = hasStarted ? [] : spec.volumes.map(volume => volumeResource(name, volume))
+  const guests = [replica?.row.name ?? [], volumes.filter(volume => !hasFormerCopy(volume, snapshot))].flat()
   return [...absentNodeOf(replica), ...guests.map(guest => `vm/${guest}`)]
+}
+
+/** Whether a node keeps disks that a volume had before. Their problem has the volume's name, and explains nothing. */
+function hasFormerCopy (volume: string, snapshot: RolloutState['snapshot']): boolean {
+  const present = snapshot.find(GUEST_KINDS.guest, volume)?.id
+  return present !== undefined && snapshot.view.feeds.filter(({ topic }) => topic === GUEST_TOPICS.guests)
+    .flatMap(({ facts }) => Object.values(facts) as ReadonlyArray<{ kept?: { id?: unknown, name?: unknown } } | null>)
+    .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
 }
 
 /** The remedy for missing replicas: promote a standby, restore lost volumes, make room, or read the output. */

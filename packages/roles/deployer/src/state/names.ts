@@ -1,14 +1,14 @@
 /** The names and tags of an application's resources. They are stored in the log, so they must never change. Pure. */
 import { createHash } from 'node:crypto'
 import {
-  APPLICATION_TAG, type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName, type ServiceSpec,
-  volumeResourceName
+  APPLICATION_TAG, type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName,
+  SERVICE_TAG, type ServiceSpec,volumeResourceName
 } from '@hivemind/contracts'
 
 export const TAGS = {
   /** The name of the application. The deployer changes only resources that have this tag. */
   app: APPLICATION_TAG,
-  service: 'hivemind-service',
+  service: SERVICE_TAG,
   /** Name of the resource of the revision. */
   revision: 'hivemind-revision',
   /** Number of the release during which the replica or shadow was made. */

@@ -1,6 +1,7 @@
-/** What the writes of the deployer name as their cause, in the model of a cluster. */
+/** What the writes and problems of the deployer name as their cause, in the model of a cluster. */
 import type { RoleFact, WriteOptions } from '@hivemind/role'
 import t from 'tap'
+import { wrongListener } from '../../src/rollout/services/gates.ts'
 import { Model } from '../model/model.ts'
 import { ROUTE, rollOut, serving, version } from '../model/shop.ts'
 
@@ -73,4 +74,29 @@ t.test('the cause of removing a replica is its stop, and not a later order', asy
   }
   await rollOut(model, { web: version(2) })
   t.same([...new Set(follows)], [true])
+})
+
+t.test('missing replicas are not blamed on a volume of which a former copy is kept', async t => {
+  const model = await serving()
+  model.node('a').cutPower(model.now)
+  await model.wait(60_000)
+  t.strictSame(model.problems[0]?.dependsOn, ['node/a', 'vm/shop.db.1.1', 'vm/volume.shop_data'])
+  const facts = { ...model.node('b').facts, r0: { kept: { id: 'R0', name: 'volume.shop_data' } } }
+  Object.defineProperty(model.node('b'), 'facts', { get: () => facts, set: () => {} })
+  await model.wait(5_000)
+  t.strictSame(model.problems[0]?.dependsOn, ['node/a', 'vm/shop.db.1.1'])
+})
+
+t.test('a route names its service, so that balancers blame no other part of the application', async t => {
+  const { log } = await serving()
+  t.strictSame(log.find('route', ROUTE.host)?.tags, { 'hivemind-app': 'shop', 'hivemind-service': 'web' })
+})
+
+t.test('the listeners of a replica are named only if they explain a refused connection', async t => {
+  const noteFor = (...listeners: Array<{ host: string, port: number }>): string =>
+    wrongListener({ listeners }, { port: 80, match: { host: 'shop.test', path: '/' } })
+  t.equal(noteFor(), '')
+  t.equal(noteFor({ host: '::1', port: 80 }, { host: '0.0.0.0', port: 80 }), '')
+  t.match(noteFor({ host: '127.0.0.1', port: 80 }), /^it listens at port 80 only on 127.0.0.1,/)
+  t.equal(noteFor({ host: '::', port: 3000 }), 'it listens at port 3000, but its route leads to port 80')
 })

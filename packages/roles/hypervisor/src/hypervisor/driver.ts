@@ -4,7 +4,9 @@
  * Every function can be interrupted at any moment, also by the end of this process, and is then called again: it finds
  * out what is done and does the rest. Guests must not depend on this process, and must go on when it ends.
  */
+
 import type { Duplex, Readable, Writable } from 'node:stream'
+import type { Endpoint } from '@hivemind/system'
 import type { GuestFact } from '../shared/facts.ts'
 import type { ProgramFacts } from '../shared/run-options.ts'
 import type { Vm } from '../shared/vm.ts'
@@ -196,6 +198,8 @@ export interface Driver {
   readonly attach?: (place: GuestPlace, terminal: TerminalSize | undefined) => Program
   /** The CPU time and memory that the guest uses; null when it does not run. */
   readonly usage?: (place: Pick<GuestPlace, 'vm' | 'directory'>) => Usage | null
+  /** Where the guest listens for TCP. */
+  readonly listeners?: (place: Pick<GuestPlace, 'directory'>) => readonly Endpoint[]
   /** Absent if guests must be stopped to be moved. */
   readonly migration?: LiveMigration
   readonly snapshots?: Snapshots

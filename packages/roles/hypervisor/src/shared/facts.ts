@@ -4,7 +4,7 @@
  * The log has the desired state of a guest, and these facts have its observed state. They repeat the counters of the
  * `vm` resource (`install`, `run`, `move`), so that a reader can tell which order a report is about.
  */
-import { copiedAt, GUEST_TOPICS, receivedFact } from '@hivemind/contracts'
+import { copiedAt, GUEST_TOPICS, receivedFact, replicaListeners } from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
 import { keptFact } from './kept.ts'
@@ -58,6 +58,7 @@ export const guestFact = z.object({
   /** For a replica, in all its time on the node: restarts for any reason, and processes killed for memory. */
   allRestarts: z.int().optional(),
   memoryKills: z.int().optional(),
+  listeners: replicaListeners.optional(),
   usage: usageFact.optional(),
   /** When the guest entered this state, in milliseconds since 1970. */
   since: z.int().default(0),

@@ -15,6 +15,10 @@ export const programExit = z.object({
 })
 export type ProgramExit = z.output<typeof programExit>
 
+export const LISTENERS_MAX = 16
+/** Where the program of a replica listens for TCP. Its node reports that until the replica is admitted. */
+export const replicaListeners = z.array(z.object({ host: z.string().max(45), port: z.int() })).max(LISTENERS_MAX)
+
 const offer = z.object({
   node: z.object({
     drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional()
@@ -37,7 +41,7 @@ const reported = z.object({
   state: z.string(), install: z.int(), run: z.int(), problem: z.string(), young: z.boolean().optional(),
   health: z.enum(['starting', 'healthy', 'unhealthy']).optional(), exit: programExit.optional(),
   restarts: z.int().default(0), calledOff: z.int().optional(), wasHealthy: z.boolean().optional(),
-  allRestarts: z.int().optional(), memoryKills: z.int().optional()
+  allRestarts: z.int().optional(), memoryKills: z.int().optional(), listeners: replicaListeners.optional()
 })
 
 export interface ObservedReplica {
@@ -63,6 +67,7 @@ export interface ObservedReplica {
   /** Totals since the replica came to its node: restarts for any reason, and processes killed for lack of memory. */
   readonly allRestarts?: number | undefined
   readonly memoryKills?: number | undefined
+  readonly listeners?: z.output<typeof replicaListeners> | undefined
   /** Why it has no node, what its node is doing, or what fails. It has no output of the program. */
   readonly problem: string
 }
@@ -79,7 +84,7 @@ export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>
     phase: order.exit?.run === order.run ? 'ended' : phaseOf(row, order, fact, facts !== undefined),
     address: order.networks[0]?.address ?? '', health: fact?.health, exit, restarts: fact?.restarts ?? 0,
     wasHealthy: fact?.wasHealthy, allRestarts: fact?.allRestarts, memoryKills: fact?.memoryKills,
-    problem: fact?.problem || order.problem
+    problem: fact?.problem || order.problem, ...fact?.listeners && { listeners: fact.listeners }
   }
 }
 

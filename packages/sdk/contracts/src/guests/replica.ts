@@ -11,6 +11,8 @@ export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image' } a
 
 /** The tag that names the application of a replica, volume, network, route or pool. */
 export const APPLICATION_TAG = 'hivemind-app'
+/** On a replica or a route: the name of its service in that application. */
+export const SERVICE_TAG = 'hivemind-service'
 
 /** Marks the services of a replica that must not run beside its successor, until its program has ended. */
 export const SOLE_WRITER_TAG = 'hivemind-sole-writer'

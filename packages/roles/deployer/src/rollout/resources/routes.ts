@@ -58,15 +58,17 @@ function planRoute (claims: Claims, rollout: RolloutState): readonly Operation[]
   const [{ ingress, rank, plan }] = claims
   const row = routeOf(ingress, rollout)
   const definition = withPurge(definitionOf(claims, row, rollout), row?.definition)
+  // The balancers name this service as the cause of an outage.
+  const tags = { ...row?.tags, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name }
   if (row === undefined) {
     // Until a replica runs, a new route would only take requests away from a less specific route.
     if (rank === RANK.coming && !plan.next?.members.some(isUp)) return []
-    const fields = { definition, keys: [ingress.key], tags: { [TAGS.app]: rollout.name } }
+    const fields = { definition, keys: [ingress.key], tags }
     return [create(ROUTE.name, ingress.route, fields, `${plan.service.name} has it`)]
   }
   if (isDeepStrictEqual(definition, row.definition)) return []
   const reason = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
-  return [change(row, { definition }, reason, rollout.lastChangeOf(plan.replicas.map(replica => replica.row)))]
+  return [change(row, { definition, tags }, reason, rollout.lastChangeOf(plan.replicas.map(replica => replica.row)))]
 }
 
 const isUp = ({ phase, health = 'healthy' }: Replica): boolean => phase === 'running' && health === 'healthy'

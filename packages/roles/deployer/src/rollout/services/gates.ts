@@ -131,7 +131,8 @@ function routeGate (replica: Replica, { version, members }: Siblings, ingress: I
   const hasTest = !isNew || ingress.test === '' || route.definition['test'] === ingress.test
   if (!hasTest || !areLoaded([route], rollout)) return waiting(`the balancers load the route ${route.name}`)
   const { state, problem }: InstanceReport = status.instance(instanceName(replica))
-  if (state === 'waiting') return waiting(problem || `it takes no connections at port ${ingress.port} yet`)
+  if (state === 'waiting')
+    return waiting(wrongListener(replica, ingress) || problem || `it takes no connections at port ${ingress.port} yet`)
   // The balancers test no replica on a spare or leaving machine, so another must show that the revision works.
   const isTested = (one: Replica): boolean => ['ready', 'serving'].includes(status.instance(instanceName(one)).state)
   if (state === 'draining' && isNew && !members.some(isTested))
@@ -139,6 +140,20 @@ function routeGate (replica: Replica, { version, members }: Siblings, ingress: I
   if (state !== 'failed') return PASSED
   const key = `answer ${replica.row.id} ${route.id}`
   return waiting(`it fails the test of its route: ${problem}`, rollout.clock.hasLasted(key, LIMITS_MS.wrongAnswer))
+}
+
+const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
+
+/** Why no balancer can connect, judging by where the replica listens; empty if that does not explain it. */
+export function wrongListener (
+  { listeners = [] }: Pick<Replica, 'listeners'>, { port, match }: Pick<Ingress, 'port' | 'match'>
+): string {
+  const hosts = listeners.filter(one => one.port === port).map(({ host }) => host)
+  if (listeners.length === 0 || isUdp(match) || !hosts.every(isLoopback)) return ''
+  if (hosts.length > 0)
+    return `it listens at port ${port} only on ${hosts.join(' and ')}, which no balancer reaches; let it listen on 0.0.0.0`
+  const ports = [...new Set(listeners.map(one => one.port))]
+  return `it listens at port ${ports.join(' and ')}, but its route leads to port ${port}`
 }
 
 /**

@@ -1,6 +1,8 @@
 /** All guests of this node: those that the log puts here, and those that were left by a crash or a removed resource. */
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { LISTENERS_MAX } from '@hivemind/contracts'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Usage } from '../driver.ts'
@@ -18,6 +20,7 @@ export class Guests {
   readonly #signal: AbortSignal
   readonly #workers = new Map<string, GuestWorker>()
   readonly #meter = new UsageMeter()
+  #listeners: ReadonlyMap<string, GuestFact['listeners']> = new Map()
   readonly #work = new Set<Promise<void>>()
 
   /** @param directory - where each guest has its own directory */
@@ -57,7 +60,8 @@ export class Guests {
   facts (): Readonly<Record<string, GuestFact>> {
     return Object.fromEntries([...this.#workers].flatMap(([id, { fact }]) => {
       const usage = fact?.state === 'running' ? this.#meter.get(id) : undefined
-      return fact === null ? [] : [[factName(id), usage === undefined ? fact : { ...fact, usage }]]
+      const listeners = fact?.state === 'running' ? this.#listeners.get(id) : undefined
+      return fact === null ? [] : [[factName(id), { ...fact, ...usage && { usage }, ...listeners && { listeners } }]]
     }))
   }
 
@@ -70,11 +74,22 @@ export class Guests {
     return Object.fromEntries(known.slice(0, OBSERVED_MAX))
   }
 
-  /** Bring the usage in their facts up to date. */
+  /** Bring the usage and the listeners in their facts up to date. */
   measure (): void {
     const usage = this.usage('id')
     this.history.add(usage, Date.now())
-    if (this.#meter.measure(usage, performance.now())) this.#node.changed()
+    const before = this.#listeners
+    this.#listeners = new Map(usage.map(([id]) => [id, this.#listenersOf(id)]))
+    if (this.#meter.measure(usage, performance.now()) || !isDeepStrictEqual(this.#listeners, before))
+      this.#node.changed()
+  }
+
+  /** They explain why a new replica refuses connections. A part of them would mislead, so too many are left out. */
+  #listenersOf (id: string): GuestFact['listeners'] {
+    const vm = this.#node.find(id)
+    if (vm?.replica === undefined || vm.ready === true || !vm.services?.length) return undefined
+    const found = this.#node.driver(vm.driver).listeners?.({ directory: this.directoryOf(id) }) ?? []
+    return found.length === 0 || found.length > LISTENERS_MAX ? undefined : [...found]
   }
 
   /** The CPU time and memory of the running guests. */

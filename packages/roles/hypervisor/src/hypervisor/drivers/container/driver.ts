@@ -16,6 +16,7 @@ import { attach, endIfAbandoned, expectProgram, isForClient } from './exec/attac
 import { ContainerConsole } from './exec/console.ts'
 import { execute } from './exec/exec.ts'
 import { HealthChecks } from './health/checks.ts'
+import { endpointsOf } from './health/stage.ts'
 import { UnpackedImages } from './images/unpack.ts'
 import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
@@ -69,6 +70,7 @@ export const container: Driver = {
   nextLookMs: place => healthChecks.nextLookMs(place),
   output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),
+  listeners: place => endpointsOf(readRun(place)?.pid ?? 0),
   resume: async () => { throw new Error('a container does not move while it runs') },
   console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
 }

@@ -1,7 +1,8 @@
 /** Finds out how far a starting container is, from its sockets and processes. See proc_net(5). */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
-import { commandLineOf, processIds } from '@hivemind/system'
+import { commandLineOf, type Endpoint, processIds } from '@hivemind/system'
+import { readListeners } from '@hivemind/system/sockets'
 import { parseSockets } from '../../../networks/node-ports.ts'
 import { childrenOf } from '../exec/exec.ts'
 import type { Stage } from './rules.ts'
@@ -67,4 +68,14 @@ export function takesConnections (pid: number): boolean {
   if (listeners.length === 0) return false
   const files = openFiles(pid)
   return listeners.some(({ name }) => files.has(name))
+}
+
+/** Where the container with this main process listens for TCP, in a steady order. */
+export function endpointsOf (pid: number): readonly Endpoint[] {
+  const listeners = unlessGone(() => readListeners('tcp', pid)) ?? []
+  if (listeners.length === 0) return []
+  const files = openFiles(pid)
+  const own = listeners.filter(({ inode }) => files.has(`socket:[${inode}]`))
+  return [...new Map(own.map(({ host, port }) => [`${host} ${port}`, { host, port }])).values()]
+    .sort((one, other) => one.port - other.port || one.host.localeCompare(other.host))
 }
