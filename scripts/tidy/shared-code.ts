@@ -42,6 +42,7 @@ const SHARED: readonly SharedCode[] = [
       'packages/roles/hypervisor/src/hypervisor/images/formats/tools.ts',
       'packages/roles/hypervisor/src/hypervisor/os/tar.ts',
       'packages/roles/nginx/src/nginx/launcher.ts',
+      'packages/roles/nginx/src/program/handover.ts',
       'packages/roles/ssh-proxy/src/ssh-proxy/gate/gate.ts'
     ]
   },

@@ -2,12 +2,13 @@
 
 import { NEW } from '../../packages/roles/certificates/src/certificate.ts'
 import { certificateProblems } from '../../packages/roles/certificates/src/problems.ts'
-import { serverProblems } from '../../packages/roles/dns/src/problems.ts'
+import { serverProblems, notAnsweringProblem as silentNameServer } from '../../packages/roles/dns/src/problems.ts'
 import { addressProblems } from '../../packages/roles/floating-ip/src/problems.ts'
 import { clusterProblems } from '../../packages/roles/nginx/src/clusters/monitoring.ts'
 import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
 import {
-  idleShadowProblem, notListeningProblem, proxyProblems, type RouteStatus, routeProblem
+  idleShadowProblem, notAnsweringProblem, notListeningProblem, outdatedProblem, proxyProblems, type RouteStatus,
+  routeProblem
 } from '../../packages/roles/nginx/src/problems.ts'
 import { instanceAt } from '../../packages/roles/nginx/src/routes/instance.ts'
 import { route } from '../../packages/roles/nginx/test/nginx.ts'
@@ -60,6 +61,8 @@ const NGINX = casesOf('nginx', [
     }
   },
   { raises: ['not-listening'], compute: () => [notListeningProblem('another program has its port')] },
+  { raises: ['not-answering'], compute: () => [notAnsweringProblem('its workers hang')] },
+  { raises: ['nginx-outdated'], compute: () => [outdatedProblem('a library is missing')] },
   {
     raises: ['shadow-idle'], before: ['shadow start late.test --to service:next'],
     compute: () => [idleShadowProblem('late.test', 'its target has no instance')]
@@ -103,7 +106,7 @@ const DNS = casesOf('dns', [{
     zone: 'test', leftOut: ['a record is invalid'],
     update: { server: '127.0.0.1:53', zone: 'test', state: 'behind', problem: 'REFUSED' }
   })
-}])
+}, { raises: ['not-answering'], compute: () => [silentNameServer('a firewall blocks its port')] }])
 
 const FLOATING_IP = casesOf('floating-ip', [
   {

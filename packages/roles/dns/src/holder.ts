@@ -1,28 +1,44 @@
 /** Keeps the name server of this node running while the node holds the role. */
 import type { Context, Metric, Problem } from '@hivemind/role'
+import { SelfCheck } from '@hivemind/system'
+import { programsAt } from '@hivemind/system/sockets'
 import type { Config } from './config.ts'
+import { requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
 import { queryMetrics } from './metrics.ts'
 import { NameServer } from './name-server.ts'
-import { serverProblems } from './problems.ts'
+import { notAnsweringProblem, serverProblems } from './problems.ts'
+import { probePort } from './serving/port-probes.ts'
 
 export class ServerHolder {
   #server: NameServer | null = null
-  #reason = 'it is starting; try again in a moment'
+  /** Why the server could not start; empty before the first attempt, and after a successful one. */
+  #failure = ''
+  readonly #check = new SelfCheck()
 
   get isServing (): boolean { return this.#server !== null }
 
   problems (): readonly Problem[] {
-    if (this.#server === null) return []
+    if (this.#server === null)
+      return this.#failure === '' ? [] : [notAnsweringProblem(`the name server does not run: ${this.#failure}`)]
     const { config: { zone }, directory, updateStatus: update } = this.#server
-    return serverProblems({ zone, leftOut: directory.problems, update })
+    const { failure } = this.#check
+    const silence = failure === '' ? [] : [notAnsweringProblem(failure)]
+    return [...silence, ...serverProblems({ zone, leftOut: directory.problems, update })]
+  }
+
+  async probe ({ self }: Pick<Context<Config>, 'self'>): Promise<void> {
+    if (this.#server === null) return
+    const { config, port } = this.#server
+    await this.#check.run(async () => await probePort({ ...requireListenAddress(config, self.name), port }))
   }
 
   metrics (): readonly Metric[] { return this.#server === null ? [] : queryMetrics(this.#server.counters) }
 
   /** @throws while it does not run */
   get server (): NameServer {
-    if (this.#server === null) throw new Error(`the name server of this node does not run: ${this.#reason}`)
+    const reason = this.#failure || 'it is starting; try again in a moment'
+    if (this.#server === null) throw new Error(`the name server of this node does not run: ${reason}`)
     return this.#server
   }
 
@@ -30,9 +46,12 @@ export class ServerHolder {
     const { config, signal } = context
     if (this.#server !== null) return this.#server.update()
     const opened = await NameServer.open(config, directory, context).catch((error: Error) => {
-      this.#reason = error.message
+      const [owner] = error.message.includes('EADDRINUSE')
+        ? programsAt(requireListenAddress(config, context.self.name).port, ['udp', 'tcp']) : []
+      this.#failure = owner === undefined ? error.message : `${error.message}; ${owner} listens on that port`
       throw error
     })
+    this.#failure = ''
     if (signal.aborted) return opened.close()
     this.#server = opened
     signal.addEventListener('abort', () => {

@@ -4,6 +4,7 @@
  */
 import { CERTIFICATE, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/contracts'
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
+import { SelfCheck } from '@hivemind/system'
 import { asksOf } from './commands.ts'
 import { config, initialConfig, portsOf } from './config.ts'
 import { checkConfig } from './config-check.ts'
@@ -49,6 +50,7 @@ export const role = defineRole({
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
   ready: () => holder.isServing,
+  every: { probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) } },
   problems: () => holder.problems(),
   metrics: () => holder.metrics(),
   asks: asksOf(holder),

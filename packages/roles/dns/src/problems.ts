@@ -1,4 +1,6 @@
-/** The problems of the role: records that are left out, and updates that another name server refuses. Pure. */
+/**
+ * The problems of the role: a silent port, records that are left out, and updates that another server refuses. Pure.
+ */
 import type { Problem } from '@hivemind/role'
 import type { DynamicUpdateStatus } from './dynamic-update/client.ts'
 
@@ -27,3 +29,9 @@ export function serverProblems ({ zone, leftOut: [first, ...others], update }: S
   }
   return problems
 }
+
+export const notAnsweringProblem = (cause: string): Problem => ({
+  type: 'not-answering', object: 'role/dns', severity: 'critical', cause,
+  remedy: 'On that node, see who has the port (ss -lntup) and what filters it (nft list ruleset). For the setting ' +
+    '"listen": hivemind role show dns'
+})

@@ -65,6 +65,8 @@ t.test('a request to a server that cannot listen fails with the reason', async t
   const cluster = harness(role, { config: { zone: 'hive.test', listen, workers: 0 }, self }).apply({ members }).grant()
   while (cluster.failures.length === 0) await new Promise(resolve => setImmediate(resolve))
   await t.rejects(cluster.ask('zones'), { message: /does not run: .*EADDRINUSE/ })
+  const [problem] = await cluster.problems()
+  t.match(problem, { type: 'not-answering', severity: 'critical', cause: `(pid ${process.pid}) listens on that port` })
   await cluster.stop()
 })
 

@@ -11,7 +11,8 @@ local M = {}
 local shared = ngx.shared.hive_statistics
 
 --- A client that leaves after so long without an answer has given up. One that leaves sooner has changed its mind.
-local CLIENT_LEFT, PATIENCE_MS = 499, 4000
+-- A timeout of one second is common, and part of it is over when the request arrives.
+local CLIENT_LEFT, PATIENCE_MS = 499, 900
 
 --- Upper ends of the classes of times, in milliseconds: each is 1.5 times the one before.
 local CLASSES = {}

@@ -21,6 +21,7 @@ import {
   WAITS
 } from '@hivemind/contracts'
 import { ADMISSION, defineRole, SERVICES } from '@hivemind/role'
+import { SelfCheck } from '@hivemind/system'
 import { admissionAsks } from './commands/admission.ts'
 import { updateHistory } from './commands/history.ts'
 import { loadTestAsks, recordingAsks } from './commands/load-tests.ts'
@@ -123,6 +124,7 @@ export const role = defineRole({
         shadows.publish(context)
       }
     },
+    probe: { ms: SelfCheck.EVERY_MS, run: async context => await proxy.checkProgram(context) },
     servers: { ms: 30_000, run: async context => await proxy.refreshServers(context) },
     waits: { ms: 2_000, run: async context => await proxy.reportWaits(context) },
     // Twice in each slot of ten seconds, so that a late timer skips none.

@@ -36,6 +36,8 @@ export interface RouteStatus {
   readonly ejected: ReadonlyArray<Instance & { readonly status: number }>
   /** The application that the route belongs to. */
   readonly application?: string | undefined
+  /** Its service there. A route of release 0.1.3 names none until it changes. */
+  readonly service?: string | undefined
   readonly exchange?: Exchange | undefined
   /** The problem of a target that leads to a closed address. */
   readonly closed?: Omit<Problem, 'object'> | undefined
@@ -106,6 +108,18 @@ export const notListeningProblem = (why: string): Problem => ({
   remedy: 'Stop the program that has the port (ss -ltnp shows it), or correct the settings: hivemind role show nginx'
 })
 
+export const notAnsweringProblem = (cause: string): Problem => ({
+  type: 'not-answering', object: 'role/nginx', severity: 'critical', cause,
+  remedy: 'On that node, see who has the port (ss -ltnp) and what filters it (nft list ruleset). For the output of ' +
+    'nginx: hivemind role logs nginx'
+})
+
+export const outdatedProblem = (why: string): Problem => ({
+  type: 'nginx-outdated', object: 'role/nginx', severity: 'warning', cause: `the old nginx still serves: ${why}`,
+  remedy: 'Repair the packages of that node before it reboots (apt-get install --fix-broken, or --reinstall). The ' +
+    'balancer tries again within a minute. For the output of nginx: hivemind role logs nginx'
+})
+
 const ofRole = (type: string, cause: string, remedy: string): readonly Problem[] =>
   cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
 
@@ -124,6 +138,14 @@ type Finding = Omit<Problem, 'object'> | null
 export const isOutage = (status: RouteStatus): boolean =>
   noInstance(status) !== null || (status.instances.length > 0 && status.instances.every(one => one.failure !== ''))
 
+/**
+ * Whether most requests get an error or no answer. Clients also leave long polls, so this only grades a known fault.
+ */
+function mostFail ({ errors: counted }: RouteStatus): boolean {
+  const { requests = 0, errors = 0, abandoned = 0 } = counted ?? {}
+  return errors + abandoned >= Math.max(ERRORS_MIN, requests * SHARES.critical)
+}
+
 function noInstance (status: RouteStatus): Finding {
   const { route, instances, untested, exchange } = status
   const { host, targets: [target], to, groups } = route
@@ -141,15 +163,15 @@ function noInstance (status: RouteStatus): Finding {
     : isUdp({ host }) ? 'drops datagrams' : isStream({ host }) ? 'closes connections'
     : substitutes === '' ? 'answers 503' : `sends its requests to ${substitutes}`
   return {
-    type: 'no-instance', severity: substitutes === '' && !isHeld ? 'critical' : 'warning',
+    type: 'no-instance', severity: substitutes === '' && (!isHeld || mostFail(status)) ? 'critical' : 'warning',
     cause: `the route has no instance, and ${effect}: ${untested || why}`,
     dependsOn: providersOf(status), remedy: noInstanceRemedy(status)
   }
 }
 
-/** The objects from which a route gets its instances. */
-function providersOf ({ route: { targets: [target] }, application }: RouteStatus): readonly string[] {
-  if (application !== undefined) return [`app/${application}`]
+/** The objects from which a route gets its instances. A failed release or job of the same application is no cause. */
+function providersOf ({ route: { targets: [target] }, application, service }: RouteStatus): readonly string[] {
+  if (application !== undefined) return [service === undefined ? `app/${application}` : `app/${application}/${service}`]
   return target?.type === 'service' ? [`service/${target.service}`] : []
 }
 
@@ -182,7 +204,7 @@ function refusedConnections (status: RouteStatus): Finding {
   const more = othersText(failing.length - 1, 'fails', 'fail')
   const isAll = failing.length === instances.length
   // The instances that can be reached may be cut off from their database by the same fault.
-  const others = !isAll && serverErrors(status)?.severity === 'critical' ? '; most requests fail' : ''
+  const others = !isAll && mostFail(status) ? '; most requests fail' : ''
   const needs = status.application === undefined ? '' : ` ${REPLICA_TRAFFIC}`
   return {
     type: 'connection-refused', severity: isAll || others !== '' ? 'critical' : 'warning',
@@ -199,7 +221,8 @@ function refusedConnections (status: RouteStatus): Finding {
 const logAdvice = (application: string | undefined): string =>
   `See the log of the application${application === undefined ? '' : ` (hivemind app logs ${application})`}`
 
-function serverErrors ({ errors: counted, application }: RouteStatus): Finding {
+function serverErrors (route: RouteStatus): Finding {
+  const { errors: counted, application } = route
   if (counted === null) return null
   const { requests, errors, status, abandoned = 0 } = counted
   if (abandoned >= ERRORS_MIN && abandoned > errors && abandoned + errors >= requests * UNANSWERED_SHARE) {
@@ -209,7 +232,7 @@ function serverErrors ({ errors: counted, application }: RouteStatus): Finding {
     }
   }
   if (errors < ERRORS_MIN || errors < requests * SHARES.warning) return null
-  const isMost = errors >= requests * SHARES.critical
+  const isMost = mostFail(route)
   return {
     type: 'server-errors', severity: isMost ? 'critical' : 'warning',
     cause: `${isMost ? 'most' : 'more than a tenth of the'} requests fail, the last one with status ${status}`,

@@ -19,6 +19,8 @@ import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isStream, publishFacts, ROUTE, ROUTE_KEY_PREFIX, ROUTES } from '@hivemind/contracts'
 import type { Metric, Problem } from '@hivemind/role'
+import { SelfCheck } from '@hivemind/system'
+import { canonicalAddress } from '@hivemind/system/sockets'
 import { clusterMetrics, clusterProblems } from './clusters/monitoring.ts'
 import { OtherClusters } from './clusters/other-clusters.ts'
 import { ROUTE_FORMAT } from './compat.ts'
@@ -48,7 +50,11 @@ import { installedVersion, testConfig } from './nginx/config-test.ts'
 import { renderConfig, type Settings } from './nginx/config-text.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { routesWithBodies } from './nginx/location.ts'
-import { notListeningProblem, offerProblems, type ProxyStatus, proxyProblems } from './problems.ts'
+import {
+  notAnsweringProblem, notListeningProblem, offerProblems, outdatedProblem, type ProxyStatus, proxyProblems
+} from './problems.ts'
+import { probePorts } from './program/port-probes.ts'
+import { Upkeep } from './program/upkeep.ts'
 import { instancesOf, withGroups } from './routes/groups.ts'
 import type { Instance, Pools } from './routes/instance.ts'
 import { uniqueKeyOf } from './routes/match.ts'
@@ -93,6 +99,10 @@ export class WebProxy {
   readonly #groups = new GroupReporter()
   /** The versions of routes with groups in the configuration that nginx has. */
   #loaded: View['grouped'] = []
+  readonly #upkeep = new Upkeep()
+  readonly #check = new SelfCheck()
+  /** The settings of the configuration that nginx has; null until this process has loaded one. */
+  #settings: Settings | null = null
   #hasStarted = false
   #nginxVersion = ''
 
@@ -101,15 +111,13 @@ export class WebProxy {
     const program = context.process(PROGRAM)
     this.#nginxVersion ||= installedVersion()
     const settings = prepareDirectory(config, self.name, this.#nginxVersion)
+    if (!this.#hasStarted) await this.#upkeep.resume(program)
+    if (await this.#upkeep.repair(program, settings, context)) this.#forgetSent()
     if (!this.#hasStarted && existsSync(FILES.config)) await program.start().catch(error => {
       context.log('warn', `nginx does not start with its last configuration: ${(error as Error).message}`)
     })
     this.#hasStarted = true
-    // A restarted nginx reads the saved files, and may miss an update meanwhile, so everything is sent again.
-    if (await askGeneration() === null) {
-      this.#instances.forget()
-      this.#https.forget()
-    }
+    if (await askGeneration() === null) this.#forgetSent()
     await this.send(context)
     this.#test(context)
     this.#authProblems = await writeUserFiles(context)
@@ -118,6 +126,7 @@ export class WebProxy {
     try {
       await Promise.race([lookups, delay(LOOKUP_MS, undefined, { ref: false })])
       await this.#load(view, context, settings)
+      await this.#renew(context, settings)
     } finally { clearInterval(timer) }
     await this.send(context)
     const address = singleAddress(addressOf(config, self.name))
@@ -133,22 +142,45 @@ export class WebProxy {
     await claimKeys(context)
   }
 
+  /** A new nginx begins with saved data, and may have missed an update meanwhile, so everything is sent again. */
+  #forgetSent (): void {
+    this.#instances.forget()
+    this.#https.forget()
+  }
+
+  async #renew (context: ProxyContext, settings: Settings): Promise<void> {
+    if (this.#loader.isPending) return
+    if (!await this.#upkeep.renew(context.process(PROGRAM), settings, context)) return
+    this.#forgetSent()
+    if (this.#upkeep.isCurrent) this.#nginxVersion = installedVersion()
+  }
+
+  /** Look after the processes of nginx, and renew the evidence that it answers on its ports. */
+  async checkProgram (context: ProxyContext): Promise<void> {
+    const program = context.process(PROGRAM)
+    await this.#check.run(async () => {
+      const status = await program.status()
+      await this.#upkeep.check(status, context)
+      const failure = this.#settings !== null
+        ? await probePorts(this.#settings, context.view.floating.map(canonicalAddress))
+        : await askGeneration() === null ? 'nginx has not started' : ''
+      const hasExited = status.state !== 'ONLINE' && status.lastExit !== ''
+      return failure !== '' && hasExited ? `nginx does not run: ${status.lastExit}` : failure
+    })
+  }
+
   async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
     const pools = this.#servedPools(view)
     const { settings, https, inTheWay } =
       await this.#listeners.plan(view, context, route => preferListed(route, pools, view))
     const tls = await this.#https.prepare(context, https)
     const routes = [...view.routes, ...view.closed]
-    const waitMs = await this.#loader.load(
-      routes,
-      { ...prepared, ...settings, tls, withBodies: routesWithBodies(view) },
-      context.process(PROGRAM),
-      context.signal,
-      inTheWay
-    )
+    const complete = { ...prepared, ...settings, tls, withBodies: routesWithBodies(view) }
+    const waitMs = await this.#loader.load(routes, complete, context.process(PROGRAM), context.signal, inTheWay)
     if (waitMs !== null) return context.again(Date.now() + waitMs)
     this.#instances.loaded(withGroups(this.poolsOf(view), view.routes))
     this.#loaded = view.grouped
+    this.#settings = complete
     this.#https.loaded(view)
     removeOldLua(prepared)
     const retestMs = this.#loader.retestMs()
@@ -204,7 +236,7 @@ export class WebProxy {
         .map(route => this.#monitor.statusOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))
         .map(one => ({
           ...one,
-          application: view.applications[one.route.id],
+          ...view.applications[one.route.id],
           exchange: this.clusters.exchangeOf(one.route),
           closed: this.guard.problemOf(one.route, view.targetRule)
         })),
@@ -214,19 +246,26 @@ export class WebProxy {
   }
 
   async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
-    await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
+    // Questions to an nginx that hangs would take longer than the agent waits for this answer.
+    if (this.#check.failure === '') await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const status = this.status(view)
-    const { failure } = this.#listeners
-    const isDown = failure !== '' && view.routes.length > 0 && await askGeneration() === null
     // After its boot, a drained balancer reaches nothing for some seconds. It has no clients, so that is only a
     // warning.
-    const harmless = view.isRelieved ? ['no-instance', 'connection-refused', 'not-listening'] : []
-    const own = [...proxyProblems(status), ...isDown ? [notListeningProblem(failure)] : []]
+    const harmless = view.isRelieved ? ['no-instance', 'connection-refused', 'not-listening', 'not-answering'] : []
+    const own = [...proxyProblems(status), ...await this.#programProblems(view)]
       .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
     return [
       ...own, ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
       ...clusterProblems(status.routes, this.clusters.problem)
     ]
+  }
+
+  async #programProblems ({ routes }: View): Promise<readonly Problem[]> {
+    const outdated = this.#upkeep.problem === '' ? [] : [outdatedProblem(this.#upkeep.problem)]
+    if (routes.length === 0) return outdated
+    const { failure, problem: removedAddress } = this.#listeners
+    if (failure !== '' && await askGeneration() === null) return [notListeningProblem(failure)]
+    return this.#check.failure === '' || removedAddress !== '' ? outdated : [notAnsweringProblem(this.#check.failure)]
   }
 
   async metrics ({ view }: ProxyContext): Promise<readonly Metric[]> {

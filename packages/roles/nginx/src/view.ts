@@ -5,7 +5,7 @@
 
 import {
   ADDRESS, APPLICATION_TAG, adminNetworksIn, matchText, pickFields, publishersOf, ROUTE, ROUTE_KEY_PREFIX,
-  ROUTES, readRows, SOLE_WRITER_TAG
+  ROUTES, readRows, SERVICE_TAG, SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import { hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsShadows } from './compat.ts'
@@ -64,8 +64,10 @@ export interface View extends Certificates {
   readonly offered: Pools
   /** The resources of routes that have groups, also invalid ones. */
   readonly grouped: ReadonlyArray<Pick<Row, 'id' | 'version'>>
-  /** The application of each route that belongs to one, by the ID of the route. */
-  readonly applications: Readonly<Record<string, string>>
+  /** The application and the service of each route that belongs to one, by the ID of the route. */
+  readonly applications: Readonly<
+    Record<string, { readonly application: string, readonly service: string | undefined }>
+  >
   /** By the pool of a service. */
   readonly reports: Readonly<Record<string, ServiceReport>>
   /** The agents whose instances may stay while they are away, by name. */
@@ -117,8 +119,10 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
     grouped: state.resources.filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
       .map(({ id, version }) => ({ id, version })),
-    applications: Object.fromEntries(state.resources.flatMap(({ id, kind, tags: { [APPLICATION_TAG]: name } }) =>
-      kind === ROUTE.name && name !== undefined ? [[id, name]] : [])),
+    applications: Object.fromEntries(state.resources.flatMap(({ id, kind, tags }) => {
+      const { [APPLICATION_TAG]: application, [SERVICE_TAG]: service } = tags
+      return kind === ROUTE.name && application !== undefined ? [[id, { application, service }]] : []
+    })),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
     ownGuests: offers.filter(({ node, name }) => node === state.self.name && name !== node).map(({ host }) => host),
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),

@@ -14,6 +14,7 @@ import type { ZoneHistory } from '../zone/history.ts'
 import type { Zone } from '../zone/zone.ts'
 import { answer, errorAnswer, type StatusLookup } from './answer.ts'
 import { COUNTER, type CounterArray, createCounters, increment, incrementRcode } from './counters.ts'
+import { isProbe, PROBE_ANSWER } from './probe-message.ts'
 import { RecordOrder } from './record-order.ts'
 import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory, ORDERS_MAX, ResponseCache } from './response-cache.ts'
 import { hashOf, networkOf, ResponseRateLimiter } from './response-rate-limit.ts'
@@ -104,6 +105,7 @@ export class Responder {
   datagram (
     memory: MessageMemory, at: number, length: number, network: number, now: number, isClient: boolean
   ): number {
+    if (isProbe(memory.bytes, at, length)) return PROBE_ANSWER.copy(memory.bytes, at)
     increment(this.counts, COUNTER.queries)
     const entry = isClient ? this.#cache.find(memory, at, length) : 0
     if (entry > 0) return this.#answerFromCache(entry, memory, at, network, now)
@@ -167,6 +169,7 @@ export class Responder {
 
   /** TCP needs no rate limit, since the client's address cannot be forged, and allows zone transfers. */
   * #answerTcp (packet: Buffer, address: string, now: number): Generator<Buffer> {
+    if (isProbe(packet, 0, packet.length)) return yield PROBE_ANSWER
     increment(this.counts, COUNTER.queries)
     const read = readQuery(packet)
     if (read.type === 'ignored') return

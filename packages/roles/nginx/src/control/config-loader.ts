@@ -64,7 +64,8 @@ export class ConfigLoader {
     routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
     inTheWay: readonly ListeningSocket[]
   ): Promise<number | null> {
-    const present = await askGeneration()
+    // A deleted file is written again, because nginx needs it for its next start.
+    const present = existsSync(FILES.config) ? await askGeneration() : null
     const last = this.#last
     const isSame = last !== null && last.generation === present && last.settings === JSON.stringify(settings) &&
       last.routes.length === routes.length && routes.every((route, index) => route === last.routes[index])
@@ -145,7 +146,7 @@ async function waitUntilLoaded (generation: string, signal: AbortSignal): Promis
 }
 
 /** What nginx has written about its last start or reload, when that failed. */
-function readErrors (): string {
+export function readErrors (): string {
   if (!existsSync(FILES.errorLog) || statSync(FILES.errorLog).size === 0) return ''
   const [first = ''] = readFileSync(FILES.errorLog, 'utf8').split('\n')
   return first.replace(/^.*\[emerg\] (\d+#\d+: )?/, '').slice(0, 300)

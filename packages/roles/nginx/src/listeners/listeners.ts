@@ -8,7 +8,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { isStream, isUdp, streamPortOf } from '@hivemind/contracts'
-import { canonicalAddress, type Protocol } from '@hivemind/system/sockets'
+import { canonicalAddress, type Protocol, programsAt } from '@hivemind/system/sockets'
 import { addressOf, httpsPortOf, portOf } from '../config.ts'
 import { FILES } from '../files.ts'
 import type { Settings } from '../nginx/config-text.ts'
@@ -21,7 +21,7 @@ import { serverId } from '../routes/target.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { InstanceBackoff } from './instance-backoff.ts'
 import { guestAddresses, isSharedPort, isUsable, localProblem } from './port-conflicts.ts'
-import { type PortProblem, Ports, singleAddress } from './ports.ts'
+import { Ports, singleAddress } from './ports.ts'
 import { type ListeningSocket, ownAddresses } from './sockets.ts'
 
 /** A refused route is tried again after this time, because its port may be free by then, or a package installed. */
@@ -70,8 +70,8 @@ export class Listeners {
     const address = addressOf(config, self.name)
     const isFloating = this.#floating.isFloating(address, portOf(config), view.floating)
     const [ports, udp] = [new Ports(address, isFloating), new Ports(address, isFloating, 'udp')]
-    const http = this.#required(await ports.open(portOf(config), true))
-    const grpc = config.grpcPort === undefined ? NONE : this.#required(await ports.open(config.grpcPort))
+    const http = await this.#require(ports, portOf(config), true)
+    const grpc = config.grpcPort === undefined ? NONE : await this.#require(ports, config.grpcPort)
     this.failure = ''
     const https = view.certificates.length === 0 ? null : await ports.open(httpsPortOf(config))
     const tcp = await this.#planStreams(view, context, { tcp: ports, udp }, instancesOf)
@@ -83,11 +83,13 @@ export class Listeners {
     }
   }
 
-  #required (opened: Listener | PortProblem): Listener {
+  async #require (ports: Ports, port: number, isChecked = false): Promise<Listener> {
+    const opened = await ports.open(port, isChecked)
     if (!('reason' in opened)) return opened
     const advice = opened.isAbsent ? ', and it is no floating address; correct the setting "address"' : ''
-    this.failure = `${opened.reason}${advice}`
-    throw new Error(this.failure)
+    const [owner] = opened.isAbsent ? [] : programsAt(port, ['tcp'])
+    this.failure = `${opened.reason}${owner === undefined ? advice : `; ${owner} has that port`}`
+    throw new Error(`${opened.reason}${advice}`)
   }
 
   async #planStreams (

@@ -16,6 +16,16 @@ export function listeningSockets (protocol: Protocol = 'tcp'): readonly Listenin
   return listeners.map(listener => ({ ...listener, isOurs: ours.has(`socket:[${listener.inode}]`) }))
 }
 
+/** The descriptors of the sockets of a process: those that listen on a port, and all others. */
+export function socketFilesOf (pid: number): Readonly<Record<'listeners' | 'otherSockets', readonly number[]>> {
+  const listening = new Set([...readListeners('tcp'), ...readListeners('udp')].map(({ inode }) => `socket:[${inode}]`))
+  const { listeners = [], otherSockets = [] } = Object.groupBy(readdirSync(`/proc/${pid}/fd`).map(Number), file => {
+    const link = linkAt(`/proc/${pid}/fd/${file}`)
+    return listening.has(link) ? 'listeners' : link.startsWith('socket:') ? 'otherSockets' : 'files'
+  })
+  return { listeners, otherSockets }
+}
+
 /** The pid of the master process. If the pid file is stale, those of a starting master and of orphaned workers. */
 function nginxProcesses (): readonly number[] {
   const master = attempt(() => Number(readFileSync(FILES.pid, 'utf8')), 0)

@@ -16,6 +16,8 @@ export class RouteMonitor {
   readonly #errors = new ErrorWindow()
   readonly #probes = new ConnectProbes()
   #ejections = new Map<string, Ejections[string]>()
+  /** The routes that held their requests at the last update. */
+  #held = new Set<string>()
 
   /** @param pools - the instances that nginx has */
   async update (routes: readonly Route[], pools: Pools): Promise<void> {
@@ -29,11 +31,19 @@ export class RouteMonitor {
     const endpoints = (some: readonly Route[]): readonly Endpoint[] => some
       .filter(({ targets: [target] }) => target?.type === 'service' && !target.udp)
       .flatMap(route => instancesOf(route, pools).map(endpointOf))
-    const failing = routes.filter(({ name }) => (this.#errors.of(name)?.errors ?? 0) > 0)
+    const failing = routes.filter(({ name }) => {
+      const { errors = 0, abandoned = 0 } = this.#errors.of(name) ?? {}
+      return errors + abandoned > 0
+    })
     await this.#probes.update(endpoints(routes), endpoints(failing))
-    for (const route of routes)
-      if (route.maintenance !== '' || isOutage(this.statusOf(route, pools, '')))
-        this.#errors.forget(route.name)
+    const held = new Set<string>()
+    for (const route of routes) {
+      const isDown = isOutage(this.statusOf(route, pools, ''))
+      // Errors are kept until a hold ends, because they show whether clients outlast it.
+      if (isDown && route.hold === true) held.add(route.name)
+      else if (isDown || route.maintenance !== '' || this.#held.has(route.name)) this.#errors.forget(route.name)
+    }
+    this.#held = held
   }
 
   statusOf (route: Route, pools: Pools, untested: string): RouteStatus {

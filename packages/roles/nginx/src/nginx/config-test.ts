@@ -3,16 +3,19 @@
  * all others, so the refused routes are found by bisection. They are left out until they change, or a later test
  * accepts them.
  */
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { run, runSync } from '@hivemind/system'
 import { FILES, NGINX } from '../files.ts'
 import type { Route } from '../routes/route.ts'
 
 const TEST_MS = 60_000
 
-/** What `nginx -v` prints; empty while nginx is not installed. */
-export const installedVersion = (): string =>
-  existsSync(NGINX) ? runSync(NGINX, ['-v'], { timeoutMs: TEST_MS }).stderr : ''
+/** What `nginx -v` prints; empty while nginx is not installed, or is broken. */
+export function installedVersion (): string {
+  try {
+    return runSync(NGINX, ['-v'], { timeoutMs: TEST_MS }).stderr
+  } catch { return '' }
+}
 
 /** The directive came with nginx 1.25.1. */
 export function hasHttp2Directive (versionText: string): boolean {

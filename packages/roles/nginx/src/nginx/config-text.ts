@@ -103,7 +103,8 @@ const luaPart = ({ lua, loopName }: Settings): string => `  lua_package_path "./
   lua_shared_dict hive_admitted 4m;
   lua_shared_dict hive_bucket_keys 1m;
   lua_shared_dict hive_certificates 16m;
-  init_by_lua_block { require('instances').load() require('proxy') require('error_page') require('rate_limit')
+  init_by_lua_block { require('handover').run()
+    require('instances').load() require('proxy') require('error_page') require('rate_limit')
     require('clusters')
     require('redirect') require('forwarding').start('${loopName}') require('certificates').load() }
   init_worker_by_lua_block { require('balancer').start_worker() require('slow_paths').start_worker() }
@@ -186,12 +187,25 @@ function listenLines (settings: Settings, isDefault: boolean): string {
   return ports.map(port => `    listen ${port}${options};\n`).join('') + directive
 }
 
+/** The host that the role asks for on its own ports, and the header by which it knows its nginx. */
+export const PROBE = { host: 'hivemind-probe.invalid', header: 'Hivemind-Probe' } as const
+
+const probeServer = (settings: Settings): string => `  server {
+${listenLines(settings, false)}    server_name ${PROBE.host};
+    access_log off;
+    log_by_lua_block { return }
+    add_header ${PROBE.header} 1 always;
+    return 204;
+  }
+`
+
 function servers (routes: readonly Route[], settings: Settings): string {
   // A server without a port would get port 80.
   if (listenLines(settings, false) === '') return ''
   const hosts = Map.groupBy(routes, ({ host }) => host)
   return [
     ...(settings.closed ?? []).map(one => `  server { listen ${one}; access_log off; set $hive_route ""; return 444; }\n`),
+    probeServer(settings),
     ...hosts.has('*') ? [] : [server('*', [], settings)],
     ...[...hosts].map(([host, routes]) => server(host, routes, settings))
   ].join('')

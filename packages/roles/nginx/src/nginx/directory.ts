@@ -21,6 +21,7 @@ const WORKERS = 'www-data'
 /** @returns settings with which nginx can test routes on any node; `listeners/` chooses where it really listens */
 export function prepareDirectory (config: Config, node: string, version = installedVersion()): Settings {
   const isRoot = process.getuid?.() === 0
+  restoreDirectory()
   mkdirSync('temp', { recursive: true })
   // nginx lets every account write to its sockets, so the control socket needs a private directory.
   mkdirSync(dirname(FILES.control), { recursive: true, mode: 0o700 })
@@ -29,8 +30,18 @@ export function prepareDirectory (config: Config, node: string, version = instal
   return {
     listen: [`127.0.0.1:${portOf(config)}`], grpcListen: [], user: isRoot ? WORKERS : null,
     lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node),
-    hasHttp2Directive: hasHttp2Directive(version)
+    // While the installed program is broken, the running one keeps the syntax that it has.
+    hasHttp2Directive:
+      version === '' ? /^ +http2 on;$/m.test(readIfAny(FILES.config) ?? '') : hasHttp2Directive(version)
   }
+}
+
+/** Make the working directory again if it was deleted. Node remembers its path. */
+function restoreDirectory (): void {
+  const path = process.cwd()
+  if (statSync(path, { throwIfNoEntry: false })?.ino === statSync('.').ino) return
+  mkdirSync(path, { recursive: true, mode: 0o700 })
+  process.chdir(path)
 }
 
 /** The name of this balancer in `CDN-Loop`. The hash differs between clusters, and reveals nothing to instances. */
@@ -85,7 +96,7 @@ export function cleanUp (): void {
   const { instances, baselines, certificates, defaultCertificate, defaultKey } = FILES
   const written = [
     dirname(FILES.control), FILES.users, instances, baselines, certificates, defaultCertificate, defaultKey,
-    FILES.shadows, FILES.targetRule
+    FILES.shadows, FILES.targetRule, FILES.handover, FILES.trial
   ]
   for (const name of [...made, ...written])
     rmSync(name, { recursive: true, force: true })

@@ -6,8 +6,10 @@
  */
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
-import { FILES, NGINX } from '../files.ts'
-import { quitWorkers } from './workers.ts'
+import { readIfAny } from '@hivemind/system'
+import { FILES, NGINX, NGINX_COMMAND } from '../files.ts'
+import { testConfig } from './config-test.ts'
+import { acceptingWorkers, quitWorkers } from './workers.ts'
 
 const CACHE = 'cache'
 const OLD_CACHE = 'cache.old-'
@@ -19,7 +21,17 @@ function emptyCache (): void {
   if (old.length > 0) spawn('rm', ['-rf', ...old], { stdio: 'ignore' }).on('error', () => {})
 }
 
+/** Workers serve without their master, so they stay if the installed program cannot even load its modules. */
+async function requireWorkingProgram (): Promise<void> {
+  const head = readIfAny(FILES.config)?.match(/^load_module .*;$/gm) ?? []
+  const refusal = await testConfig([...head, `pid ${FILES.pid};`, 'events {}'].join('\n'), 'launcher.conf')
+  if (refusal === null) return
+  process.stderr.write(`${refusal}\n`)
+  process.exit(1)
+}
+
+if (acceptingWorkers().length > 0) await requireWorkingProgram()
 quitWorkers()
 emptyCache()
 for (const socket of [FILES.control, FILES.relay]) rmSync(socket, { force: true })
-process.execve?.(NGINX, [NGINX, '-p', '.', '-c', FILES.config, '-e', 'stderr', '-g', 'daemon off;'])
+process.execve?.(NGINX, NGINX_COMMAND)

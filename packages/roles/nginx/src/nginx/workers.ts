@@ -29,9 +29,14 @@ export const isAccepting = (pid: number): boolean => commandLineOf(pid)[0]?.trim
 
 export const acceptingWorkers = (): readonly number[] => findWorkers('nginx: worker process').filter(isAccepting)
 
+export const cacheProcesses = (): readonly number[] => findWorkers('nginx: cache ')
+
 /** Let workers finish their requests and end. The manager of the cache would otherwise go on deleting its files. */
 export function quitWorkers (): void {
-  for (const pid of ['nginx: worker process', 'nginx: cache '].flatMap(findWorkers)) sendSignal(pid, 'SIGQUIT')
+  for (const pid of [...findWorkers('nginx: worker process'), ...cacheProcesses()]) {
+    sendSignal(pid, 'SIGQUIT')
+    sendSignal(pid, 'SIGCONT') // A stopped worker would keep the port.
+  }
 }
 
 function openFiles (pid: number): number {

@@ -16,6 +16,11 @@ const WELL: RouteStatus = {
 }
 const refused = instance('connect ECONNREFUSED 10.0.0.5:8000')
 const errors = (errors: number, requests: number) => ({ errors: { errors, requests, status: 502 } })
+const timeouts = (abandoned: number, errors = 0) => ({ errors: { requests: 20, errors, abandoned, status: 504 } })
+const HELD = {
+  route: route('shop.test', '/', 'service:shop', { hold: true, groups: [{ name: 'v1', weight: 1, instances: [] }] }),
+  instances: []
+}
 
 const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
   ['a route with an instance', {}, /^$/],
@@ -24,13 +29,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
   ['no instance', { instances: [], ...errors(9, 9) }, /^critical no-instance: .*service shop that passes/],
   [
     'a service that moves',
-    {
-      route: route('shop.test', '/', 'service:shop', {
-        hold: true,
-        groups: [{ name: 'v1', weight: 1, instances: [] }]
-      }),
-      instances: []
-    },
+    HELD,
     /^warning no-instance: .*holds its requests/
   ],
   ['an unknown server', { route: route('shop.test', '/', 'http://db.test'), instances: [] }, /no address .*db.test/],
@@ -53,6 +52,9 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
   ['a tenth of errors', errors(10, 100), /^warning server-errors: .*502/],
   ['clients that give up', { errors: { requests: 20, errors: 0, abandoned: 19, status: 0 } }, /^critical .*give up/],
   ['clients that leave long polls', { errors: { requests: 20, errors: 0, abandoned: 12, status: 0 } }, /^$/],
+  ['a hold that clients do not outlast', { ...HELD, ...timeouts(20) }, /^critical no-instance/],
+  ['timeouts of nginx and of clients', timeouts(8, 8), /^critical server-errors/],
+  ['timeouts behind a firewall', { instances: [instance(), instance('no answer')], ...timeouts(12) }, /^critical conn/],
   ['only errors', errors(3, 3), /^critical server-errors: most .*502/]
 ]
 for (const [what, over, expected] of CASES) {
@@ -61,6 +63,11 @@ for (const [what, over, expected] of CASES) {
     t.match(found === null ? '' : `${found.severity} ${found.type}: ${found.cause}`, expected)
   })
 }
+
+t.test('an outage depends on the service of its route, and not on the whole application', async t => {
+  const found = routeProblem({ ...WELL, instances: [], application: 'shop', service: 'web' })
+  t.strictSame(found?.dependsOn, ['app/shop/web'])
+})
 
 t.test('faults that do not concern instances are reported as problems too', async t => {
   const invalid = [{ id: 'R1', name: 'shop', match: '', to: '', reason: 'invalid value "soon"' }]
