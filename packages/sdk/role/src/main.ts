@@ -80,7 +80,7 @@ class RoleMain {
       case 'act': return void this.#act(message)
       case 'cease': return this.#runningActions.get(message.id)?.abort(new Error('the action was cancelled'))
       case 'ping': return this.#send({
-        type: 'pong', id: message.id, rssBytes: process.memoryUsage.rss(),
+        type: 'pong', id: message.id, rssBytes: process.memoryUsage.rss(), activity: this.#runner?.activity,
         reconcilingMs: this.#runner?.reconcilingMs ?? 0, missingPackages: this.#missingPackages()
       })
     }
@@ -116,7 +116,7 @@ class RoleMain {
     const needed = {
       endsChildren: role.endsChildren ?? hasLease,
       releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages(),
-      sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
+      stallMs: role.stallMs, sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))

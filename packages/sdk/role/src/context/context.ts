@@ -39,6 +39,11 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   /** Set the status line in `hivemind role show`. */
   readonly report: (text: string) => void
   /**
+   * Tell the agent that a long `reconcile` has got further. It is cheap enough for each item or chunk. `report` and the
+   * first write of each resource count as well.
+   */
+  readonly progress: () => void
+  /**
    * Confirm that this member still holds the role. It needs no network. Call it right before each call to an outside
    * system that cannot check the fence.
    *

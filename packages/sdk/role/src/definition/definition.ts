@@ -8,7 +8,7 @@ import {
 } from '../manifest/manifest.ts'
 import type { RolePort, SystemPackages } from '../manifest/node-needs.ts'
 import { permissionProblem } from '../manifest/permissions.ts'
-import { limitsOf, type ProcessLimits } from '../manifest/process-limits.ts'
+import { limitsOf, type ProcessLimits, stallLimitOf } from '../manifest/process-limits.ts'
 import type { ProcessInput } from '../manifest/process-template.ts'
 import type { Metric } from '../monitoring/metrics.ts'
 import type { Problem } from '../monitoring/problems.ts'
@@ -90,6 +90,11 @@ export interface RoleDefinition<
    * Time limit of `release`, 5,000 by default and at most 20,000. Then its signal is aborted and the process killed.
    */
   readonly releaseMs?: number
+  /**
+   * How long `reconcile` may run without progress (see `context.progress`) before the process is restarted: from 5,000
+   * to a day. Without it, such a role is only reported.
+   */
+  readonly stallMs?: number
   /**
    * Memory that its process may use, in MiB: 512 by default, at least 128. Half of it is for JavaScript objects. The
    * process is killed when it uses more.
@@ -186,6 +191,8 @@ export interface Role {
   /** Absent for roles of earlier versions of this package. */
   readonly limits?: ProcessLimits
   readonly endsChildren?: true
+  /** Absent for roles that are never restarted for a lack of progress. */
+  readonly stallMs?: number
   /** Absent for roles without `every` or `schedules`, and those of earlier versions of this package. */
   readonly timedWork?: readonly TimedWork[]
   /** Absent for roles that keep their process. */
@@ -224,7 +231,7 @@ export function defineRole<
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, sleep, pending, endsChildren, ...rest
+    metrics, ports, sleep, pending, endsChildren, stallMs, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -248,7 +255,7 @@ export function defineRole<
     ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
     reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
     ready: async context => ready === undefined || await ready(context as Given),
-    ...pending !== undefined && { pending }, ...endsChildren === true && { endsChildren },
+    ...pending !== undefined && { pending }, ...endsChildren === true && { endsChildren }, ...stallLimitOf(stallMs),
     health: health === undefined ? null : async context => await health(context as Given),
     ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
     ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health }),

@@ -1,6 +1,6 @@
-/** Memory and CPU priority of a role's process. */
+/** The limits of a role's process: memory, CPU priority, and time without progress. */
 import * as z from 'zod'
-import { checkNumber } from './manifest.ts'
+import { checkMs, checkNumber } from './manifest.ts'
 
 export interface ProcessLimits {
   /** Memory that the process may use, in MiB. Half of it is for JavaScript objects. */
@@ -28,4 +28,14 @@ export function limitsOf (
   checkNumber('memoryMiB', memoryMiB, MEMORY_MIB.min, MEMORY_MIB.max)
   checkNumber('nice', nice, NICE.min, NICE.max)
   return { memoryMiB, nice }
+}
+
+/** The agent hears of progress every two seconds, so it cannot judge a much shorter time. */
+const STALL_MS = { min: 5_000, max: 86_400_000 }
+
+/** @throws {HivemindError} HIVE_ROLE_MANIFEST when it is out of range */
+export function stallLimitOf (stallMs: number | undefined): { readonly stallMs?: number } {
+  if (stallMs === undefined) return {}
+  checkMs('stallMs', stallMs, STALL_MS.max, STALL_MS.min)
+  return { stallMs }
 }

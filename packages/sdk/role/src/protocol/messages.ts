@@ -12,6 +12,7 @@ import { manifest } from '../manifest/manifest.ts'
 import { nodeNeeds } from '../manifest/node-needs.ts'
 import { PERMISSIONS } from '../manifest/permissions.ts'
 import { processLimits } from '../manifest/process-limits.ts'
+import { activity } from './progress.ts'
 
 /** Versions of this protocol that this release speaks. */
 export const PROTOCOL = { min: 1, max: 1 } as const
@@ -168,6 +169,8 @@ export const fromRole = z.discriminatedUnion('type', [
     releaseMs: index.optional(),
     /** Whether its process group must end with it. */
     endsChildren: z.boolean().optional(),
+    /** How long `reconcile` may make no progress before the process is restarted. */
+    stallMs: index.optional(),
     /** Topics whose broadcasts it handles. */
     receives: z.array(id).max(64).optional(),
     /** Present if it can sleep. */
@@ -219,6 +222,7 @@ export const fromRole = z.discriminatedUnion('type', [
   /** `reconcilingMs`: how long the present `reconcile` has been running; 0 for none. */
   z.object({
     type: z.literal('pong'), id: index, rssBytes: index, reconcilingMs: z.number().optional(),
+    activity: activity.optional(),
     missingPackages: packages.optional()
   }),
   z.object({

@@ -13,6 +13,23 @@ export const viewProgress = z.object({
 })
 export type ViewProgress = z.output<typeof viewProgress>
 
+/** What `reconcile` does, as each `pong` tells it. It has only counts, because the agent measures the time. */
+export const activity = z.object({
+  /** Rises with each call and each sign of its progress; null while no call runs. */
+  step: z.number().nullable(),
+  /** How many calls in a row have written to the log. */
+  writingCalls: z.number()
+})
+export type Activity = z.output<typeof activity>
+
+/** What a write is about. A new resource goes by its name, because it gets another ID each time. */
+export function subjectOf ({ body }: { readonly body: object }): string {
+  const { event, key, kind, name, id } = body as Partial<Record<string, string>>
+  if (event !== undefined) return `event ${event}`
+  if (key !== undefined) return `key ${key}`
+  return `resource ${kind !== undefined ? `${kind}/${name}` : name !== undefined ? `${name} (${id})` : id}`
+}
+
 const heldRoleProgress = z.object({
   role: z.string().regex(/^[\w.-]{1,64}$/),
   /** Time since it last got something that a command can have changed. */

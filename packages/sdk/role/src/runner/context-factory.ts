@@ -29,16 +29,17 @@ export interface Call {
   readonly again: (atMs: number) => void
   /** The cause of its writes, unless they name another one. */
   readonly cause?: string
+  /** Takes signs of progress, which only `reconcile` owes. */
+  readonly progress?: () => void
 }
 
-export function makeContext (
-  role: Role, host: RunnerHost, { input: { fence, index, degraded }, signal, views, again, cause = '' }: Call
-): Context<unknown> {
+export function makeContext (role: Role, host: RunnerHost, call: Call): Context<unknown> {
+  const { input: { fence, index, degraded }, signal, views, again, cause = '', progress = () => {} } = call
   const { self, cluster, config, lease, emit } = host
   const propose = makePropose((fact, cause, reason) => host.propose(fact, fence, cause, { reason }), signal, cause)
   const request = async (name: string, input: unknown): Promise<unknown> => await host.request(name, input, fence)
   const context: Context<unknown> = {
-    self, cluster, config, fence, index, degraded, signal, propose,
+    self, cluster, config, fence, index, degraded, signal, propose, progress,
     proposeAll: makeProposeAll(request, signal, cause),
     refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
     ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
@@ -54,7 +55,10 @@ export function makeContext (
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
       await request('broadcast', input)),
     log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
-    report: text => { if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) }) },
+    report (text) {
+      progress()
+      if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) })
+    },
     confirm: async (ms = 0) => await confirmLease(lease, ms, signal),
     again (at) {
       const atMs = Number(at)

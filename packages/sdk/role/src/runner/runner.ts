@@ -13,11 +13,12 @@ import { roleError } from '../errors.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import { type CheckedProblem, readProblems } from '../monitoring/problems.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
-import type { ViewProgress } from '../protocol/progress.ts'
+import type { Activity, ViewProgress } from '../protocol/progress.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
+import { ActivityCounter } from './activity.ts'
 import { askError, callerOf, checkAsk } from './ask-checks.ts'
 import { type Call, makeContext } from './context-factory.ts'
 import { type AskCaller, attributingHost, auditAsk, hostForAsk, type RunnerHost, type RunnerInput } from './host.ts'
@@ -43,7 +44,7 @@ interface Work {
   readonly input: RunnerInput
   readonly view: View
 }
-interface CallOptions extends Pick<Call, 'cause'> {
+interface CallOptions extends Pick<Call, 'cause' | 'progress'> {
   readonly view?: View | null
   readonly host?: RunnerHost
 }
@@ -65,6 +66,7 @@ export class Runner {
   /** How many views it has had, and the numbers of the last ones whose `reconcile` has succeeded and failed. */
   readonly #counts = { newest: 0, reconciled: 0, failed: 0 }
   #reconcilingSince = 0
+  readonly #activity = new ActivityCounter()
   /** Whether `select` has failed on the newest state. */
   #lacksView = false
   #startingUntil = 0
@@ -87,6 +89,8 @@ export class Runner {
 
   /** How long the present `reconcile` has been running; 0 for none. */
   get reconcilingMs (): number { return this.#reconciling === null ? 0 : performance.now() - this.#reconcilingSince }
+
+  get activity (): Activity { return this.#activity.present }
 
   /** Take changes of the state, on which `update` then works. */
   apply (changes: StateChanges): void { this.#tracker.apply(changes) }
@@ -265,7 +269,7 @@ export class Runner {
     this.#worked = { input, view }
     this.#alarm.clear()
     try {
-      const context = this.#context(input, signal, { view })
+      const context = this.#context(input, signal, { view, ...this.#activity.begin(this.#host) })
       await this.#role.reconcile(view.value, context)
       const ready = await this.#role.ready(context)
       if (signal.aborted) return
@@ -277,7 +281,7 @@ export class Runner {
     } catch (error) {
       this.#counts.failed = newest
       if (!signal.aborted) this.#handleFailure(error)
-    }
+    } finally { this.#activity.end() }
   }
 
   #handleFailure (error: unknown): void {

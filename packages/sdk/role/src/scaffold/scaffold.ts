@@ -43,6 +43,7 @@ export const role = defineRole({
   holders: 'every', // or 'one', or a number: the cluster chooses them
   endsChildren: true, // programs that it starts end with it, unless they are detached
   degraded: 'continue', // keep working without a quorum
+  stallMs: 120_000, // restart it if reconcile hangs for so long; long work calls context.progress()
   watches: { resources: ['${name}'] },
   kinds: { '${name}': { type: 'object', properties: { port: { type: 'integer', minimum: 1, maximum: 65535 } } } },
   config: z.object({ directory: z.string().default('files') }),
