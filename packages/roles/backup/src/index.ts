@@ -22,6 +22,7 @@ export const role = defineRole({
   about: 'Backs up volumes, virtual machines, images and the cluster to restic repositories.',
   holders: 'one',
   degraded: 'stop',
+  stallMs: 600_000,
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

@@ -21,6 +21,7 @@ export const role = defineRole({
   about: 'Certificates: orders and renews them by ACME, and keeps their keys as secrets.',
   holders: 'one',
   degraded: 'stop', // No order may begin that the log does not contain.
+  stallMs: 300_000,
   watches: { members: true, resources: [CERTIFICATE.name, ROUTE.name], feeds: [ROUTES.name, NAME_SERVERS.name] },
   proposes: { resources: [CERTIFICATE.name] },
   protects: { reserved: ['certificate'] },

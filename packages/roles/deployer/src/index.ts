@@ -26,6 +26,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
   about: 'Rolls out applications, and keeps their replicas running.',
   holders: 'one',
   degraded: 'stop',
+  stallMs: 300_000,
   performs: [JOBS],
   watches: {
     members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name], feeds: READ_TOPICS

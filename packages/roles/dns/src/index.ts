@@ -34,6 +34,7 @@ export const role = defineRole({
   about: 'Name server: answers DNS queries for nodes, services and static records.',
   holders: 'every',
   degraded: 'continue', // `_age` tells clients how old the records are.
+  stallMs: 120_000,
   performs: ['dns.records/1'],
   watches: {
     members: true,

@@ -126,6 +126,7 @@ export class Fleet {
     const provider = await this.#environment.openProvider(name, context).catch((error: Error) => fail(error, true))
     await prices.read(provider, pools)
       .catch((error: Error) => context.log('warn', `the prices of ${name} cannot be read: ${error.message}`))
+    context.progress() // A slow provider may take half a minute for each request.
     await provisioner.advance(machines, provider, context).catch(fail)
     if (provisioner.refusal === null) this.#failures.delete(name)
     else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })

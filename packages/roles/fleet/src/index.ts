@@ -33,6 +33,7 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   about: 'Provisioning and scaling: creates machines at a provider, and deletes them when nobody needs them.',
   holders: 'one',
   degraded: 'stop', // No machine may be created that the log does not contain.
+  stallMs: 600_000,
   watches: {
     members: true, resources: [POOLS.name, MACHINES.name, SPENDING_KIND, PACKAGE.name, LOAD_KIND, ROUTE.name],
     feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name, KEPT_DISKS.name, BOOT_REPORTS.name]

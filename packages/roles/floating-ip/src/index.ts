@@ -25,6 +25,7 @@ export const role = defineRole({
   about: 'IP addresses that one node has at a time, and another one when it fails.',
   holders: 'every',
   degraded: 'continue', // The leases of the addresses end by themselves, and a short loss of the quorum ends none.
+  stallMs: 120_000,
   nice: 0,
   watches: { members: true, resources: [ADDRESSES.name, MACHINE.name], feeds: [READINESS] },
   protects: { reserved: ['address'] },

@@ -18,6 +18,7 @@ export const role = defineRole({
   about: 'Service discovery: registers the services of each node and checks their health.',
   holders: 'every',
   degraded: 'continue', // Services are published by feed, which needs no quorum.
+  stallMs: 120_000,
   performs: ['host.services/1'],
   publishes: [SERVICES],
   config: z.strictObject({}),

@@ -61,6 +61,7 @@ export const role = defineRole({
   about: 'Web traffic: an nginx on each node sends requests to the services of the cluster.',
   holders: 'every',
   degraded: 'continue',
+  stallMs: 300_000,
   performs: [ADMISSION.capability, TARGET_RULE],
   watches: {
     members: true,

@@ -28,6 +28,7 @@ export const role = defineRole({
   version: '1.0.0',
   holders: 'every',
   degraded: 'continue',
+  stallMs: 120_000,
   watches: { members: true },
   publishes: ['services'],
   config: z.strictObject({ port: z.int(), slots: z.int(), handlingMs: z.int() }),

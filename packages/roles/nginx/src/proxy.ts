@@ -176,7 +176,7 @@ export class WebProxy {
     const tls = await this.#https.prepare(context, https)
     const routes = [...view.routes, ...view.closed]
     const complete = { ...prepared, ...settings, tls, withBodies: routesWithBodies(view) }
-    const waitMs = await this.#loader.load(routes, complete, context.process(PROGRAM), context.signal, inTheWay)
+    const waitMs = await this.#loader.load(routes, complete, context.process(PROGRAM), context, inTheWay)
     if (waitMs !== null) return context.again(Date.now() + waitMs)
     this.#instances.loaded(withGroups(this.poolsOf(view), view.routes))
     this.#loaded = view.grouped

@@ -16,6 +16,7 @@ export const notifierRole = (holder: NotifierHolder) => defineRole({
   about: 'Sends a notice by mail or web hook when a problem lasts, and when it has ended.',
   holders: 'one',
   degraded: 'continue', // A lost quorum is the problem that matters most.
+  stallMs: 120_000,
   watches: { members: true, resources: [NOTICE.name] },
   proposes: { resources: [NOTICE.name] },
   protects: { privileged: [NOTICE.name] }, // It reads the URLs, and could hide that something is wrong.

@@ -64,7 +64,8 @@ export class PackageHolder {
   }
 
   /** The file of the package that was added; null when there is none. One from another node is fetched first. */
-  async #findAdded ({ wanted, others }: PackageView, { report, signal }: PackageContext): Promise<string | null> {
+  async #findAdded ({ wanted, others }: PackageView, context: PackageContext): Promise<string | null> {
+    const { report, signal, progress } = context
     const { store, served } = this
     if (served !== wanted?.sha256) store.keep(served, Date.now())
     store.prune(wanted?.sha256, Date.now())
@@ -75,7 +76,7 @@ export class PackageHolder {
     if (isStored) return path
     const sources = others.filter(({ sha256 }) => sha256 === wanted.sha256)
     report(`fetches the package ${wanted.sha256} from ${sources.map(({ node }) => node).join(' or ') || 'nobody yet'}`)
-    await store.fetch(wanted, sources.flatMap(({ urls }) => urls), signal)
+    await store.fetch(wanted, sources.flatMap(({ urls }) => urls), signal, progress)
     return path
   }
 }

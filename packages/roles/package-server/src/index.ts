@@ -19,6 +19,7 @@ export const role = defineRole({
   about: 'Serves the package of hivemind to new machines.',
   holders: 'every',
   degraded: 'continue',
+  stallMs: 300_000,
   watches: { members: true, resources: [PACKAGE.name, MACHINE.name], feeds: [SERVED_PACKAGE.name] },
   proposes: { resources: [PACKAGE.name] },
   protects: { admin: ['package'] },

@@ -64,14 +64,19 @@ export class PackageStore {
 
   /**
    * Fetch a package from the first URL that has it. What was fetched stays after a failure, and the next call goes on
-   * from there. @throws when no URL has it
+   * from there.
+   *
+   * @param progress - called whenever some of it has arrived
+   * @throws when no URL has it
    */
-  async fetch (wanted: WantedPackage, urls: readonly string[], signal: AbortSignal): Promise<void> {
+  async fetch (
+    wanted: WantedPackage, urls: readonly string[], signal: AbortSignal, progress = (): void => {}
+  ): Promise<void> {
     mkdirSync(this.#directory, { recursive: true })
     const part = new PartialFile(this.pathOf(wanted.sha256))
     await fetchFromAny(urls, {
       async fetchFrom (url) {
-        if (part.receivedBytes < wanted.bytes) await download(url, part, wanted.bytes, signal)
+        if (part.receivedBytes < wanted.bytes) await download(url, part, wanted.bytes, signal, progress)
         const { isIntact, sha256 } = await part.verify(wanted.sha256)
         if (!isIntact) throw new Error(`it sent something else, with the SHA-256 ${sha256}`)
         await commitDurably(part)
@@ -101,7 +106,9 @@ async function commitDurably (file: PartialFile): Promise<void> {
   await file.commit({ durable: true })
 }
 
-async function download (url: string, part: PartialFile, bytes: number, signal: AbortSignal): Promise<void> {
+async function download (
+  url: string, part: PartialFile, bytes: number, signal: AbortSignal, progress: () => void
+): Promise<void> {
   const present = part.receivedBytes
   const response = await fetch(url, {
     redirect: 'error', headers: { range: `bytes=${present}-` },
@@ -112,7 +119,12 @@ async function download (url: string, part: PartialFile, bytes: number, signal: 
   const left = bytes - (isContinued ? present : 0)
   const file = createWriteStream(part.path, { flags: isContinued ? 'a' : 'w' })
   const tooLong = (): Error => new Error(`it sends more than ${left} bytes`)
-  await pipeline(response.body, chunks => limitBytes(chunks, left, tooLong), file)
+  await pipeline(response.body, async function * (chunks) {
+    for await (const chunk of limitBytes(chunks, left, tooLong)) {
+      progress()
+      yield chunk
+    }
+  }, file)
   if (part.receivedBytes < bytes) throw new Error(`it sent ${part.receivedBytes} of ${bytes} bytes`)
 }
 

@@ -72,7 +72,9 @@ export class Provisioner {
       throw error
     })
     if (listing === null) return
-    const steps = machines.map(async machine => await this.#advanceOne(machine, listing, provider, context))
+    context.progress()
+    const steps = machines.map(async machine =>
+      await this.#advanceOne(machine, listing, provider, context).finally(context.progress))
     const failed = (await Promise.allSettled(steps)).find(({ status }) => status === 'rejected')
     if (failed?.status === 'rejected') throw failed.reason
   }

@@ -44,6 +44,7 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue',
   endsChildren: true,
+  stallMs: 600_000,
   performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES],
   watches: {
     members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND, BACKUP_JOB.name],

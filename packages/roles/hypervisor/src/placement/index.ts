@@ -49,6 +49,7 @@ export const role = defineRole({
   version: '1.0.0',
   about: 'Decides which node runs which virtual machine or container.',
   holders: 'one',
+  stallMs: 300_000,
   // Lists keep working without a quorum. This is safe, because the log refuses the writes of an earlier holder.
   degraded: 'continue',
   endsChildren: true,

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ProcessControl } from '@hivemind/role'
+import type { Context, ProcessControl } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
 import { FILES } from '../files.ts'
 import { withoutPorts } from '../listeners/listeners.ts'
@@ -23,6 +23,8 @@ const LOADED_MS = 60_000
 /** A reload is announced this long before, so that a busy client gets one more answer that closes its connection. */
 const ANNOUNCED_MS = 250
 const POLL_MS = 20
+
+type LoadContext = Pick<Context<unknown>, 'signal' | 'progress'>
 
 export class ConfigLoader {
   readonly #refused = new RefusedRoutes()
@@ -52,16 +54,16 @@ export class ConfigLoader {
    * @throws when nginx does not load them; then it goes on with what it had
    */
   async load (
-    routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
+    routes: readonly Route[], settings: Settings, program: ProcessControl, context: LoadContext,
     inTheWay: readonly ListeningSocket[] = []
   ): Promise<number | null> {
-    const waitMs = await this.#load(routes, settings, program, signal, inTheWay)
+    const waitMs = await this.#load(routes, settings, program, context, inTheWay)
     this.#isReloadDue = waitMs !== null
     return waitMs
   }
 
   async #load (
-    routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
+    routes: readonly Route[], settings: Settings, program: ProcessControl, { signal, progress }: LoadContext,
     inTheWay: readonly ListeningSocket[]
   ): Promise<number | null> {
     // A deleted file is written again, because nginx needs it for its next start.
@@ -74,7 +76,7 @@ export class ConfigLoader {
     if (mustRetest || this.#render(routes, settings).generation !== present) {
       const waitMs = this.#nextReloadMs - performance.now()
       if (waitMs > 0) return waitMs
-      await this.#refuseInvalid(routes, settings)
+      await this.#refuseInvalid(routes, settings, progress)
     }
     const config = this.#render(routes, settings)
     const { generation } = config
@@ -97,10 +99,10 @@ export class ConfigLoader {
     return renderConfig(accepted, settings)
   }
 
-  /** Find the routes that nginx refuses. */
-  async #refuseInvalid (routes: readonly Route[], settings: Settings): Promise<void> {
+  /** Find the routes that nginx refuses. Among thousands, that takes many tests. */
+  async #refuseInvalid (routes: readonly Route[], settings: Settings, progress: () => void): Promise<void> {
     const test = async (some: readonly Route[]): Promise<string | null> =>
-      await testConfig(renderConfig(some, settings).text)
+      await testConfig(renderConfig(some, settings).text).finally(progress)
     const hasRefused = await this.#refused.test(routes, test, performance.now())
     const problem = hasRefused ? await testConfig(this.#render(routes, settings).text) : null
     if (problem !== null) throw new Error(`nginx refuses its configuration: ${problem}`)

@@ -25,6 +25,7 @@ export const role = defineRole({
   version: '1.0.0',
   about: 'Users of ssh-proxy: their commands, quotas and expiry.',
   holders: 'one',
+  stallMs: 300_000,
   performs: [OWN_PERIODS],
   watches: { members: true, resources: [USER.name, USAGE_KIND], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },

@@ -30,6 +30,7 @@ export const role = defineRole({
   about: 'SSH proxy: users of the cluster forward connections to permitted targets.',
   holders: 'every',
   degraded: 'continue',
+  stallMs: 300_000,
   watches: {
     members: true, resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network], feeds: [USERS, SESSIONS]
   },

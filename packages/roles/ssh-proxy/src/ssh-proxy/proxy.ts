@@ -78,6 +78,7 @@ export class SshProxy {
       await replaceOldListener(context)
       await this.#applyWithdrawals(this.#keyLinesFor(access), context)
       const accounts = await prepareAccounts(users.map(({ name }) => name), context.config)
+      context.progress()
       if (accounts.problem !== '') context.again(now + ACCOUNTS_RETRY_MS)
       const { names } = accounts
       const served = names === null ? access : access.filter(({ name }) => names.has(name))
