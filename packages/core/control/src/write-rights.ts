@@ -52,7 +52,9 @@ const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>
  * Whether a member may hold a role. One that lets nodes join only works on voters; one that manages machines or users
  * also on members that somebody chose for it.
  */
-export function mayHold (control: Control, role: Role, member: NodeId): boolean {
+export function mayHold (
+  control: Pick<Control, 'roles' | 'voters' | 'settings' | 'epochs'>, role: Role, member: NodeId
+): boolean {
   if (!limitsMembers(control) || !managesOthers(control, role) || control.voters.includes(member)) return true
   if (role.proposes.events.some(event => MEMBERSHIP_EVENTS.has(event))) return false
   return role.members.length > 0 || role.selector !== undefined

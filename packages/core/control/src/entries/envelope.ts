@@ -220,7 +220,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'key-released': { readonly key: string, readonly holder: string }
   'role-enabled': RoleEnabled
   'role-disabled': { readonly role: string, readonly from: number }
-  /** The leader assigns a role to a member, with or without replacing another holder. `after` is the last grant. */
+  /** The leader or an admin assigns a role to a member, perhaps in place of another. `after` is the last grant. */
   'role-granted': {
     readonly role: string
     readonly member: NodeId

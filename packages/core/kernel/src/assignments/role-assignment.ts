@@ -1,8 +1,8 @@
 /**
  * Role assignment: gives roles with a limited number of holders to reachable members.
  *
- * Pure. Part of the reconcile loop. A holder keeps its role while it is reachable and not draining, and also when no
- * other member can take it over.
+ * Pure. Part of the reconcile loop. A holder keeps its role while it is reachable, is not draining and does not say
+ * that the role keeps failing there, and also when no other member can take it over.
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import {
@@ -18,9 +18,12 @@ import {
 import type { Effects } from '../effect.ts'
 import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
+import { failedFence } from './role-failures.ts'
 
 /** A proposal that is not applied by then is made again: 1 s by default. */
 const REPROPOSE_TICKS = 50
+/** A role that still fails after so many moves is probably broken itself, so it waits until a backoff has ended. */
+const MOVES_MAX = 2
 
 /** Propose one new holder for each role that needs one. */
 export function reconcileRoles (kernel: Kernel, effects: Effects): void {
@@ -28,12 +31,12 @@ export function reconcileRoles (kernel: Kernel, effects: Effects): void {
   if (control.roles.size === 0) return
   for (const role of control.roles.values()) {
     if (kernel.tick < (kernel.grantRetryAt.get(role.id) ?? 0)) continue
-    const body = nextGrant(control, role)
+    const body = nextGrant(control, role, member => failedFence(kernel, role.id, member))
     if (body === null) continue
     kernel.grantRetryAt.set(role.id, ticks(kernel.tick + REPROPOSE_TICKS))
     const { replaces } = body
     const cause = replaces === '' ? role.changedIndex : lossOf(control, replaces)
-    proposeAsLeader(kernel, 'role-granted', body, String(cause), reasonOf(control, body.member, replaces), effects)
+    proposeAsLeader(kernel, 'role-granted', body, String(cause), reasonOf(control, role, body), effects)
   }
 }
 
@@ -47,32 +50,50 @@ interface NextGrant {
   readonly after: number
 }
 
-/** The next assignment of a role; null when it has enough reachable holders or no member can take it. */
-function nextGrant (control: Control, role: Role): NextGrant | null {
+/** `failedFence` for one role. */
+type FailedOn = (member: NodeId) => number | null
+
+/** The next assignment of a role; null when it has enough working holders or no member can take it. */
+export function nextGrant (control: Control, role: Role, failedOn: FailedOn): NextGrant | null {
   if (role.holders === 0) return null
   const grants = grantsOf(control, role.id)
   const lost = grants.find(({ member }) => isUnreachable(control, member)) ??
     grants.find(({ member }) => isDraining(control, member)) ??
     grants.find(({ member }) => !mayHold(control, role, member))
-  if (lost === undefined && grants.length >= role.holders) return null
-  const member = leastLoadedMember(control, role, grants)
-  if (member === null) return null
-  const replaces = grants.length >= role.holders ? lost?.member ?? '' : ''
+  const isFull = grants.length >= role.holders
+  const failing = grants.find(({ member, fence }) => failedOn(member) === fence)
+  if (isFull && lost === undefined && failing === undefined) return null
+  const candidates = candidatesFor(control, role, grants, failedOn)
+  const [member] = candidates
+  if (member === undefined) return null
+  const backingOff = candidates.filter(id => Boolean(failedOn(id)))
+  if (isFull && lost === undefined && (backingOff.includes(member) || backingOff.length >= MOVES_MAX)) return null
+  const replaces = isFull ? (lost ?? failing)?.member ?? '' : ''
   return { role: role.id, member, replaces, after: role.grantedIndex }
 }
 
-/** The eligible member with the fewest roles; among equals the one that joined first. */
-function leastLoadedMember (control: Control, role: Role, grants: readonly Grant[]): NodeId | null {
-  const load = new Map<NodeId, number>()
-  for (const { member } of control.grants.values()) load.set(member, (load.get(member) ?? 0) + 1)
-  let best: NodeId | null = null
-  for (const id of control.members.keys()) {
-    if (!runsOn(control, role, id) || isUnreachable(control, id) || isDraining(control, id)) continue
-    if (!mayHold(control, role, id)) continue
-    if (grants.some(({ member }) => member === id)) continue
-    if (best === null || (load.get(id) ?? 0) < (load.get(best) ?? 0)) best = id
-  }
-  return best
+/** Why a member cannot be given a role, as the rest of a sentence; null if it can. */
+export function obstacleToHolding (
+  control: Pick<Control, 'members' | 'failures' | 'roles' | 'voters' | 'settings' | 'epochs'>, role: Role,
+  member: NodeId
+): string | null {
+  if (!runsOn(control, role, member)) return 'is not among the nodes of the role'
+  if (isUnreachable(control, member)) return 'is unreachable'
+  if (isDraining(control, member)) return 'is draining'
+  return mayHold(control, role, member) ? null : 'is no voter, which this role needs'
+}
+
+/**
+ * The eligible members, the best first: where the role has not failed, or else not lately. Among equals, that is the
+ * member with the fewest roles, and then the one that joined first.
+ */
+function candidatesFor (control: Control, role: Role, grants: readonly Grant[], failedOn: FailedOn): readonly NodeId[] {
+  const held = Map.groupBy(control.grants.values(), ({ member }) => member)
+  return [...control.members.keys()]
+    .filter(id => obstacleToHolding(control, role, id) === null && !grants.some(({ member }) => member === id))
+    .map(id => ({ id, failure: Math.sign(failedOn(id) ?? -1), load: held.get(id)?.length ?? 0 }))
+    .sort((one, other) => one.failure - other.failure || one.load - other.load)
+    .map(({ id }) => id)
 }
 
 /** The entry that made a holder unreachable or began to drain it. */
@@ -80,10 +101,11 @@ const lossOf = (control: Control, holder: NodeId): number | '' => isUnreachable(
   ? control.failures.get(holder)?.index ?? ''
   : control.members.get(holder)?.drainedIndex ?? ''
 
-function reasonOf (control: Control, member: NodeId, replaces: NodeId | ''): string {
+function reasonOf (control: Control, role: Role, { member, replaces }: NextGrant): string {
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   if (replaces === '') return `${nameOf(member)} is available`
   const problem = isUnreachable(control, replaces) ? 'is unreachable'
-    : isDraining(control, replaces) ? 'is draining' : 'may not hold the role any more'
+    : isDraining(control, replaces) ? 'is draining'
+      : mayHold(control, role, replaces) ? 'keeps failing to run the role' : 'may not hold the role any more'
   return `${nameOf(replaces)} ${problem}; ${nameOf(member)} takes over`
 }

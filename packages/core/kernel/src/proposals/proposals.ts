@@ -27,7 +27,6 @@ const LEADER_ONLY_TYPES: ReadonlySet<string> = new Set([
   'member-moved',
   'member-failed',
   'member-returned',
-  'role-granted',
   'tasks-forgotten'
 ])
 
