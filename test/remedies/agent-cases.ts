@@ -12,7 +12,7 @@ import {
   COMPARED_FILE, DROPPED_FILE, DroppedEntries, oldLogFindings, splitFindings
 } from '../../packages/node/agent/src/monitoring/recovery-findings.ts'
 import { RecoveryKeyCheck } from '../../packages/node/agent/src/monitoring/recovery-key-findings.ts'
-import { roleFindings, upgradeFindings } from '../../packages/node/agent/src/roles/role-reports.ts'
+import { loopFindings, roleFindings, upgradeFindings } from '../../packages/node/agent/src/roles/role-reports.ts'
 import { ROLE_PROBLEMS_MAX, readProblems } from '../../packages/sdk/role/src/monitoring/problems.ts'
 import { casesOf, dryRun } from './case.ts'
 
@@ -40,6 +40,13 @@ export const AGENT = casesOf('agent', [
     options: { '--resume': '--detach' }, ends: true
   },
   { raises: ['role-failing', 'role-not-ready'], compute: () => [...roleIn('refused'), ...roleIn('starting')] },
+  {
+    raises: ['role-failing', 'role-looping'], values: { SOURCE: '$PWD/pages.ts' }, options: dryRun('role update'),
+    compute: () => [
+      ...roleFindings('pages', 'a', { state: 'failing', stalled: true, problem: 'no progress', crashes: 0 } as never),
+      ...loopFindings('pages', 'a', 'it has written in every reconcile')
+    ]
+  },
   {
     raises: ['upgrade-unfinished'],
     compute () {

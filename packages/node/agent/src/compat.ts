@@ -65,12 +65,19 @@ export const ASK_WITH_SCOPE = 'role-ask-with-scope'
 
 /** Why the agent of an earlier release refuses a call. */
 export const UNSUPPORTED_CALLS: Readonly<Record<string, string>> = {
+  'role-restart': 'cannot restart a role',
   [ASK_WITH_TERMS]: 'knows neither --reason nor --dry-run', [ASK_WITH_SCOPE]: 'does not know the permission deployer'
 }
 
 /** Whether a balancer runs code from before the ask for admission. It then cannot object to a rolling update. */
 export const lacksAdmission = (error: unknown): boolean =>
   error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK'
+
+/** A leader of 0.1.3 or earlier takes no grant of a role from anybody else. Nodes of all releases apply one. */
+export const explainRefusedMove = (error: unknown): unknown =>
+  error instanceof HivemindError && error.code === 'HIVE_FACT_RESERVED'
+    ? new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', 'moving a role needs release 0.1.4 on the leader'))
+    : error
 
 /** Logged for a cron job that release 0.1.0 ran on other days. */
 export const CHANGED_DAYS_WARNING =

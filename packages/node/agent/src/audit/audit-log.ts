@@ -11,7 +11,8 @@ import { RateLimit } from '@hivemind/base'
 import type { Log } from '../os/logging.ts'
 
 export interface AuditRecord {
-  readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'secret-used' | 'secret-refused' | 'debug-changed'
+  readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'role-restarted' | 'secret-used' | 'secret-refused' |
+    'debug-changed'
   /** `person:ann`, `role:dns`, or `nobody` for a caller without a valid token. */
   readonly actor: string
   /** The node or address that asked. */

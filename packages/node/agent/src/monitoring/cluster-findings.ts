@@ -117,7 +117,8 @@ function stoppedUpdate (control: Control, { id, update }: Role): readonly Findin
   return [{
     role: '', type: 'update-stopped', object: `role/${id}`, severity: 'warning', afterMs: 0,
     cause: `the update of role ${id} to ${update.to.version} has stopped on ${nameOf(control, member)}: ${problem}`,
-    remedy: `Repair it and run hivemind role update ${id} --resume, or go back: hivemind role update ${id} --abort`
+    remedy: `If the node was at fault, try the same version again: hivemind role update ${id} --resume. To correct the ` +
+      `code or the settings, go back (hivemind role update ${id} --abort), and then update again`
   }]
 }
 

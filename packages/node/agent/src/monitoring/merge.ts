@@ -20,7 +20,7 @@ const LOCAL_TYPES: ReadonlyMap<string, string> = new Map([
   ['disk-full', 'node'], ['https-closed', 'node'], ['more-problems', 'node'], ['process-failed', 'process'],
   ['role-failing', 'role'], ['role-not-ready', 'role'], ['problems-unknown', 'role'], ['entries-dropped', 'node'],
   ['open-files', 'node'], ['log-level-changed', 'node'], ['trace-on', 'node'], ['log-forged', 'node'],
-  ['upgrade-unfinished', 'role'], ['node-copied', 'node'], ['disk-rolled-back', 'node']
+  ['upgrade-unfinished', 'role'], ['role-looping', 'role'], ['node-copied', 'node'], ['disk-rolled-back', 'node']
 ])
 
 /** Whether a node can know about a problem. One that was broken into must not speak for other nodes or roles. */

@@ -29,7 +29,7 @@ import type { Roles, RolesOptions } from './roles.ts'
 
 /** The calls between agents about roles. reach/handlers.ts answers them, and is loaded with the first one. */
 const ROLE_CALLS: readonly string[] =
-  ['role-ask', ASK_WITH_TERMS, ASK_WITH_SCOPE, 'role-status', 'role-commands', 'role-facts']
+  ['role-ask', ASK_WITH_TERMS, ASK_WITH_SCOPE, 'role-status', 'role-commands', 'role-facts', 'role-restart']
 
 /** The longest time that a role waits for a secret. */
 const SECRET_MS = 10_000

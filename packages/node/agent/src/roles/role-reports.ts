@@ -15,6 +15,7 @@ import type { LocalRoleStatus } from './process/local-status.ts'
 
 export interface ReportingRole {
   readonly manifest: RoleSpec | null
+  readonly writeLoop: string
   localStatus (): LocalRoleStatus
   ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
 }
@@ -45,7 +46,8 @@ export class RoleReports {
       const failure = await this.#refresh(name, role)
       const own = roleFindings(name, this.#node, role.localStatus())
       const upgrade = upgradeFindings(this.#control(), name, role.manifest)
-      return [...own.length > 0 ? own : failure, ...upgrade, ...this.#reported.get(role) ?? []]
+      const loop = loopFindings(name, this.#node, role.writeLoop)
+      return [...own.length > 0 ? own : failure, ...loop, ...upgrade, ...this.#reported.get(role) ?? []]
     }))).flat()
   }
 
@@ -76,7 +78,7 @@ export class RoleReports {
 /** Some roles start programs or fetch files before they are ready. */
 const NOT_READY_MS = 120_000
 
-/** The faults that the agent sees in a role: it cannot start, keeps exiting, fails, or does not become ready. */
+/** The faults that the agent sees in a role: it cannot start, keeps exiting, stalls, fails, or does not get ready. */
 export function roleFindings (role: string, node: string, status: LocalRoleStatus): readonly Finding[] {
   const { state, problem, crashes, lastEnd, report, missingPackages = [] } = status
   const install = missingPackages.length === 0 ? '' : `Install ${missingPackages.join(' ')} on ${node}. `
@@ -87,11 +89,23 @@ export function roleFindings (role: string, node: string, status: LocalRoleStatu
   if (crashes > 0 && (state === 'waiting' || state === 'starting'))
     return [found('role-failing', 'critical', `keeps exiting: ${lastEnd}`)]
   if (state === 'suspended' || state === 'stopping') return []
+  if (status.stalled === true) {
+    const restart = `Find what it waits for (hivemind role logs ${role} --on ${node}). Then: hivemind role restart ${role} --on ${node}`
+    return [{ ...found('role-failing', 'warning', `hangs: ${problem}`), remedy: restart, afterMs: 0 }]
+  }
   if (problem !== '') return [found('role-failing', 'warning', `fails: ${problem}`)]
   if (state !== 'working' && state !== 'starting') return []
   const notReady = found('role-not-ready', 'warning', `does not become ready${report === '' ? '' : `: ${report}`}`)
   return [{ ...notReady, afterMs: NOT_READY_MS }]
 }
+
+/** @param loop - how the role writes without end; empty if it does not */
+export const loopFindings = (role: string, node: string, loop: string): readonly Finding[] => loop === '' ? [] : [{
+  role: '', type: 'role-looping', object: `role/${role}`, severity: 'warning', afterMs: 0,
+  cause: oneLine(`role ${role} writes to the log without end: ${loop}`),
+  remedy: `See what it writes (hivemind log search --actor role:${role}@${node}). Correct its code, so that it writes ` +
+    `only what differs, and roll that out: hivemind role update ${role} SOURCE`
+}]
 
 /**
  * A shipped role that the log still has from an earlier release, although every node runs this one. An operator may

@@ -27,6 +27,7 @@ import { backupRequests, RoleRequests, readRequests, silenceRequests } from './r
 import { RoleSecrets } from './requests/role-secrets.ts'
 import { RoleReports } from './role-reports.ts'
 import { RollingUpdate } from './rolling-update.ts'
+import { FailedRoles } from './supervision/failed-roles.ts'
 import { HeldRoles, releasedFence } from './supervision/held-roles.ts'
 import { needsLease, RoleLeases } from './supervision/role-leases.ts'
 import { RoleSupervisor } from './supervision/role-supervisor.ts'
@@ -49,6 +50,7 @@ export class Roles {
   readonly #tasks: TaskRunner
   readonly #rollingUpdate: RollingUpdate
   readonly #held: HeldRoles
+  readonly #failed: FailedRoles
   readonly #leases: RoleLeases
   readonly #checks: ResourceChecks
   readonly #standby: StandbyProcesses
@@ -79,6 +81,7 @@ export class Roles {
     this.reports = new RoleReports(self.name, this.#supervisors, control)
     this.#rollingUpdate = new RollingUpdate({ ...node, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
     this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) node.publishFacts(facts) })
+    this.#failed = new FailedRoles(node)
     this.#leases = new RoleLeases({
       self: self.id, control, endedGrants: node.endedGrants, catchUp: node.catchUp, silentMs: node.silentMs,
       now: bootMs, startedMs: bootMs() - process.uptime() * 1_000, lastFence: role => this.#held.fenceOf(role),
@@ -129,6 +132,7 @@ export class Roles {
     }
     this.#held.publishEnded((role, fence) => this.#supervisors.has(role) || this.#stopping.has(role) ||
       fenceOf(control, role, this.#node.self.id) === fence)
+    this.#failed.update(performance.now(), role => this.#supervisors.get(role)?.failure ?? '')
     this.#tasks.reconcile()
     this.#rollingUpdate.reconcile(control.roles.values(), role => this.#supervisors.get(role))
   }
@@ -165,8 +169,15 @@ export class Roles {
 
   /** Send a request to a role that works here. @throws {HivemindError} as `RoleSupervisor.ask` */
   async ask (name: string, ...given: Parameters<RoleSupervisor['ask']>): Promise<unknown> {
+    return await this.#supervisorOf(name).ask(...given)
+  }
+
+  /** Replace the process of a role. @throws {HivemindError} HIVE_ROLE_ELSEWHERE */
+  restart (name: string): void { this.#supervisorOf(name).restart() }
+
+  #supervisorOf (name: string): RoleSupervisor {
     const supervisor = this.#supervisors.get(name)
-    if (supervisor !== undefined) return await supervisor.ask(...given)
+    if (supervisor !== undefined) return supervisor
     const { self } = this.#node
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} does not work on ${self.name}`))
   }

@@ -140,6 +140,8 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'role facts': async () => anyCommand((await import('./workloads/role/commands.ts')).roleFacts),
   'role scaffold': async () => anyCommand((await import('./workloads/role/commands.ts')).roleScaffold),
   'role test': async () => anyCommand((await import('./workloads/role/commands.ts')).roleTest),
+  'role restart': async () => anyCommand((await import('./workloads/role/holders.ts')).roleRestart),
+  'role move': async () => anyCommand((await import('./workloads/role/holders.ts')).roleMove),
   'task run': async () => anyCommand((await import('./workloads/task.ts')).taskRun),
   'task list': async () => anyCommand((await import('./workloads/task.ts')).taskList),
   'task show': async () => anyCommand((await import('./workloads/task.ts')).taskShow),

@@ -125,6 +125,8 @@ export const PATHS = {
   'healthz': get('/healthz'),
   'metrics': get('/metrics'),
   'convergence-wait': get('/v1/convergence'),
+  'role-restart': post('/v1/roles/{name}/restart'),
+  'role-move': post('/v1/roles/{name}/move'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

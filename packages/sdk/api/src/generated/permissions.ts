@@ -121,6 +121,8 @@ export const PERMISSIONS = {
   'prometheus-nodes': 'viewer',
   'prometheus-services': 'viewer',
   'convergence-wait': 'viewer',
+  'role-restart': 'admin',
+  'role-move': 'admin',
 } as const
 
 export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([

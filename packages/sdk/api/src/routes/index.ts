@@ -30,6 +30,7 @@ import { routes as ledger } from './workloads/ledger.ts'
 import { routes as processes } from './workloads/processes.ts'
 import { routes as roleAsks } from './workloads/role-asks.ts'
 import { routes as roleCode } from './workloads/role-code.ts'
+import { routes as roleHolders } from './workloads/role-holders.ts'
 import { routes as roleNodes } from './workloads/role-nodes.ts'
 import { routes as roles } from './workloads/roles.ts'
 import { routes as tasks } from './workloads/tasks.ts'
@@ -66,6 +67,7 @@ type AllRoutes =
   & typeof processes
   & typeof roleAsks
   & typeof roleCode
+  & typeof roleHolders
   & typeof roleNodes
   & typeof roles
   & typeof tasks
@@ -106,4 +108,5 @@ export const ROUTES: AllRoutes = {
   ...health,
   ...metrics,
   ...convergence,
+  ...roleHolders,
 }

@@ -98,23 +98,24 @@ export async function readRoleNodes (
 }
 
 /**
- * @param enabled - the role, and the revision that was written
+ * @param enabled - the role, the revision that was written, and the name of a node if only that one matters
  * @param unneeded - system packages that are not worth a hint
  * @returns ok if the role is ready, or waits for a later command; partial if it fails; timeout if it is still starting
  */
 export async function awaitReady (
-  context: Context, { name, revision }: Pick<Role, 'name' | 'revision'>, waitMs: number,
-  unneeded: readonly string[] = []
+  context: Context, { name, revision, on }: Pick<Role, 'name' | 'revision'> & { readonly on?: string },
+  waitMs: number, unneeded: readonly string[] = []
 ): Promise<ExitCode> {
   const { progress, io: { stop } } = context
   const client = await context.client()
   const beganMs = performance.now()
   for (let [state, sinceMs] = ['', beganMs]; ;) {
-    const { role = null, nodes = [] } = await readRoleNodes(client, name).catch(ignoreTemporary) ?? {}
+    const read = on === undefined ? readRoleNodes(client, name) : readRoleOn(client, name, on)
+    const { role = null, nodes = [] } = await read.catch(ignoreTemporary) ?? {}
     if (nodes === null) return EXIT.ok
     const verdict: Readiness = role === null || role.revision < revision
       ? { state: 'starting', isFinal: false, lines: [`the agent does not tell how ${name} is`] }
-      : readinessOf(role, nodes)
+      : lossOf(role, on) ?? readinessOf(role, nodes)
     const nowMs = performance.now()
     if (verdict.state !== state) [state, sinceMs] = [verdict.state, nowMs]
     if (verdict.isFinal || (state !== 'starting' && nowMs - sinceMs > SETTLE_MS) || nowMs - beganMs > waitMs)
@@ -123,6 +124,22 @@ export async function awaitReady (
     await pause(POLL_MS, stop)
     throwIfInterrupted(stop, `The role is enabled. See how it is: hivemind role show ${name}`)
   }
+}
+
+async function readRoleOn (client: Client, name: string, on: string): ReturnType<typeof readRoleNodes> {
+  const { item: role } = await client.call('role-show', { params: { name } })
+  if (lossOf(role, on) !== null) return { role, nodes: [] }
+  return { role, nodes: (await client.call('role-nodes', { params: { name }, query: { on } })).items }
+}
+
+/** The awaited node has lost the role, or is lost itself. That is not final, because the agent's state may lag. */
+function lossOf ({ name, holders, holding }: Role, on: string | undefined): Readiness | null {
+  const holder = holding.find(one => one.name === on)
+  if (on === undefined || (holder?.reachable ?? holders === 0)) return null
+  const line = holder === undefined
+    ? `${name} did not stay on ${on}. See why: hivemind role logs ${name} --on ${on}`
+    : `${on} is unreachable`
+  return { state: 'failing', isFinal: false, lines: [line] }
 }
 
 /** Ignore a temporary error, such as one during an election, and rethrow any other. */

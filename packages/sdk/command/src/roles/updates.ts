@@ -28,7 +28,7 @@ export async function followUpdate (context: Context, name: string, waitMs: numb
       const { member, problem } = role.update.failed
       const { version, update } = role
       progress.failed(`${name} ${update.version} failed on ${member}, which returned to ${version}: ${problem}`)
-      progress.hint(`fix it and run: hivemind role update ${name} --resume; or return to ${version} with --abort`)
+      progress.hint(stoppedUpdateAdvice(name, member))
       if (role.source.type !== 'archive') progress.hint(codeNote(role))
       return EXIT.partial
     }
@@ -41,6 +41,11 @@ export async function followUpdate (context: Context, name: string, waitMs: numb
     throwIfInterrupted(stop, hint)
   }
 }
+
+/** An update keeps the archive and the settings with which it began, so resuming it takes no corrected ones. */
+export const stoppedUpdateAdvice = (role: string, node: string): string =>
+  `To correct the code or the settings, run hivemind role update ${role} --abort, and then update again. If you have ` +
+  `repaired ${node} instead, try the same version again: hivemind role update ${role} --resume`
 
 /** A rollback changes the version in the log, but not the files at the path of the role. */
 export const codeNote = ({ version, source }: Role): string =>

@@ -126,7 +126,8 @@ export async function proposeRepeatable (
   }
 }
 
-async function earlierPosition ({ node }: AnyCall, index: Index): Promise<Written> {
+/** The answer to a command whose effect the entry at that index has had already. */
+export async function earlierPosition ({ node }: AnyCall, index: Index): Promise<Written> {
   const [row] = index < node.firstIndex() ? [] : await node.readLog(index, 1)
   const { term = 0, epoch = 0, envelope = null } = row ?? {}
   return { index, term, epoch, txid: envelope?.txid ?? '', unchanged: true }

@@ -16,6 +16,8 @@ export interface LocalRoleStatus {
   readonly reconciledIndex: number
   /** How long the present `reconcile` has been running; 0 for none. */
   readonly reconcilingMs: number
+  /** Its `reconcile` makes no progress. Agents up to 0.1.3 do not send this. */
+  readonly stalled?: boolean
   /** The last thing that went wrong; empty when it works. */
   readonly problem: string
   readonly report: string
@@ -91,8 +93,11 @@ export class RoleProgress {
     return problem === null || isKnown ? null : `${name} failed: ${problem}`
   }
 
-  /** Forget failed runs, because the next version of the role may not have these intervals and schedules. */
-  forgetRuns (): void { this.#failedRuns.clear() }
+  /** The role begins anew, perhaps in a version that does not have these intervals and schedules. */
+  forgetFailures (): void {
+    this.#problem = ''
+    this.#failedRuns.clear()
+  }
 }
 
 const locatedProblem = (problem: string, at: string | undefined): string =>

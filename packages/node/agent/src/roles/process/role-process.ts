@@ -13,7 +13,7 @@ import type { Duplex, Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { MALLOC_SETTINGS } from '@hivemind/base'
 import {
-  DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
+  type Activity, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
   type ReleaseReason, ROLE_LINE_MAX, readFromRole
 } from '@hivemind/role/protocol'
 import { hasOthersInGroup } from '@hivemind/system'
@@ -79,6 +79,8 @@ export class RoleProcess {
   #killReason: string | null = null
   #exited = false
   #reconcilingMs = 0
+  /** What its `reconcile` did at the last health check. */
+  activity: Activity | undefined
   /** System packages that the role needs and this node lacks. */
   missingPackages: readonly string[] = []
   /** Time that the role may need to clean up. */
@@ -214,6 +216,7 @@ export class RoleProcess {
     if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
     if (message.type !== 'pong') return this.#options.received(message)
     this.#reconcilingMs = message.reconcilingMs ?? 0
+    this.activity = message.activity
   }
 
   /** Count a message. Those that piled up while the agent was busy arrive together, and count for that time. */

@@ -33,6 +33,7 @@ export interface NodeFacts {
 interface LocalRoles {
   ask (role: string, ...request: Parameters<RoleSupervisor['ask']>): Promise<unknown>
   askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown>
+  restart (role: string): void
   localStatus (role: string): LocalRoleStatus | null
   programOutput (role: string): readonly ProgramOutput[]
 }
@@ -99,11 +100,29 @@ function commandsHandler ({ roles, control }: RoleReachOptions): CallHandler {
   }
 }
 
+/** The caller's agent has checked that the caller is an admin, and only a voter is believed in that. */
+const restartHandler = (
+  { roles, self, control, audit }: RoleReachOptions
+): CallHandler => async function * (input, from) {
+  const { role, author, reason = '' } = Object(input) as Partial<Record<string, unknown>>
+  if (typeof role !== 'string' || typeof author !== 'string' || typeof reason !== 'string') throw invalidRequest()
+  const record = { ...callerIn(authorAt(author, control().members.get(from)?.name ?? from)), object: role.slice(0, 64) }
+  const denied = from === self ? null : checkVoterOnly(control(), from, 'restart a role on another node')
+  if (denied !== null) {
+    audit.record({ event: 'role-refused', ...record, object: `${record.object} restart`, code: denied.code })
+    throw new HivemindError(denied)
+  }
+  (await roles()).restart(role)
+  audit.record({ event: 'role-restarted', ...record, ...reason && { reason: reason.slice(0, 4_000) } })
+  yield null
+}
+
 export const roleCallHandlers = (
   options: RoleReachOptions
 ): Readonly<Record<string, CallHandler>> => ({
   ...askHandlers(options),
   'role-commands': commandsHandler(options),
+  'role-restart': restartHandler(options),
 
   /**
    * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.

@@ -4,7 +4,9 @@
  */
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import { BATCH_REQUEST, type FromAgent, type FromRole, REFRESH_REQUEST } from '@hivemind/role/protocol'
+import {
+  BATCH_REQUEST, type BatchAnswer, batchInput, type FromAgent, type FromRole, REFRESH_REQUEST
+} from '@hivemind/role/protocol'
 import { callerIn } from '../../audit/actors.ts'
 import { declaredObservations } from '../../facts/observations.ts'
 import type { LaunchPreparationOptions } from '../code/role-sources.ts'
@@ -14,6 +16,7 @@ import { logMessage } from '../process/role-process.ts'
 import type { DesiredState } from '../process/state-updates.ts'
 import { Proposals } from '../requests/proposals.ts'
 import type { RoleRequests } from '../requests/role-requests.ts'
+import { WriteWatch } from './write-watch.ts'
 
 /** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
 export interface RoleSupervisorOptions
@@ -48,6 +51,7 @@ export class RoleMessages {
   readonly #calls: PendingCalls
   readonly #actions: RunningActions
   readonly proposals: Proposals
+  readonly writes = new WriteWatch()
 
   constructor (options: RoleSupervisorOptions, calls: PendingCalls, actions: RunningActions) {
     this.#options = options
@@ -59,11 +63,15 @@ export class RoleMessages {
   /** @returns how the message breaks the protocol, so that the process must end; or null */
   receive (message: RoleMessage, caller: Caller, send: (message: FromAgent) => void): string | null {
     const { role } = caller
+    const confirm = (answer: FromAgent): void => {
+      send(answer)
+      for (const fact of ownWrites(message, answer)) this.writes.wrote(fact)
+    }
     switch (message.type) {
       case 'log': logMessage(this.#options.log, role.id, message); return null
-      case 'propose': void this.proposals.propose(role.id, message, send); return null
+      case 'propose': void this.proposals.propose(role.id, message, confirm); return null
       case 'request':
-        if (message.name === BATCH_REQUEST) void this.proposals.proposeAll(role.id, message, send)
+        if (message.name === BATCH_REQUEST) void this.proposals.proposeAll(role.id, message, confirm)
         else if (message.name === REFRESH_REQUEST) void this.proposals.refresh(message, send)
         else void this.#options.answer({ role, fence: message.fence }, message).then(send)
         return null
@@ -97,4 +105,12 @@ export class RoleMessages {
     if (problem !== null) this.#options.log.warn({ role: role.id }, problem)
     return null
   }
+}
+
+/** What a proposal or a batch has put into the log, unless the role wrote it for a caller. */
+function ownWrites (message: RoleMessage, answer: FromAgent): ReadonlyArray<Parameters<WriteWatch['wrote']>[0]> {
+  if (('author' in message && message.author) || ('refusal' in answer && answer.refusal !== null)) return []
+  if (message.type === 'propose') return [message.fact]
+  if (message.type !== 'request' || answer.type !== 'reply') return []
+  return batchInput.parse(message.input).facts.filter((_, at) => 'index' in ((answer.value as BatchAnswer)[at] ?? {}))
 }

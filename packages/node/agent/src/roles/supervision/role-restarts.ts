@@ -3,6 +3,9 @@
 import { countExits, restartDelayMs } from '../../processes/restart-backoff.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
 
+/** After so many exits in a row, another node should try the role. */
+const EXITS_MAX = 3
+
 export class RoleRestarts {
   readonly #restart: () => void
   #startedAt = 0
@@ -22,12 +25,23 @@ export class RoleRestarts {
     return { crashes: this.#exits, lastEnd: this.#lastExit, againMs }
   }
 
+  /** Why another node should try the role; empty if none should, or if its process has now run long enough. */
+  get failure (): string {
+    const isLooping = this.isWaiting || countExits(this.#exits, performance.now() - this.#startedAt) > 1
+    return this.#exits >= EXITS_MAX && isLooping ? `it has exited ${this.#exits} times in a row: ${this.#lastExit}` : ''
+  }
+
   started (): void { this.#startedAt = performance.now() }
 
-  /** Note an exit that nobody wanted. @param isCrash - false if the role is not to blame, so that it does not count */
-  exited (reason: string, isCrash: boolean): void {
+  /**
+   * Note an exit that nobody wanted.
+   *
+   * @param isCrash - false if the role is not to blame, so that it does not count
+   * @param stalledMs - time without progress before the exit, which does not count as running
+   */
+  exited (reason: string, isCrash: boolean, stalledMs: number): void {
     this.#lastExit = reason
-    if (isCrash) this.#exits = countExits(this.#exits, performance.now() - this.#startedAt)
+    if (isCrash) this.#exits = countExits(this.#exits, performance.now() - this.#startedAt - stalledMs)
   }
 
   /** Restart it after a backoff. @returns what happens, for the agent's log */

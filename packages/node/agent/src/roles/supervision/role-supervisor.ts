@@ -10,6 +10,7 @@ import {
   type ActionResult, type AskTerms, bootMs, type FromRole, type HeldRoleProgress, LIST_METRICS, LIST_PROBLEMS,
   OFFER_SLEEP, type ReleaseReason, VIEW_PROGRESS, viewProgress
 } from '@hivemind/role/protocol'
+import { RunningTime } from '../../os/time.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
 import { LastChange } from '../convergence/last-change.ts'
 import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
@@ -18,6 +19,7 @@ import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateSender } from '../process/state-updates.ts'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
+import { ProgressWatch } from './progress-watch.ts'
 import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
 import { RoleRestarts } from './role-restarts.ts'
 import { RoleSleep } from './role-sleep.ts'
@@ -25,6 +27,8 @@ import { LastGoodSettings, RememberedLimits } from './saved-settings.ts'
 
 const NOT_NEEDED = 'it is no longer needed'
 const OFFER_MS = 5_000
+/** `update` is called more often than this, unless the agent itself is paused. */
+const UPDATE_MS = 1_000
 /** Discards the rows of a sleeping role. They are computed only to notice changes that must wake it. */
 const NO_PROCESS = { keepsUp: true, send (): void {} }
 
@@ -43,6 +47,8 @@ export class RoleSupervisor {
   #refused = ''
   readonly #restarts = new RoleRestarts(() => this.#reconcile())
   readonly #progress = new RoleProgress()
+  readonly #time = new RunningTime(UPDATE_MS)
+  #watch = new ProgressWatch(0)
   readonly #messages: RoleMessages
   readonly #launch: LaunchPreparation
   readonly settings: LastGoodSettings
@@ -80,7 +86,29 @@ export class RoleSupervisor {
       this.#lastChange.touch()
     }
     this.#desired = desired
+    this.#checkProgress()
     this.#reconcile()
+  }
+
+  #checkProgress (): void {
+    const nowMs = this.#time.ms
+    const { step = null, writingCalls = 0 } = this.#process?.activity ?? {}
+    this.#messages.writes.observe(nowMs, writingCalls)
+    this.#watch.observe(nowMs, { phase: this.#phase, step, degraded: this.#desired.degraded })
+    if (this.#watch.isOverdue) this.#process?.kill(this.#watch.problem)
+  }
+
+  /** Why another node should try the role; empty if none should. */
+  get failure (): string { return this.#restarts.failure || this.#watch.failure }
+
+  /** How the role writes without end; empty if it does not. */
+  get writeLoop (): string { return this.#messages.writes.loop }
+
+  /** Replace its process as an update does, without a backoff. It is not ready until the next process is. */
+  restart (): void {
+    this.#forgetFailures()
+    this.#abandonSleep()
+    this.#replaceProcess()
   }
 
   #newSender (): StateSender {
@@ -106,7 +134,8 @@ export class RoleSupervisor {
     this.#refused = ''
     this.#restarts.reset()
     this.#launch.reset()
-    this.#progress.forgetRuns()
+    this.#progress.forgetFailures()
+    this.#watch = new ProgressWatch(this.#time.ms)
   }
 
   /** Whether its process works or cleans up. */
@@ -182,6 +211,7 @@ export class RoleSupervisor {
     if (isAsleep) return { ...about, views: 'asleep' }
     const fails =
       this.#refused + this.#launch.problem !== '' || (this.#restarts.isWaiting && this.#restarts.status.crashes > 1)
+    if (this.#watch.problem !== '') return { ...about, views: 'failing' }
     if (!works) return { ...about, views: fails ? 'failing' : 'starting' }
     if (!this.canAct || this.#owesProgress) return { ...about, views: 'working' }
     this.#owesProgress = true
@@ -192,14 +222,15 @@ export class RoleSupervisor {
   }
 
   localStatus (): LocalRoleStatus {
-    const { reconciledIndex, report, problem, ready } = this.#progress
+    const { reconciledIndex, report, ready } = this.#progress
+    const problem = this.#watch.problem || this.#progress.problem
     const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
     const refused = this.#refused || this.#launch.problem
     // A role that wakes answers requests, so it does not show as one that starts.
     const phase = !this.#sleep.isDormant ? this.#phase : this.#mayRun() ? 'asleep' : 'idle'
     return {
       state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
-      ...this.isAsleep && { asleep: true },
+      ...this.isAsleep && { asleep: true }, stalled: this.#watch.problem !== '',
       pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
       reconciledIndex, report, reconcilingMs, missingPackages,
       revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
@@ -330,7 +361,10 @@ export class RoleSupervisor {
 
   #receive (message: FromRole): void {
     if (this.#phase === 'asleep') return
-    if (this.#sleep.isDormant && (message.type === 'reconciled' || message.type === 'failed')) this.#sleep.end()
+    if (message.type === 'reconciled' || message.type === 'failed') {
+      this.#watch.ended(message.type)
+      if (this.#sleep.isDormant) this.#sleep.end()
+    }
     switch (message.type) {
       case 'hello': return this.#greet(message)
       case 'unfit': return this.#refuse(`${message.refusal.code}: ${message.refusal.message}`)
@@ -374,6 +408,7 @@ export class RoleSupervisor {
     this.#phase = 'idle'
     this.manifest = descriptionOf(hello)
     this.#sleep.declare(hello.sleep)
+    this.#watch.limitMs = hello.stallMs ?? Infinity
     this.#broadcasts.start(role.id, receives)
     this.#reconcile()
   }
@@ -402,7 +437,7 @@ export class RoleSupervisor {
     this.#progress.ready = false
     this.#sleep.end()
     const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
-    if (reason !== NOT_NEEDED || isCrash) this.#restarts.exited(reason, isCrash)
+    if (reason !== NOT_NEEDED || isCrash) this.#restarts.exited(reason, isCrash, this.#watch.stalledMs)
     if (isCrash) return this.#refused === '' ? this.#warn(this.#restarts.schedule()) : undefined
     if (reason !== NOT_NEEDED) this.#warn(`role process exited: ${reason}`)
     this.#reconcile()

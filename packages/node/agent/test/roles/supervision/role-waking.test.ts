@@ -146,3 +146,17 @@ t.test('a holder that hangs at work after a sleep ends with its lease, even unde
   for (const endMs = bootMs() + 60_000; isThere() && bootMs() < endMs;) Atomics.wait(never, 0, 0, 50)
   t.notOk(isThere())
 })
+
+t.test('a holder that keeps crashing as it wakes offers its role to other nodes', async t => {
+  const { wakeWith, nodeFacts } = await sleepingNode(t)
+  wakeWith('crash-at-start')
+  t.equal(Buffer.from(await until('its offer', () => nodeFacts.get('failed/sleeper'))).toString(), String(FENCE))
+})
+
+t.test('a sleeping role that is restarted is not ready until it has reconciled', async t => {
+  const { roles, lines, status } = await sleepingNode(t)
+  lines.length = 0
+  roles.restart('sleeper')
+  await until('its readiness', () => status()?.state === 'ready')
+  t.ok(lines.includes('sees a'))
+})

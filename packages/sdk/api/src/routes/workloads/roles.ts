@@ -59,6 +59,7 @@ export const roleHere = z.object({
   reconcilingMs: milliseconds.default(0).meta({
     description: 'How long the role has been working on the present state; 0 if it has finished.'
   }),
+  stalled: z.boolean().optional().meta({ description: 'Its work on the present state makes no progress.' }),
   problem: z.string(),
   report: z.string().meta({ description: 'Status text of the role.' }),
   rssBytes: count,

@@ -167,7 +167,7 @@ async function moveRole (call: Call<'role-update'>, placement: Placement) {
   return one(call, 'RoleUpdating', { ...written, role: moved }, 'linearizable')
 }
 
-function requireRole ({ node }: Pick<AnyCall, 'node'>, name: string): Role {
+export function requireRole ({ node }: Pick<AnyCall, 'node'>, name: string): Role {
   const found = node.control().roles.get(name)
   if (found !== undefined) return found
   const problem = node.roleCleanupProblem(name)

@@ -4,14 +4,14 @@ import { formatSize, HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { type Check, type CheckRow, causeText, check } from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
-import { readRoleNodes } from '@hivemind/command/roles'
+import { readRoleNodes, stoppedUpdateAdvice } from '@hivemind/command/roles'
 
 type Examined = Reply<'role-describe'>['item'] | HivemindError
 
 /** Warn at three quarters of the memory limit. */
 const RSS_WARNING_BYTES = 384 * 1024 * 1024
 
-/** Most roles finish in seconds. */
+/** Agents up to 0.1.3 do not say whether a role makes progress, and most roles finish in seconds. */
 const RECONCILE_WARNING_MS = 60_000
 
 /** @param holder - the process to check instead of the one on this node */
@@ -83,7 +83,7 @@ function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, 
   return [...rows, [
     'update', failed === null ? 'ok' : 'failing',
     `update to ${version} ${failed === null ? 'in progress' : `stopped at ${failed.member}: ${failed.problem}`}`,
-    `Fix the problem and run hivemind role update ${name} --resume; or return to the old version with --abort.`
+    stoppedUpdateAdvice(name, failed?.member ?? 'the node')
   ]]
 }
 
@@ -114,14 +114,23 @@ const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
 /** The process on one node. */
 function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
-  const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs } = here
+  const {
+    state,
+    crashes,
+    lastEnd,
+    problem,
+    rssBytes,
+    words,
+    reconcilingMs,
+    stalled = reconcilingMs > RECONCILE_WARNING_MS
+  } = here
   return [
     [
       'here', isFailing(here) ? 'failing' : 'ok', `${state}${problem === '' ? '' : `: ${problem}`}`,
       'Fix its code or settings. The agent retries by itself, or immediately when you enable the role again.'
     ],
     [
-      'reconcile', reconcilingMs > RECONCILE_WARNING_MS ? 'failing' : 'ok',
+      'reconcile', stalled ? 'failing' : 'ok',
       reconcilingMs === 0 ? 'finished' : `running for ${formatDuration(reconcilingMs)}`,
       'It may never return, and until then no change reaches the role. Give each call in reconcile a time limit.'
     ],

@@ -177,8 +177,8 @@ export const roleUpdate = defineCommand({
   about: 'Update a role on one node at a time, change its nodes, or show the progress of its update.',
   details: 'The agent first validates the new code and its settings. Then each holder replaces its process, and the ' +
     'next one follows when the new process is ready. When a process does not start or exits three times, the update ' +
-    'stops with exit code 10 and that node returns to the old version. Fix the problem and use --resume, or use ' +
-    '--abort to return to the old version everywhere. Unreachable nodes update when they are back. Ctrl-C stops the ' +
+    'stops with exit code 10 and that node returns to the old version. Use --resume after you have repaired the node. ' +
+    'To correct the code or the settings, use --abort, which returns to the old version everywhere, and update again. Unreachable nodes update when they are back. Ctrl-C stops the ' +
     'display, not the update. Without SOURCE, the command shows the running update; if there is none, it rolls out ' +
     'the directory of the role again, after confirmation on a terminal. The cluster keeps the code of the version ' +
     'before, for --abort and --rollback, unless the role is used in place. --on and -l change only the nodes, all at ' +
@@ -206,7 +206,7 @@ export const roleUpdate = defineCommand({
       about: 'All nodes that may run it from now on, separated by commas.'
     },
     selector: { ...selectorOption, about: 'From now on, nodes with these tags may run it; "" for all nodes.' },
-    resume: { kind: 'flag', about: 'Continue at the node where the update stopped.' },
+    resume: { kind: 'flag', about: 'Try the same version and settings again where the update stopped.' },
     abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
     rollback: { kind: 'flag', about: 'Roll out the version and settings from before an update or a reset.' },
     'in-place': inPlaceOption,

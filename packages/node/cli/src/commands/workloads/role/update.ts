@@ -23,6 +23,9 @@ export async function resumeOrAbort (
   const client = await context.client()
   const reply = await client.call('role-update-decide', { params: { name }, body: { go, ...reasonOf(reason) } })
   showWritten(context, reply, go ? `resumed the update of ${name}` : `returned ${name} to ${reply.item.role.version}`)
+  if (go && role.update?.source.type === 'archive')
+    context.progress.print('warning: this is the code that was packed when the update began. For changed code, use ' +
+      '--abort and update again.')
   if (!go && isInPlace(role)) context.progress.hint(codeNote(role))
 }
 

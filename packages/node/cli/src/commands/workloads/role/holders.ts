@@ -1,0 +1,53 @@
+/** `hivemind role restart` and `hivemind role move`: the commands that act on one holder of a role. */
+import { EXIT } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, resultOf, showWritten } from '@hivemind/command/output'
+import { awaitReady } from '@hivemind/command/roles'
+
+const WAITS = 'It waits until the role is ready there, or says why it is not and exits with 10, or after --wait with 8.'
+
+const sharedOptions = {
+  wait: { kind: 'duration', value: 'TIME', default: '2m', about: 'Maximum time to wait until the role is ready.' },
+  detach: { kind: 'flag', about: 'Return without waiting.' },
+  reason: reasonOption
+} as const
+
+export const roleRestart = defineCommand({
+  name: 'role restart',
+  about: 'Restart the process of a role on one node.',
+  details: `${WAITS} What outlives an update of the role keeps running, such as nginx, ssh sessions and guests. It ` +
+    'needs the permission admin, and is recorded in the audit log of that node.',
+  examples: ['hivemind role restart nginx --on b', 'hivemind role restart accounts --reason "it hangs"'],
+  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
+  options: {
+    on: { kind: 'text', value: 'NODE', about: 'The node. It is needed if the role has several holders.' },
+    ...sharedOptions
+  },
+  async run ({ operands: [name = ''], options: { on, wait, detach, reason } }, context) {
+    const client = await context.client()
+    const reply = await client.call('role-restart', { params: { name }, body: { on, ...reasonOf(reason) } })
+    const { role, node } = reply.item
+    context.output.show(resultOf(reply, () => `restarting ${name} on ${node}`))
+    return detach ? EXIT.ok : await awaitReady(context, { ...role, on: node }, wait)
+  }
+})
+
+export const roleMove = defineCommand({
+  name: 'role move',
+  about: 'Give a role with a limited number of holders to another node.',
+  details: `${WAITS} The role moves on if that node is lost or drained, or if the role keeps failing there. It needs ` +
+    'the permission admin, and the log records who has moved the role.',
+  examples: ['hivemind role move accounts c', 'hivemind role move pages c --from b --reason "b gets a new disk"'],
+  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }, { name: 'NODE', about: 'The new holder.' }],
+  options: {
+    from: { kind: 'text', value: 'NODE', about: 'The holder to replace. It is needed if the role has several.' },
+    ...sharedOptions
+  },
+  async run ({ operands: [name = '', to = ''], options: { from, wait, detach, reason } }, context) {
+    const client = await context.client()
+    const reply = await client.call('role-move', { params: { name }, body: { to, from, ...reasonOf(reason) } })
+    const { role, node } = reply.item
+    showWritten(context, reply, `gave ${name} to ${node}`)
+    return detach ? EXIT.ok : await awaitReady(context, { ...role, on: node }, wait)
+  }
+})
