@@ -75,7 +75,7 @@ export class Broadcasts {
 
   /** A peer is connected, or continues on another connection. */
   announce (id: NodeId): void {
-    const connection = this.#peers.first(id)
+    const connection = this.#peers.isAdmitted(id) ? this.#peers.first(id) : undefined
     if (connection !== undefined) this.#router?.topology.onConnect?.(connection.remotePeer, connection)
   }
 

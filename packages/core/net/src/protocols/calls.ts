@@ -27,6 +27,7 @@ export async function * call (
   const peer = peers.find(to)
   if (peer?.options.admitted !== true) throw notConnected(to)
   const connection = own ?? peers.first(to) ?? await dial(node, peer, signal)
+  if (!peers.isAdmitted(to)) throw notConnected(to) // That may have changed during the dial.
   yield * requestFrames(connection, 'call', frame, signal, peer.counters)
 }
 
