@@ -1,8 +1,8 @@
 /** All log transfers of this node: the one that it receives, and those that it serves or relays. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { type NodeId, index as toIndex } from '@hivemind/base'
+import { type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import type { Db } from '@hivemind/db'
-import type { ClusterStatus, Effect, RelayedPull } from '@hivemind/kernel'
+import type { ClusterStatus, Effect, PullFrame, RelayedPull } from '@hivemind/kernel'
 import type { BulkWriter, Identity, Net } from '@hivemind/net'
 import { decodePull, decodePullFrame, encodePull } from '@hivemind/wire'
 import type { Logger } from '../os/logging.ts'
@@ -13,6 +13,9 @@ import { signingWriter } from './signed-frames.ts'
 
 /** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */
 const SIGNED_PAUSE_MS = 100
+
+/** A relay that lags for longer tells its follower to look for another. */
+const RELAY_LAG_MS_MAX = 5_000
 
 /** Snapshots on their way to one peer. Each is in memory until the peer has read it. */
 const SNAPSHOTS_PER_PEER_MAX = 4
@@ -83,12 +86,23 @@ export class LogTransfers {
       for await (const answer of this.#options.net().pull(next, request, stream.signal)) {
         // The follower would attribute an unsigned refusal to this relay, so the refusals of other nodes are not
         // forwarded.
-        if (decodePullFrame(answer).type === 'refused') return await refuseRelay(this.#server(from), message, stream)
+        const decoded = decodePullFrame(answer)
+        if (decoded.type === 'refused' || !await this.#hasApplied(decoded, stream.signal))
+          return await refuseRelay(this.#server(from), message, stream)
         await stream.write(answer)
       }
     } finally {
       this.#streams.delete(stream)
     }
+  }
+
+  /**
+   * A relay passes on only entries that it has applied itself. One of them may shut the follower out or remove it, and
+   * the voter does not know for whom it signs.
+   */
+  async #hasApplied (frame: PullFrame, signal: AbortSignal): Promise<boolean> {
+    const last = lastIndexIn(frame.type === 'signed' ? decodePullFrame(frame.frame) : frame)
+    return last === undefined || await this.#options.appliedIndex.waitFor(last, RELAY_LAG_MS_MAX, signal)
   }
 
   #reserveSnapshot (peer: NodeId): ReturnType<LogServerOptions['reserveSnapshot']> {
@@ -110,4 +124,10 @@ export class LogTransfers {
       }
     }
   }
+}
+
+/** The last entry that a frame contains, or announces as a snapshot. */
+function lastIndexIn (frame: PullFrame): Index | undefined {
+  if (frame.type === 'start') return frame.state?.index
+  return frame.type === 'entries' ? frame.entries.at(-1)?.index : undefined
 }

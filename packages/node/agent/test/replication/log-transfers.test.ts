@@ -1,9 +1,12 @@
 /** The transfers of a node: cancelled ones never start, and what it relays or serves to others is bounded. */
-import { index, nodeId } from '@hivemind/base'
-import type { Effect } from '@hivemind/kernel'
+
+import { setImmediate } from 'node:timers/promises'
+import { index, nodeId, term } from '@hivemind/base'
+import type { Effect, PullFrame } from '@hivemind/kernel'
 import { decodePullFrame, encodePull, encodePullFrame } from '@hivemind/wire'
 import t from 'tap'
 import { LogTransfers, type LogTransfersOptions } from '../../src/replication/log-transfers.ts'
+import { AppliedIndex } from '../../src/storage/applied-index.ts'
 import { LogLane } from '../../src/storage/log-lane.ts'
 import { newWal, type Test } from '../fixtures/disk.ts'
 import { CLUSTER, NO_CHAIN, SOURCE, stampNow } from '../fixtures/log-transfer.ts'
@@ -78,6 +81,29 @@ t.test('a relay does not forward the unsigned refusal of its next hop', async t 
   const frames = await answers(relay, 'v', encodePull({ ...request, relayed }))
   t.match([frames.length, frames[0]], [1, { type: 'refused', code: 'HIVE_PULL_NO_VOTER' }])
 })
+
+const AT_SEVEN = { index: index(7), term: term(1) }
+const WITH_ENTRY_SEVEN: readonly PullFrame[] = [
+  { type: 'entries', entries: [{ ...AT_SEVEN, kind: 'noop', payload: new Uint8Array() }], chain: NO_CHAIN },
+  {
+    type: 'start', baseIndex: index(0), baseTerm: term(0), baseChain: NO_CHAIN,
+    state: { ...AT_SEVEN, bytes: 1, sha256: new Uint8Array(32) }
+  }
+]
+
+for (const inner of WITH_ENTRY_SEVEN) {
+  t.test(`a relay holds back a frame "${inner.type}" until it has applied that far itself`, async t => {
+    const signed = { frame: encodePullFrame(inner), elapsedMs: 0, signer: SOURCE, signature: new Uint8Array(64) }
+    const net = { pull: () => [encodePullFrame({ type: 'signed', ...signed })] }
+    const appliedIndex = new AppliedIndex(index(6))
+    const relay = await newServer(t, { net: () => net, nextHop: () => SOURCE, appliedIndex })
+    const relayed = { nonce: new Uint8Array(16), signers: [SOURCE], hops: 0 }
+    const frames = answers(relay, 'v', encodePull({ ...request, relayed }))
+    t.equal(await Promise.race([frames, setImmediate('held')]), 'held')
+    appliedIndex.advance(index(7))
+    t.strictSame((await frames).map(frame => (frame as PullFrame).type), ['signed'])
+  })
+}
 
 t.test('a peer gets at most four snapshots at once', async t => {
   const { promise: loading, reject } = Promise.withResolvers<never>()
