@@ -99,7 +99,7 @@ export const CONTROL: readonly Mutant[] = [
   {
     id: 'control-bumps-twice', rows: ['C1'], file: 'cluster/epochs.ts',
     bug: 'an epoch bump that is based on an older epoch is applied',
-    text: '  return from === epoch ? null :', becomes: '  return from <= epoch ? null :'
+    text: '  if (from !== epoch) return', becomes: '  if (from > epoch) return'
   },
   {
     id: 'control-token-lets-in-too-many', rows: ['C1', 'RF28'], file: 'members/join-requests.ts',

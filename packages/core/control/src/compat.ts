@@ -29,6 +29,10 @@ function namesArchive ({ type, body }: Content): boolean {
 const declaresSize = ({ body }: Content): boolean =>
   (body as Partial<RoleSpec> | null)?.feedKiB !== undefined
 
+/** Whether an entry shuts members out or readmits one. Members of 0.1.3 would go on serving them. */
+const concernsShutOut = ({ type, body }: Content): boolean =>
+  type === 'member-readmitted' || (type === 'epoch-bumped' && Object(body).absent !== undefined)
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -49,7 +53,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'join tokens with tags', since: '0.1.1', isIn: setsTags },
   { name: 'join tokens for the successor of a node', since: '0.1.1', isIn: namesReplaced },
   { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights },
-  { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') }
+  { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') },
+  { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

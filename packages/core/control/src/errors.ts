@@ -117,6 +117,14 @@ export const errors = defineErrors({
     'The epoch has changed.',
     'Check the current one and repeat the command: hivemind epoch show.'
   ),
+  HIVE_EPOCH_QUORUM: conflict(
+    'Shutting out the absent voters could leave the cluster without a quorum.',
+    'Wait until hivemind cp peers shows no change in progress. Start the absent voters, or take their votes: hivemind cp remove NAME.'
+  ),
+  HIVE_MEMBER_SHUT_OUT: policy(
+    'The node was absent at hivemind epoch bump --require-approval, and stays out until an admin decides.',
+    'On a voter, let it return (hivemind join-request approve NAME), or remove it for good (hivemind node remove NAME).'
+  ),
   HIVE_ROLE_UNKNOWN: missing('No role of this name is enabled.', 'List them: hivemind role list.'),
   HIVE_ROLE_CHANGED: conflict(
     'The role has changed since the revision or the grant that the command is based on.',

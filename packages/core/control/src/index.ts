@@ -36,6 +36,7 @@ export { checkAdmission, checkTokenApproval } from './members/join-requests.ts'
 export { admittingToken, isTokenSpent } from './members/join-tokens.ts'
 export { dataOn, hasData } from './members/node-data.ts'
 export { replacedMember } from './members/replacement.ts'
+export { isShutOut, readmissionId, readmissionRequests } from './members/shut-out.ts'
 export { precheck } from './precheck.ts'
 export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
 export {

@@ -20,6 +20,7 @@ import { checkMemberFailed, checkMemberReturned } from './members/failures.ts'
 import { checkDecision, checkJoinRequested } from './members/join-requests.ts'
 import { checkTokenCreated, checkTokenRevoked } from './members/join-tokens.ts'
 import { checkDeparture, checkMemberRemoved } from './members/members.ts'
+import { checkMemberReadmitted } from './members/shut-out.ts'
 import { checkVoterReplaced, checkVoterWanted } from './members/voters.ts'
 import { checkProcessesAdded, checkProcessRemoved, checkProcessWanted, checkReserved } from './processes/processes.ts'
 import { checkKindDefined, checkKindRemoved } from './registry/kinds.ts'
@@ -80,6 +81,7 @@ export function checkEntry (control: Control, entry: KnownEnvelope): ErrorDetail
     case 'member-tagged': return checkMemberTagged(control, entry.body)
     case 'setting-changed': return checkSettingChanged(entry.body)
     case 'epoch-bumped': return checkEpochBumped(control, entry.body)
+    case 'member-readmitted': return checkMemberReadmitted(control, entry.body)
     case 'cluster-recovered': return checkClusterRecovered(control, entry.body)
     case 'resource-created': return checkResourceCreated(control, entry.body)
     case 'resource-changed': return checkResourceChanged(control, entry.body)

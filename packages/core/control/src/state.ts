@@ -24,6 +24,10 @@ export interface Member extends Claim {
   readonly tags?: Tags
   /** The entry that drained it (members/drain.ts); absent when it is not draining. */
   readonly drainedIndex?: Index
+  /** The epoch since which it needs an admin's approval (members/shut-out.ts); absent when it needs none. */
+  readonly shutOutEpoch?: Epoch
+  /** The epoch in which it last got that approval. */
+  readonly readmittedEpoch?: Epoch
 }
 
 /** A former member, whose identity does not come back. Kept for its own epoch and the next one. */

@@ -23,6 +23,7 @@ import { applyMemberFailed, applyMemberReturned } from './members/failures.ts'
 import { type Applied, applyJoinApproved, applyJoinDenied, applyJoinRequested } from './members/join-requests.ts'
 import { applyTokenCreated, applyTokenRevoked } from './members/join-tokens.ts'
 import { applyMemberRemoved, removeMember } from './members/members.ts'
+import { readmit } from './members/shut-out.ts'
 import { applyVoterReplaced, applyVotersChanged, setWanted } from './members/voters.ts'
 import { checkEntry } from './precheck.ts'
 import { applyProcessesAdded, applyProcessRemoved, applyProcessWanted } from './processes/processes.ts'
@@ -128,6 +129,7 @@ function applyEntry (control: Control, entry: Exclude<KnownEnvelope, { type: 'jo
     case 'member-tagged': return applyMemberTagged(control, entry.body)
     case 'setting-changed': return applySettingChanged(control, entry, at)
     case 'epoch-bumped': return applyEpochBumped(control, entry, at)
+    case 'member-readmitted': return readmit(control, entry.body.member)
     case 'cluster-recovered': return applyClusterRecovered(control, entry, at)
     case 'resource-created': return applyResourceCreated(control, entry, at)
     case 'resource-changed': return applyResourceChanged(control, entry, at)

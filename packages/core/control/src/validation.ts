@@ -62,7 +62,8 @@ const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'member-renamed': { member: shape.id, name: shape.label },
   'member-tagged': { member: shape.id, put: registry.tags, drop: listOf(registry.tagKey, LIMITS.resourceTagsMax) },
   'setting-changed': { key: shape.identifier, value: either(exactly(null), shape.bounded(256)) },
-  'epoch-bumped': { from: whole(1) },
+  'epoch-bumped': { from: whole(1), absent: either(exactly(undefined), listOf(shape.id, LIMITS.membersMax)) },
+  'member-readmitted': { member: shape.id, since: whole(1) },
   'cluster-recovered': {
     how: oneOf('recovery', 'restore'), plan: shape.sha256, from: whole(1), lineage: whole(1), survivor: shape.claim,
     voters: listOf(shape.id, LIMITS.votersMax, 1), lost: listOf(shape.id, LIMITS.membersMax)

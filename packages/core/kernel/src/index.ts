@@ -1,6 +1,8 @@
 export { nextGrant, obstacleToHolding } from './assignments/role-assignment.ts'
 export { failureFact } from './assignments/role-failures.ts'
-export { degradedReason, hasLostQuorum, isCaughtUp, isDegraded, unreachedLeader } from './consensus/known-leader.ts'
+export {
+  degradedReason, hasLostQuorum, isCaughtUp, isDegraded, shutOutReporter, unreachedLeader
+} from './consensus/known-leader.ts'
 export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type { AppliedRow, Effect, Peer } from './effect.ts'
 export { errors } from './errors.ts'

@@ -249,6 +249,7 @@ const emptyPeers = (startIndex: Index) => ({
   epochConfirmed: false,
   startEpoch: toEpoch(1),
   evictionNotice: null,
+  shutOutNotice: null,
   voterReports: new Map(),
   lineageClaimedBy: null,
   otherLineages: new Map<NodeId, number>(),

@@ -249,6 +249,8 @@ export interface Kernel {
   startEpoch: Epoch
   /** The first non-voter that reported our removal; a second member must confirm it (membership/eviction.ts). */
   evictionNotice: { readonly from: NodeId, readonly code: string, readonly at: Ticks } | null
+  /** The member that last said that this node is shut out. */
+  shutOutNotice: { readonly from: NodeId, readonly at: Ticks } | null
   /** When a node that a recovery removed last greeted this one. */
   readonly returnedAt: Map<NodeId, Ticks>
   /** Nodes of other clusters that contacted us, so that each is logged once. */

@@ -12,11 +12,13 @@ import {
   type Failure,
   type HeldBack,
   heldBack,
+  isShutOut,
   isUnreachable,
   type JoinRequest,
   type Member,
   type MissingCapability,
   type NeededRelease,
+  readmissionRequests,
   type Setting,
   type Token,
   type Tombstone
@@ -24,7 +26,7 @@ import {
 import { type RaftRole, type RaftView, type Repair, status as raftStatus } from '@hivemind/raft'
 import { type Condition, isStopped } from '@hivemind/swim'
 import { appliedVoters } from './consensus/applied-configuration.ts'
-import { degradedReason, isDegraded, knownLeader } from './consensus/known-leader.ts'
+import { degradedReason, isDegraded, knownLeader, shutOutReporter } from './consensus/known-leader.ts'
 import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
 import type { Kernel } from './state.ts'
 
@@ -41,9 +43,9 @@ export interface MemberView {
   /** The entry that began to drain it; absent when it is not draining. */
   readonly drainedIndex?: Index
   /**
-   * `unreachable` if the log has it as failed, otherwise the result of this node's own probes. It is `unknown` when
-   * this node should have heard it and has not yet, such as after the start of both. A member that only others
-   * probe is `alive` as long as nothing else is in the log, and `unknown` while the cluster is degraded.
+   * `unreachable` if the log has it as failed or shut out, otherwise the result of this node's own probes. It is
+   * `unknown` when this node should have heard it and has not yet, such as after the start of both. A member that only
+   * others probe is `alive` as long as nothing else is in the log, and `unknown` while the cluster is degraded.
    */
   readonly condition: Condition | 'self' | 'unknown'
   /** It is unreachable because it was stopped on purpose. */
@@ -172,7 +174,7 @@ export function view (kernel: Kernel): NodeView {
     accusations: accusationViews(kernel),
     tombstones: [...control.tombstones.values()],
     tokens: [...control.tokens.values()],
-    requests: [...control.requests.values()],
+    requests: [...control.requests.values(), ...readmissionRequests(control)],
     epochs: [...control.epochs],
     settings: [...control.settings.values()],
     eventCount: control.eventCount,
@@ -220,7 +222,8 @@ function wasStopped ({ control, swim }: Kernel, id: NodeId): boolean {
 }
 
 function conditionOf (kernel: Kernel, id: NodeId): MemberView['condition'] {
-  if (isUnreachable(kernel.control, id)) return 'unreachable'
+  if (isUnreachable(kernel.control, id) || isShutOut(kernel.control, id)) return 'unreachable'
+  if (shutOutReporter(kernel) !== null) return 'unknown' // Members accept its connections, but tell it nothing.
   const seen = kernel.conditions.get(id)?.condition
   if (seen === 'suspect' || seen === 'unreachable') return seen
   if (kernel.open.has(id)) return 'alive'

@@ -12,6 +12,7 @@ import type { CronLoader } from './cron/loader.ts'
 import { connectDebug } from './debug/debug-calls.ts'
 import type { DebugSwitches } from './debug/debug-switches.ts'
 import { errorOf } from './errors.ts'
+import { connectRollCall } from './membership/roll-call.ts'
 import type { Monitor } from './monitoring/monitor.ts'
 import { CODE_DIRECTORY } from './processes/account.ts'
 import type { ProcessLoader } from './processes/loader.ts'
@@ -64,6 +65,7 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     describeRole: async (...args) => await parts.roles.describe(...args),
     checkResource: async (resource, terms) => await parts.roles.checkResource(resource, terms),
     convergence: async () => await parts.roles.convergence(),
+    absentMembers: connectRollCall(kernel, parts.calls),
     roleReach: async () => await parts.roles.reach(),
     askVoter: parts.secrets.ask, handOverSecrets: async () => await parts.secrets.handOver(),
     processOutput: (id, lines) => parts.processes.output(id, lines),

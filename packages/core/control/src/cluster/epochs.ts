@@ -10,6 +10,7 @@ import { errorOf } from '../errors.ts'
 import { copyClaim } from '../members/join-requests.ts'
 import { isTokenSpent } from '../members/join-tokens.ts'
 import { addMember } from '../members/members.ts'
+import { checkShutOut, shutOut } from '../members/shut-out.ts'
 import type { Control } from '../state.ts'
 import { addEpoch, drop, setFields } from '../state-hash.ts'
 
@@ -27,15 +28,19 @@ export function applyClusterCreated (
 }
 
 /** A bump names the epoch that it ends, so two operators who bump at the same time bump once. */
-export function checkEpochBumped ({ epoch }: Control, { from }: EntryBodies['epoch-bumped']): ErrorDetails | null {
-  return from === epoch ? null : errorOf('HIVE_EPOCH_MISMATCH', `the epoch is ${epoch}, expected ${from}`)
+export function checkEpochBumped (
+  control: Control, { from, absent = [] }: EntryBodies['epoch-bumped']
+): ErrorDetails | null {
+  const { epoch } = control
+  if (from !== epoch) return errorOf('HIVE_EPOCH_MISMATCH', `the epoch is ${epoch}, expected ${from}`)
+  return checkShutOut(control, absent)
 }
 
 /** Tombstones are kept during the following epoch too, so that a removed node that returns gets a clear error. */
 export function applyEpochBumped (
   control: Control, entry: EnvelopeOf<'epoch-bumped'>, index: Index
 ): readonly Change[] {
-  const { at, reason, actor } = entry
+  const { body: { absent = [] }, at, reason, actor } = entry
   for (const { id, epoch } of [...control.tombstones.values()]) {
     if (epoch < control.epoch) drop(control, 'tombstones', id)
   }
@@ -44,5 +49,5 @@ export function applyEpochBumped (
   }
   for (const token of [...control.tokens.values()]) if (isTokenSpent(token, at)) drop(control, 'tokens', token.id)
   addEpoch(control, { epoch: toEpoch(control.epoch + 1), index, at, reason, actor })
-  return [{ type: 'epoch-changed', epoch: control.epoch }]
+  return [...absent.flatMap(id => shutOut(control, id)), { type: 'epoch-changed', epoch: control.epoch }]
 }

@@ -9,6 +9,7 @@ import type { Change } from '../effect.ts'
 import type { EntryBodies, Envelope } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { addMember, checkName, removeMember } from '../members/members.ts'
+import { readmit } from '../members/shut-out.ts'
 import { setWanted } from '../members/voters.ts'
 import type { Control } from '../state.ts'
 import { addEpoch, drop, setFields } from '../state-hash.ts'
@@ -41,6 +42,8 @@ export function applyClusterRecovered (
     ...lost.flatMap(id => [...removeMember(control, id, 'removed', reason, index)]),
     ...addSurvivor(control, body, at, index),
     ...voters.flatMap(id => [...setWanted(control, id, 'voter')]),
+    // The admin has chosen these voters, and without them there may be no quorum for an approval.
+    ...voters.flatMap(id => readmit(control, id)),
     { type: 'epoch-changed', epoch: control.epoch }
   ]
 }

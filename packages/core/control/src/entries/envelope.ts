@@ -187,8 +187,10 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'member-tagged': { readonly member: NodeId, readonly put: Tags, readonly drop: readonly string[] }
   /** A setting of the cluster (settings.ts); null resets it to its default. */
   'setting-changed': { readonly key: string, readonly value: string | null }
-  /** `from` keeps a repeated command from bumping the epoch twice. */
-  'epoch-bumped': { readonly from: Epoch }
+  /** `from` keeps a repeated command from bumping the epoch twice. The members in `absent` are shut out. */
+  'epoch-bumped': { readonly from: Epoch, readonly absent?: readonly NodeId[] }
+  /** An admin approves a member that is shut out. `since` keeps a delayed approval from undoing a later bump. */
+  'member-readmitted': { readonly member: NodeId, readonly since: Epoch }
   /**
    * A forced configuration by an operator, after the quorum was lost for ever. It is written to one disk and never
    * proposed. The entry before it makes `survivor` the only voter. `plan` is the SHA-256 of the recovery plan.

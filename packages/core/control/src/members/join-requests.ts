@@ -14,6 +14,7 @@ import { drop, put } from '../state-hash.ts'
 import { admittingToken, checkToken, decisionOf, returnUse, useToken } from './join-tokens.ts'
 import { addMember, checkName } from './members.ts'
 import { checkReplacement, removeReplaced, replacedMember } from './replacement.ts'
+import { isShutOut } from './shut-out.ts'
 import { checkVoterLimit } from './voters.ts'
 
 /** Reasons to reject a request before it is stored. */
@@ -91,7 +92,15 @@ export function checkTokenApproval (
 ): ErrorDetails | null {
   const goes = neverReady ? replacedMember(control, request) : undefined
   const returned = goes === undefined ? undefined : admittingToken(control, goes)
-  return checkToken(control, request, at, returned) ?? checkAdmission(control, request)
+  return checkToken(control, request, at, returned) ?? checkAdmission(control, request) ??
+    checkNotShutOut(control, request)
+}
+
+/** A machine that is shut out could otherwise get its name and roles back with a token and a new identity. */
+function checkNotShutOut (control: Control, request: JoinRequest): ErrorDetails | null {
+  const goes = replacedMember(control, request)
+  if (goes === undefined || !isShutOut(control, goes)) return null
+  return errorOf('HIVE_MEMBER_SHUT_OUT', `"${request.claim.name}" is shut out, so no token can replace it`)
 }
 
 /** The checks that apply to every approval, by a token or by an operator. */

@@ -51,8 +51,18 @@ export function endDoubts (kernel: Kernel): boolean {
   return true
 }
 
+/** The name of the member that says that this node is shut out; null if none has since a leader was last heard. */
+export function shutOutReporter ({ shutOutNotice: notice, leaderSeenAt, control }: Kernel): string | null {
+  if (notice === null || notice.at < leaderSeenAt) return null
+  return control.members.get(notice.from)?.name ?? notice.from
+}
+
 /** Why nothing can be changed now, with the voters that this node does not reach. */
 export function degradedReason (kernel: Kernel): string {
+  const reporter = shutOutReporter(kernel)
+  if (reporter !== null)
+    return `${kernel.name} is shut out, says ${reporter}: it was absent when a new epoch began, and waits until an ` +
+      `admin runs on a voter: hivemind join-request approve ${kernel.name}`
   const { members, voters, outgoing } = kernel.control
   const missing = appliedVoters(kernel.control)
     .filter(id => id !== kernel.self && !kernel.open.has(id))

@@ -7,8 +7,8 @@
 import {areCompatible, drawHex,
   type ErrorDetails, fingerprintText, index, type NodeId, ticks, wallMs
 } from '@hivemind/base'
-import {
-  type Claim, checkAdmission, errorFromCode, isTooOld, type JoinRequest, type Member, precheck
+import {type Claim,
+  checkAdmission, errorFromCode, isShutOut, isTooOld, type JoinRequest, type Member, precheck, readmissionId
 } from '@hivemind/control'
 import { status as raftStatus, votesIn } from '@hivemind/raft'
 import { appliedVoters } from '../consensus/applied-configuration.ts'
@@ -104,6 +104,7 @@ function decideJoin (
   const redirected = redirectJoin(kernel, message, requester)
   if (redirected !== null) return redirected
   const member = control.members.get(from)
+  if (member?.shutOutEpoch !== undefined) return pendingReply(kernel, readmissionId(member))
   if (member !== undefined) {
     stepRaft(kernel, { type: 'peer-emptied', peer: from }, effects)
     return approvalReply(kernel, member)
@@ -190,7 +191,7 @@ function approvalReply (kernel: Kernel, member: Member): JoinReply {
   const twice = needsSignatures(kernel) ? [kernel.self] : [] // See `approvalNeedsSignatures`.
   for (const id of [...new Set<NodeId>([kernel.self, ...control.voters]), ...twice]) {
     const known = control.members.get(id)
-    if (known !== undefined) peers.push({ id, name: known.name, addresses: known.addresses })
+    if (known !== undefined && !isShutOut(control, id)) peers.push({ id, name: known.name, addresses: known.addresses })
   }
   const digest: Digest = {
     cluster: control.cluster?.id ?? ('' as Digest['cluster']),

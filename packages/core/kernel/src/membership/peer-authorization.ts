@@ -4,6 +4,7 @@
  * Pure.
  */
 import type { NodeId } from '@hivemind/base'
+import { isShutOut } from '@hivemind/control'
 import type { Framed, PeerAddress, Stamp } from '../message.ts'
 import type { Kernel } from '../state.ts'
 
@@ -30,8 +31,18 @@ export function joinRelay ({ phase, joining, tick }: Kernel): PeerAddress | null
   return relay != null && tick >= relay.usedFrom ? relay.peer : null
 }
 
+/**
+ * Whether to treat a member as a stranger, because it is shut out. The network then closes its connections, and lets it
+ * reach the join protocol only. A joining node replays old entries, so it goes by its approval, which is newer.
+ */
+export function isKeptOut (kernel: Kernel, id: NodeId): boolean {
+  if (!isShutOut(kernel.control, id)) return false
+  const isNamed = joinRelay(kernel)?.id === id || kernel.joining?.digest?.peers.some(peer => peer.id === id) === true
+  return !(isNamed && isBeforeApproval(kernel))
+}
+
 export function isAdmitted (kernel: Kernel, id: NodeId): boolean {
-  if (kernel.control.members.has(id)) return true
+  if (kernel.control.members.has(id)) return !isKeptOut(kernel, id)
   if (kernel.control.tombstones.has(id)) return false
   if (kernel.knownPeers?.peers.some(peer => peer.id === id) || joinRelay(kernel)?.id === id) return true
   const digest = kernel.joining?.digest

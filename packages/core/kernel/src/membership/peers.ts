@@ -10,11 +10,11 @@ import type { Kernel } from '../state.ts'
 import { updateFailureAges } from './failure-age.ts'
 import { updateProbeSet } from './failure-detector.ts'
 import { updateFeedMembers, updateTopics } from './feeds.ts'
-import { isBeforeApproval, joinRelay } from './peer-authorization.ts'
+import { isBeforeApproval, isKeptOut, joinRelay } from './peer-authorization.ts'
 
 /**
- * All other members in the log; before this node has the log, the peers in its approval. While a damaged log is
- * repaired, also the peers known before: only they can return the entries that name them.
+ * All other members in the log that are not shut out; before this node has the log, the peers in its approval. While a
+ * damaged log is repaired, also the peers known before: only they can return the entries that name them.
  */
 export function admittedPeers (kernel: Kernel): readonly Peer[] {
   const controlPlane = new Set(membersOf(appliedConfiguration(kernel.control)))
@@ -40,7 +40,7 @@ export function admittedPeers (kernel: Kernel): readonly Peer[] {
     peers.set(relay.id, { ...peers.get(relay.id), ...relay, keep: true })
   for (const [id, { name }] of kernel.leavingPeers) peers.set(id, { id, name, addresses: [], keep: false })
   peers.delete(kernel.self)
-  return [...peers.values()]
+  return [...peers.values()].filter(({ id }) => !isKeptOut(kernel, id))
 }
 
 /** The member's latest addresses, which may not be in the log yet. */

@@ -4,6 +4,7 @@
  * Pure. Thesis 4 (membership changes, learners).
  */
 import { LIMITS, type NodeId } from '@hivemind/base'
+import { isShutOut } from '@hivemind/control'
 import {
   type Configuration, hasQuorum, type ProgressView, type RaftView, status as raftStatus, stepToward
 } from '@hivemind/raft'
@@ -37,7 +38,8 @@ export function reconcileVoters (kernel: Kernel, effects: Effects): void {
       kernel, { voters, learners: learning }, learningReason(kernel, learners, learning), effects
     )
 
-  const keepsUp = (id: NodeId): boolean => id === kernel.self || isCaughtUp(raft, id)
+  const keepsUp = (id: NodeId): boolean =>
+    !isShutOut(kernel.control, id) && (id === kernel.self || isCaughtUp(raft, id))
   const ready = learning.filter(keepsUp)
   const waits = learning.some(id => !ready.includes(id) && isCatchingUp(raft, id))
   const unwanted = waits ? [] : voters.filter(id => !wanted.includes(id))

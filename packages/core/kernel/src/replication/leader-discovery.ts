@@ -7,7 +7,7 @@
 import { draw, type NodeId, TIMES, ticks } from '@hivemind/base'
 import { leaderOf, status as raftStatus } from '@hivemind/raft'
 import { appliedVoters, isNamedAfter } from '../consensus/applied-configuration.ts'
-import { knownLeader } from '../consensus/known-leader.ts'
+import { knownLeader, shutOutReporter } from '../consensus/known-leader.ts'
 import { dissentingMember, isOutOfTouch } from '../consensus/split-cluster.ts'
 import { type Effects, note, type Peer } from '../effect.ts'
 import { reportForeignNode } from '../join/join-admission.ts'
@@ -25,6 +25,8 @@ import { switchToFollow } from './replication-mode.ts'
 const HELLO_TICKS = 10
 /** Between two greetings of disconnected voters, and of any member while no leader is known. */
 const RECONNECT_TICKS = 250
+/** Between two greetings of a node that is shut out, which may wait for days. */
+const SHUT_OUT_TICKS = 100
 /** A voter greets so many other members at a time. */
 const GREETED_MEMBERS_MAX = 8
 /** While all voters are connected, only the leader does so, in every twelfth round: once a minute. */
@@ -145,9 +147,19 @@ export function handleHelloReply (kernel: Kernel, from: NodeId, reply: JoinReply
     return
   }
   if (reply.type === 'refused') reportForeignNode(kernel, from, reply.error, effects)
+  if (reply.type === 'refused' && reply.error.code === 'HIVE_MEMBER_SHUT_OUT') return noteShutOut(kernel, from, effects)
   // Only errors that follow from the log stop an agent, not those of a peer that is busy or has no leader itself.
   if (reply.type !== 'refused' || !FENCING_CODES.has(reply.error.code) || !isAdmitted(kernel, from)) return
   if (isEvictionTrusted(kernel, from, reply.error.code, effects)) fence(kernel, reply.error, effects)
+}
+
+/** The node keeps its state and goes on asking. It only reports what it was told, so one member's word is enough. */
+function noteShutOut (kernel: Kernel, from: NodeId, effects: Effects): void {
+  if (!isAdmitted(kernel, from)) return
+  if (shutOutReporter(kernel) === null)
+    effects.push(note('warn', 'a member says that this node is shut out until an admin approves it', { from }))
+  kernel.shutOutNotice = { from, at: kernel.tick }
+  kernel.nextHelloAt = ticks(Math.max(kernel.nextHelloAt, kernel.tick + SHUT_OUT_TICKS))
 }
 
 const FENCING_CODES: ReadonlySet<string> = new Set(['HIVE_EPOCH_STALE', 'HIVE_MEMBER_CUT', 'HIVE_MEMBER_LEFT'])

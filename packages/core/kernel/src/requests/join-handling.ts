@@ -5,7 +5,7 @@
  * Pure.
  */
 import type { ErrorDetails, NodeId } from '@hivemind/base'
-import { checkAdmission } from '@hivemind/control'
+import { checkAdmission, errorFromCode } from '@hivemind/control'
 import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import { degradedReason, isDegraded, knownLeader } from '../consensus/known-leader.ts'
 import type { Effects } from '../effect.ts'
@@ -53,8 +53,15 @@ function answerHello (kernel: Kernel, from: NodeId, hello: HelloMessage): JoinRe
   if (gone !== null && hello.lineage < control.lineage) kernel.returnedAt.set(from, kernel.tick)
   if (gone !== null) return refused(gone)
   const counted = includesNode(appliedConfiguration(control), from)
-  // A voter learns the new epoch from the log. Any other node that starts with an old epoch is fenced.
-  const old = hello.epoch < control.epoch || hello.lineage < control.lineage
+  const member = control.members.get(from)
+  if (member?.shutOutEpoch !== undefined)
+    return refused(
+      errorFromCode('HIVE_MEMBER_SHUT_OUT', `"${member.name}" is shut out since epoch ${member.shutOutEpoch}`)
+    )
+  // A voter learns the new epoch from the log, and so does a node that an admin has approved in this epoch. Any other
+  // node that starts with an old epoch is fenced.
+  const isApproved = member?.readmittedEpoch === control.epoch
+  const old = (hello.epoch < control.epoch && !isApproved) || hello.lineage < control.lineage
   if (old && !counted && (hello.booting || !control.members.has(from))) {
     const why = `the cluster is in epoch ${control.epoch}, but the node returned with the state of epoch ${hello.epoch}`
     return refused(errorOf('HIVE_EPOCH_STALE', why))

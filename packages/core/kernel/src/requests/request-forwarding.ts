@@ -6,7 +6,9 @@
  */
 import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
-import { currentLeader, degradedReason, hasLostQuorum, isDegraded, unreachedLeader } from '../consensus/known-leader.ts'
+import {
+  currentLeader, degradedReason, hasLostQuorum, isDegraded, shutOutReporter, unreachedLeader
+} from '../consensus/known-leader.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Answer, AskMessage, Request } from '../message.ts'
@@ -178,7 +180,10 @@ function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | n
   // A newcomer asks again by itself.
   const givesUp = pending.owner.type === 'client' ? hasLostQuorum(kernel) : isDegraded(kernel)
   if (kernel.tick < deadlineAt && !givesUp) return null
-  if (isDegraded(kernel)) return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed })
+  if (isDegraded(kernel)) {
+    const advice = shutOutReporter(kernel) === null ? {} : { hint: 'Until then, run the command on another node.' }
+    return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed, ...advice })
+  }
   if (sent) return errorOf('HIVE_TIMEOUT', 'the leader did not answer before the deadline', { changed })
   const leader = unreachedLeader(kernel)
   if (leader === null) return errorOf('HIVE_DEGRADED', 'no leader was found before the deadline', { changed })

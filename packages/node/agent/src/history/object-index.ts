@@ -17,7 +17,7 @@ const COMPACTION_ENTRIES = 500_000
 
 const ABOUT_MEMBER: ReadonlySet<string> = new Set([
   'member-failed', 'member-returned', 'member-drained', 'member-renamed', 'member-tagged', 'member-left',
-  'member-removed', 'voter-wanted', 'voter-unwanted', 'voter-replaced'
+  'member-readmitted', 'member-removed', 'voter-wanted', 'voter-unwanted', 'voter-replaced'
 ])
 const ABOUT_ROLE: ReadonlySet<string> =
   new Set(['role-enabled', 'role-disabled', 'role-granted', 'role-update-begun', 'role-update-decided'])

@@ -2,13 +2,13 @@
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { enableCommandOf, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
-  type Control, dataOn, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, presentSecretKey,
+  type Control, dataOn, holdersOf, isDraining, isShutOut, isUnreachable, mayHold, missingCapabilities, presentSecretKey,
   type Role, runsOn
 } from '@hivemind/control'
 import type { Finding } from './finding.ts'
 
 export const clusterFindings = (control: Control): readonly Finding[] => [
-  ...unreachableNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
+  ...unreachableNodes(control), ...shutOutNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
   ...SHIPPED_ROLES.flatMap(role => unserved(control, role)),
   ...[...control.roles.values()].flatMap(role =>
     [...missingHolder(control, role), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
@@ -18,18 +18,36 @@ const nameOf = ({ members }: Control, id: NodeId): string => members.get(id)?.na
 
 function unreachableNodes (control: Control): readonly Finding[] {
   const failures = [...control.failures.values()].filter(
-    ({ id }) => control.members.has(id) && isUnreachable(control, id)
+    ({ id }) => control.members.has(id) && isUnreachable(control, id) && !isShutOut(control, id)
   )
   return failures.map(({ id, at, stopped }) => {
     const [name, isVoter] = [nameOf(control, id), control.voters.includes(id)]
-    const force = [...dataOn(control, id)].length > 0 ? ' --force --reason TEXT' : ''
-    const forGood = isVoter ? `hivemind cp replace ${name} NEW` : `hivemind node remove ${name}${force}`
+    const forGood = removalCommand(control, id)
     return {
       role: '', type: 'unreachable', object: `node/${name}`, severity: isVoter ? 'critical' : 'warning', since: at,
       cause: `${isVoter ? 'voter' : 'node'} ${name} ${stopped === true ? 'was stopped' : 'is unreachable'}`,
       remedy: `Start its agent, or see who misses it (hivemind member why ${name}). If it is lost for good: ${forGood}`
     }
   })
+}
+
+/** To its roles and guests such a node is as absent as one that is down, so only the cause and the remedy differ. */
+function shutOutNodes (control: Control): readonly Finding[] {
+  return [...control.members.values()].filter(({ id }) => isShutOut(control, id)).map(({ id, name, shutOutEpoch }) => {
+    const isVoter = control.voters.includes(id)
+    return {
+      role: '', type: 'unreachable', object: `node/${name}`, severity: isVoter ? 'critical' : 'warning', afterMs: 0,
+      since: control.epochs.find(({ epoch }) => epoch === shutOutEpoch)?.at,
+      cause: `${isVoter ? 'voter' : 'node'} ${name} is shut out, because it was absent when epoch ${shutOutEpoch} began`,
+      remedy: `If you trust it: hivemind join-request approve ${name}. Otherwise: ${removalCommand(control, id)}`
+    }
+  })
+}
+
+function removalCommand (control: Control, id: NodeId): string {
+  const name = nameOf(control, id)
+  const force = [...dataOn(control, id)].length > 0 ? ' --force --reason TEXT' : ''
+  return control.voters.includes(id) ? `hivemind cp replace ${name} NEW` : `hivemind node remove ${name}${force}`
 }
 
 function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {

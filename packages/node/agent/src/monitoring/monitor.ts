@@ -12,7 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
-import { clusterStatus, degradedReason, isDegraded } from '@hivemind/kernel'
+import { clusterStatus, degradedReason, isDegraded, shutOutReporter } from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
 import { replaceFileSync } from '@hivemind/system'
 import type { Wal } from '@hivemind/wal'
@@ -211,9 +211,10 @@ export class Monitor {
             object: 'cluster',
             severity: 'critical',
             cause: degradedReason(kernel),
-            remedy:
-              'Start the voters that are down: hivemind cp peers. If they are lost for good, stop the agent of ' +
-              'a survivor (hivemind agent stop), and run there: hivemind recover plan DATA_DIRECTORY'
+            remedy: shutOutReporter(kernel) !== null
+              ? `If this node may return, run on a voter: hivemind join-request approve ${kernel.name}`
+              : 'Start the voters that are down: hivemind cp peers. If they are lost for good, stop the agent of ' +
+                'a survivor (hivemind agent stop), and run there: hivemind recover plan DATA_DIRECTORY'
           }
         ]
     const ofLog = this.knowsAll

@@ -1,7 +1,7 @@
 /** The status of this node in the form of the API. The routes, `hivemind-lite` and bug reports all show it. */
 import type { ClusterProblem, DebugState, Joining, Meta, ProblemSummary, Status } from '@hivemind/api'
 import { underCauses } from '@hivemind/api/health'
-import { missingCapabilities } from '@hivemind/control'
+import { isShutOut, missingCapabilities } from '@hivemind/control'
 import type { NodeView } from '@hivemind/kernel'
 import type { ClusterProblem as KnownProblem } from '@hivemind/role/protocol'
 import { timeText } from '../os/time.ts'
@@ -24,6 +24,7 @@ export function statusOf (source: Pick<StatusSource, 'node'>): Status {
     self, name, phase, cluster, epoch, lineage, degraded, degradedReason, leader, term, commitIndex, appliedIndex,
     lastIndex, snapshotIndex, stateHash
   } = view
+  const shutOut = view.members.filter(({ id }) => isShutOut(source.node.control(), id)).map(one => one.name).sort()
   return {
     id: self, name, phase, health: healthOf(view), cluster, epoch, lineage, degraded, degradedReason, leader,
     term, firstIndex: source.node.firstIndex(), commitIndex, appliedIndex, lastIndex, snapshotIndex, stateHash,
@@ -33,6 +34,7 @@ export function statusOf (source: Pick<StatusSource, 'node'>): Status {
     unmet: unmetNow(source),
     addressErrors: addressErrorsOf(view, source.node.agentStatus()),
     joinsWaiting: view.requests.filter(({ status }) => status === 'waiting').length,
+    ...shutOut.length > 0 && { shutOut },
     events: view.eventCount,
     unknownEntries: view.unknownCount,
     heldBack: view.heldBack.map(({ name, since, behind }) => ({ name, since, behind: [...behind] })),

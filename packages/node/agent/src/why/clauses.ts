@@ -33,6 +33,7 @@ function nodeClause (entry: Entry, who: string, node: string): string | null {
       ? `${node} became unreachable, because its agent was stopped`
       : `${node} became unreachable for ${entry.body.accusers.length} of its ${entry.body.observers} observers`
     case 'member-returned': return `${node} answered again`
+    case 'member-readmitted': return `${who} let ${node} return, which was shut out`
     case 'member-drained': return `${who} ${entry.body.draining ? 'drained' : 'ended the drain of'} ${node}`
     case 'member-renamed': return `${who} renamed a node to ${entry.body.name}`
     case 'member-tagged': return `${who} changed the tags of ${node}`

@@ -47,7 +47,7 @@ export const NOUNS: Readonly<Record<string, string>> = {
   'cron': 'Schedule actions of roles.',
   'debug': 'Look into an agent, and collect what a bug report needs.',
   'dns': 'Manage the DNS records of the cluster and query its name server.',
-  'epoch': 'Show and increase the epoch, which fences off members of an older cluster.',
+  'epoch': 'Show and increase the epoch, which can shut out absent nodes.',
   'fleet': 'List, create and delete single machines of pools.',
   'image': 'Manage the images of containers and virtual machines.',
   'join-request': 'Approve or deny nodes that asked to join without a token.',

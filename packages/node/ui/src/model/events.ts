@@ -82,7 +82,7 @@ function phraseOf (type: string, body: unknown, { object = '', member }: Entry, 
       ? { object: node, text: 'gets work again' }
       : { object: node, text: 'is draining', tone: 'warning' }
     case 'member-left': return { object: node, text: 'has left' }
-    case 'member-removed': case 'member-tagged': case 'member-renamed':
+    case 'member-removed': case 'member-tagged': case 'member-renamed': case 'member-readmitted':
       return { object: node, text: `was ${type.slice('member-'.length)}` }
     case 'join-requested':
       return { object: `node/${textAt(body, 'claim', 'name')}`, text: 'asks to join', tone: 'busy' }

@@ -191,8 +191,11 @@ function notes (status: Status, meta: Meta, style: Style): Array<readonly [strin
   }
   for (const { name, addresses } of status.addressErrors)
     found.push(['address', `${printable(name)} is not reached at ${printable(addresses.join(', '))} ${arrow} hivemind doctor`])
-  if (status.joinsWaiting > 0)
-    found.push(['joins', `${status.joinsWaiting} waiting for approval ${arrow} hivemind join-request list`])
+  const { shutOut = [], joinsWaiting } = status
+  if (shutOut.length > 0)
+    found.push(['shut out', `${printable(shutOut.join(', '))} ${arrow} hivemind join-request approve NAME`])
+  if (joinsWaiting > shutOut.length)
+    found.push(['joins', `${joinsWaiting - shutOut.length} waiting for approval ${arrow} hivemind join-request list`])
   if (status.unknownEntries > 0)
     found.push([
       'unknown',

@@ -55,7 +55,8 @@ const member = z.object({
   id, name: id, addresses: z.array(text), reachable: z.boolean(), publishes: z.array(topic),
   isVoter: z.boolean().optional(), joinedIndex: index.optional(), isDraining: z.boolean().optional(),
   drainedIndex: index.optional(), failedIndex: index.optional(), failedAt: z.number().optional(),
-  isStopped: z.boolean().optional(), hasData: z.boolean().optional(), tags: z.record(z.string(), z.string()).optional()
+  isStopped: z.boolean().optional(), isShutOut: z.boolean().optional(), hasData: z.boolean().optional(),
+  tags: z.record(z.string(), z.string()).optional()
 })
 export const resource = z.object({
   id, kind: id, name: id, definition: z.record(z.string(), z.unknown()), tags: z.record(z.string(), z.string()),

@@ -24,6 +24,8 @@ export interface MemberRow {
   readonly failedAt?: number | undefined
   /** Whether it is unreachable because its agent stopped in order, so that its programs may well be running. */
   readonly isStopped?: boolean | undefined
+  /** Whether it waits for an admin's approval since `epoch bump --require-approval`. Give such a node nothing. */
+  readonly isShutOut?: boolean | undefined
   /** Whether it is the parent of resources that a role protects as `data`, such as guests. Absent if it is not. */
   readonly hasData?: boolean | undefined
   readonly tags?: Readonly<Record<string, string>> | undefined

@@ -1,7 +1,7 @@
 /** Decides which nodes a command waits for, and from a node's progress whether it still lags. Pure. */
 import type { LaggingNode } from '@hivemind/api'
 import type { NodeId } from '@hivemind/base'
-import { type Control, fenceOf, isUnreachable } from '@hivemind/control'
+import { type Control, fenceOf, isShutOut, isUnreachable } from '@hivemind/control'
 import type { FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
 import { tellsProgress } from '../../compat.ts'
 
@@ -18,7 +18,7 @@ export interface Goal {
 }
 
 export const isAwaited = (control: Readonly<Control>, node: NodeId): boolean =>
-  tellsProgress(control, node) && !isUnreachable(control, node)
+  tellsProgress(control, node) && !isUnreachable(control, node) && !isShutOut(control, node)
 
 /** In a large cluster, these are this node, the voters, and the nodes with the most roles. */
 export function awaitedNodes (control: Readonly<Control>, self: NodeId): readonly NodeId[] {

@@ -97,7 +97,8 @@ export class StateUpdates {
         id, name, addresses: [...addresses], reachable, publishes, joinedIndex, isVoter: wanted === 'voter',
         ...drainedIndex && { drainedIndex }, ...failure && { failedIndex: failure.index, failedAt: failure.at },
         isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } },
-        ...isOccupied ? { hasData: true } : {}, ...failure?.stopped && { isStopped: true }
+        ...isOccupied ? { hasData: true } : {}, ...failure?.stopped && { isStopped: true },
+        ...member.shutOutEpoch && { isShutOut: true }
       })
     }
     if (sent.size > control.members.size) takeRemoved(sent, control.members, changes.drop)

@@ -32,6 +32,9 @@ const replacementText = ({ id, name, data }: NonNullable<JoinRequest['replaces']
   `remove the present ${name} (${id}) for good, and give its name and roles to the new node` +
   (data.length === 0 ? '' : `; the data of ${listNames(data)} stays on the disks of the old one`)
 
+const shutOutText = ({ shutOutEpoch }: JoinRequest): string =>
+  shutOutEpoch === undefined ? '' : `shut out since epoch ${shutOutEpoch}`
+
 export const joinRequestList = defineCommand({
   name: 'join-request list',
   about: 'List join requests.',
@@ -68,7 +71,7 @@ export const joinRequestList = defineCommand({
           request.claim.addresses.join(','),
           request.voter ? 'yes' : 'no',
           ageText(style, request.requestedAt),
-          request.message || request.decidedBy || '-'
+          request.message || request.decidedBy || shutOutText(request) || '-'
         ]),
         empty: emptyText('no join requests', { status })
       }, style))
@@ -95,6 +98,7 @@ export const joinRequestShow = defineCommand({
         ['request', request.id],
         ['status', request.status],
         ['node', request.claim.id],
+        ...request.shutOutEpoch === undefined ? [] : [['member', shutOutText(request)] as const],
         ['name', printable(request.claim.name)],
         ['addresses', printable(request.claim.addresses.join(', '))],
         ['version', printable(request.claim.version)],
@@ -116,7 +120,8 @@ export const joinRequestApprove = defineCommand({
   name: 'join-request approve',
   about: 'Approve a join request.',
   details: 'Approving a request of hivemind join --replace removes the old node of that name for good. On a ' +
-    'terminal, the command asks first.',
+    'terminal, the command asks first. A member that hivemind epoch bump --require-approval has shut out waits ' +
+    'here too, even while it is down. Once approved, it returns by itself, with its data and roles.',
   examples: ['hivemind join-request approve J-5512', 'hivemind join-request approve web-4'],
   operands: [requestOperand],
   options: { reason: reasonOption, yes: yesOption },

@@ -1,4 +1,4 @@
-/** `hivemind epoch`: shows and increases the epoch, which fences off the nodes that were offline at that time. */
+/** `hivemind epoch`: shows and increases the epoch, which can shut out the nodes that are absent at that time. */
 import type { EpochState } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
@@ -59,25 +59,40 @@ const historyTable = (history: EpochState['history'], style: Style): string =>
 
 export const epochBump = defineCommand({
   name: 'epoch bump',
-  about: 'Increase the epoch, so that nodes that are offline now must join again.',
-  details: 'Nodes that are online continue without interruption. A node that returns with an older epoch is rejected ' +
-    'with HIVE_EPOCH_STALE.',
-  examples: ['hivemind epoch bump --reason "stolen servers must not return" --yes'],
+  about: 'Increase the epoch, and optionally shut out the nodes that are absent now.',
+  details: 'Nodes that are online continue without interruption. Without --require-approval, nobody is kept out: an ' +
+    'absent voter catches up, and another node archives its log and joins again by itself, or stops with ' +
+    'HIVE_EPOCH_STALE if members.stale is stop. With it, a node that does not answer within three seconds gets no ' +
+    'log, feed or secret until hivemind join-request approve NAME, and then returns with its data. No token replaces ' +
+    'that approval, and no later bump lifts it. A stolen machine still has what is on its disk, so a theft needs ' +
+    'hivemind node remove, hivemind secret rotate, and new values for the secrets.',
+  examples: [
+    'hivemind epoch bump --require-approval --reason "the old rack must not return unseen"',
+    'hivemind epoch bump --reason "drop used join tokens" --yes'
+  ],
   operands: [],
   options: {
     from: {
       kind: 'count', value: 'N',
       about: 'Expected current epoch, so that two operators cannot increase it twice.'
     },
+    'require-approval': { kind: 'flag', about: 'Shut out the nodes that are absent now, until an admin approves them.' },
     reason: reasonOption,
     yes: yesOption
   },
   async run ({ options }, context) {
     const client = await context.client()
     const from = options.from ?? (await client.call('epoch-show')).item.epoch
-    await confirm(context, options.yes, String(from + 1), `increase the epoch from ${from} to ${from + 1}`)
-    const reply = await client.call('epoch-bump', { body: { from, ...reasonOf(options.reason) } })
-    showWritten(context, reply, `epoch ${reply.item.epoch}`)
+    const requireApproval = options['require-approval']
+    const effect = `increase the epoch from ${from} to ${from + 1}${requireApproval ? ', and shut out all absent nodes' : ''}`
+    await confirm(context, options.yes, String(from + 1), effect)
+    // Agents of 0.1.3 refuse the field, even if it is false.
+    const body = { from, ...requireApproval && { requireApproval }, ...reasonOf(options.reason) }
+    const reply = await client.call('epoch-bump', { body })
+    const { epoch, shutOut = [] } = reply.item
+    const listed = requireApproval || shutOut.length > 0 ? `\nshut out: ${shutOut.join(', ') || 'nobody'}` : ''
+    showWritten(context, reply, `epoch ${epoch}${listed}`)
+    if (shutOut.length > 0) context.progress.hint('to let one return: hivemind join-request approve NAME')
     return EXIT.ok
   }
 })

@@ -12,7 +12,10 @@ const epochState = z.object({
 }).meta({ id: 'Epoch' })
 export type EpochState = z.output<typeof epochState>
 
-const epochBumped = written.meta({ id: 'EpochBumped' })
+const epochBumped = written.extend({
+  shutOut: z.array(z.string()).optional()
+    .meta({ description: 'Names of the members that need an approval, also since an earlier epoch.' })
+}).meta({ id: 'EpochBumped' })
 
 export const routes = {
   'epoch-show': {
@@ -30,6 +33,8 @@ export const routes = {
     body: z.strictObject({
       from: epoch.optional()
         .meta({ description: 'Expected current epoch. The default is the one known to the agent.' }),
+      requireApproval: z.boolean().optional()
+        .meta({ description: 'Shut out the members that do not answer now, until an admin approves their join requests.' }),
       reason: reason.optional()
     }),
     response: one('EpochBumped', epochBumped),

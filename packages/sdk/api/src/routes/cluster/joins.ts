@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import {
-  byId, count, index, label, nodeId, reason, reasonBody, reasonQuery, tags, time
+  byId, count, epoch, index, label, nodeId, reason, reasonBody, reasonQuery, tags, time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
@@ -36,6 +36,8 @@ const joinRequest = z.object({
     id: nodeId, name: z.string(),
     data: z.array(z.string()).meta({ description: 'Guests and other data on its disks, as KIND/NAME; at most 100.' })
   }).optional().meta({ description: 'While it waits: the member that an approval removes for good.' }),
+  shutOutEpoch: epoch.optional()
+    .meta({ description: 'For a member that is shut out, whether it runs or not: the epoch that it has missed.' }),
   via: nodeId.meta({ description: 'Member that received the request.' }),
   status: z.enum(['waiting', 'approved', 'denied']),
   code: z.string(),

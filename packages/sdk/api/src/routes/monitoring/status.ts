@@ -80,6 +80,8 @@ export const status = z.object({
   joinsWaiting: count,
   events: count,
   unknownEntries: count,
+  shutOut: z.array(z.string()).optional()
+    .meta({ description: 'Names of the members that are shut out, if any. They also count in joinsWaiting.' }),
   heldBack: z.array(z.object({ name: z.string(), since: z.string(), behind: z.array(z.string()) })).optional()
     .meta({ description: 'Features that wait until the nodes in `behind` run release `since`.' }),
   neededReleases: z.array(z.object({ version: z.string(), feature: z.string(), index })).optional()

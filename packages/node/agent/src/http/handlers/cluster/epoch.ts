@@ -1,8 +1,9 @@
 /** The handlers for the epoch of the cluster: show its history, and increase it. */
-import { epoch } from '@hivemind/base'
+import { type Epoch, epoch, HivemindError, type NodeId } from '@hivemind/base'
+import { checkVoterOnly } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
-import { type HandlersOf, one } from '../../call/call.ts'
-import { draft, proposeOne } from '../../call/write-commands.ts'
+import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
+import { checkOne, draft, proposeOne } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'epoch'> = {
   'epoch-show' (call) {
@@ -20,7 +21,25 @@ export const handlers: HandlersOf<'epoch'> = {
   /** The default of `from` is the epoch that this node knows, so two operators who do it at once raise it once. */
   async 'epoch-bump' (call) {
     const from = epoch(call.body.from ?? call.node.view().epoch)
-    const written = await proposeOne(call, draft(call, 'epoch-bumped', { from }, { reason: call.body.reason }))
-    return one(call, 'EpochBumped', written, 'linearizable')
+    const { reason, requireApproval = false } = call.body
+    const absent = requireApproval ? await findAbsent(call, from) : undefined
+    const written = await proposeOne(call, draft(call, 'epoch-bumped', { from, ...absent && { absent } }, { reason }))
+    const shutOut = [...call.node.control().members.values()]
+      .filter(({ id, shutOutEpoch }) => shutOutEpoch !== undefined || absent?.includes(id))
+      .map(({ name }) => name).sort()
+    return one(call, 'EpochBumped', { ...written, shutOut }, 'linearizable')
   }
+}
+
+/**
+ * Hold the roll call, once this node knows all members. It checks the entry itself, because a leader of 0.1.3 would
+ * accept it as a plain bump.
+ *
+ * @throws {HivemindError} HIVE_WRITE_DENIED, HIVE_UPGRADE_PENDING, HIVE_EPOCH_MISMATCH
+ */
+async function findAbsent (call: AnyCall, from: Epoch): Promise<readonly NodeId[]> {
+  await checkOne(call, draft(call, 'epoch-bumped', { from, absent: [] }))
+  const denied = checkVoterOnly(call.node.control(), call.node.view().self, 'shut out other nodes')
+  if (denied !== null) throw new HivemindError(denied)
+  return await call.node.absentMembers()
 }

@@ -1,7 +1,9 @@
 /** The handlers for join tokens and join requests, with which a cluster admits new nodes. */
 import { errorOf, type JoinRequest, type JoinToken } from '@hivemind/api'
 import { HivemindError, wallMs } from '@hivemind/base'
-import { dataOn, type JoinRequest as StoredRequest, type Token } from '@hivemind/control'
+import {
+  dataOn, type EntryBodies, errorFromCode, readmissionId, type JoinRequest as StoredRequest, type Token
+} from '@hivemind/control'
 import { newJoinToken } from '../../../membership/new-join-token.ts'
 import { timeText } from '../../../os/time.ts'
 import { type HandlersOf, list, one, type Service } from '../../call/call.ts'
@@ -58,7 +60,11 @@ export const handlers: HandlersOf<'joins'> = {
 
   async 'join-request-approve' (call) {
     const { id: request } = call.params
-    const entry = draft(call, 'join-approved', { request, by: 'operator' }, { reason: call.body.reason })
+    const { reason } = call.body
+    const waiting = readmissionOf(call, request)
+    const entry = waiting === undefined
+      ? draft(call, 'join-approved', { request, by: 'operator' }, { reason })
+      : draft(call, 'member-readmitted', waiting, { reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'approved'))
     return one(call, 'JoinApproved', { ...written, request }, 'linearizable')
   },
@@ -66,10 +72,26 @@ export const handlers: HandlersOf<'joins'> = {
   async 'join-request-deny' (call) {
     const { id: request } = call.params
     const { reason } = call.body
+    if (readmissionOf(call, request) !== undefined) {
+      const found = `${request} stands for a member that is shut out, which stays so without a denial`
+      throw new HivemindError(errorFromCode('HIVE_MEMBER_SHUT_OUT', found))
+    }
     const entry = draft(call, 'join-denied', { request, code: DENIED, message: reason }, { reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'denied'))
     return one(call, 'JoinDenied', { ...written, request }, 'linearizable')
   }
+}
+
+/** The member that is shut out and waits under this ID; undefined for the request of a new node. */
+function readmissionOf (
+  { node }: Pick<Service, 'node'>,
+  request: string
+): EntryBodies['member-readmitted'] | undefined {
+  for (const member of node.control().members.values()) {
+    const { id, shutOutEpoch } = member
+    if (shutOutEpoch !== undefined && readmissionId(member) === request) return { member: id, since: shutOutEpoch }
+  }
+  return undefined
 }
 
 /** The index at which a request got this decision; null when it got another one. */
@@ -99,11 +121,13 @@ function requestOf (call: Pick<Service, 'node'>, stored: StoredRequest): JoinReq
   const {
     id, claim, voter, token, via, status, code, message, requestedIndex, requestedAt, decidedIndex, decidedBy
   } = stored
+  const since = status === 'waiting' ? call.node.control().members.get(claim.id)?.shutOutEpoch : undefined
   return {
     id, voter, via, status, code, message, requestedIndex, decidedIndex, decidedBy,
     claim: { id: claim.id, name: claim.name, addresses: [...claim.addresses], version: claim.version },
     token: token?.id ?? null,
     ...replacedBy(call, stored),
+    ...since !== undefined && { shutOutEpoch: since },
     requestedAt: timeText(requestedAt)
   }
 }

@@ -11,7 +11,7 @@ export const FIELDS = {
     appliedIndex lastIndex snapshotIndex stateHash source.mode source.standing source.from quorum.* members.*
     members.names unmet.role unmet.capability addressErrors.name addressErrors.addresses problems.* joinsWaiting events
     unknownEntries heldBack.name heldBack.since heldBack.behind neededReleases.version neededReleases.index sessions
-    repair.* joining.step joining.* joining.refusal.code refusedFrames.* agent.* agent.version agent.nodeVersion
+    shutOut repair.* joining.step joining.* joining.refusal.code refusedFrames.* agent.* agent.version agent.nodeVersion
     agent.startedAt agent.dataDirectory agent.listen agent.advertise agent.clockStep.at agent.clockStep.byMs`,
   state: `* id name cluster stateHash chain.index chain.hash standing voters learners outgoing leaders.term
     leaders.leader tombstones.id tombstones.name tombstones.how tombstones.index`,

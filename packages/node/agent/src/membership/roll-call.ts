@@ -1,0 +1,36 @@
+/**
+ * The roll call of `epoch bump --require-approval`: a member is present only if it answers now. The log is not enough,
+ * because it declares a failure only after some seconds. The call tells nothing, so every member may send it.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { NodeId } from '@hivemind/base'
+import { isShutOut, isUnreachable } from '@hivemind/control'
+import type { Kernel } from '@hivemind/kernel'
+import type { PeerCalls } from '../calls/peer-calls.ts'
+
+const CALL = 'roll-call'
+const ANSWER_MS = 3_000
+/** A call also fails at once if its connection is being replaced, or has too many other calls. */
+const RETRY_MS = 250
+
+/** Answer the roll calls of other nodes. @returns a function that holds one, and finds the absent members */
+export function connectRollCall (
+  kernel: Pick<Kernel, 'self' | 'control'>, calls: Pick<PeerCalls, 'handle' | 'ask'>
+): () => Promise<readonly NodeId[]> {
+  calls.handle(CALL, async function * () { yield true })
+
+  async function isPresent (id: NodeId): Promise<boolean> {
+    const signal = AbortSignal.timeout(ANSWER_MS)
+    while (!signal.aborted && !isUnreachable(kernel.control, id) && !isShutOut(kernel.control, id)) {
+      if (await calls.ask(id, CALL, null, signal).then(() => true, () => false)) return true
+      await delay(RETRY_MS)
+    }
+    return false
+  }
+
+  return async () => {
+    const others = [...kernel.control.members.keys()].filter(id => id !== kernel.self)
+    const present = await Promise.all(others.map(isPresent))
+    return others.filter((_, at) => !present[at])
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Goal: a node that was absent at `epoch bump --require-approval` gets nothing from any member, and returns with its
+ * data once it is approved. Method: three voters and the members d and e. The voter c freezes right before the bump,
+ * and a program with the key of e, which knows no epochs, stays connected to the others.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { clusterId, epoch, index, type NodeId, nodeId } from '@hivemind/base'
+import { identityFromBytes, libp2pNet, type Net } from '@hivemind/net'
+import { NO_CHAIN } from '@hivemind/wal'
+import { decodeJoinReply, decodePullFrame, encodeCall, encodeJoin, encodePull } from '@hivemind/wire'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { writeIdleRole } from '../support/idle-role.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+
+const old = oldRelease(RELEASES['0.1.3'])
+const fleet = new Fleet({}, name => name === 'old' && old !== null ? { hivemind: old.hivemind } : {})
+t.teardown(() => fleet.stop())
+
+const BUMP = 'epoch bump --require-approval --yes'
+const PRESENT = ['a', 'b', 'd']
+
+const tryOn = (name: string, line: string) => fleet.run(name, line.split(' '))
+const type = async (line: string): Promise<string> => expectOk(await tryOn('a', line)).stdout
+const statusOf = (name: string) => fleet.agent(name).client.status()
+const idOf = async (name: string): Promise<NodeId> => nodeId((await statusOf(name)).id)
+const keysOf = (name: string): string => readFileSync(join(fleet.agent(name).dataDir, 'secrets.key'), 'utf8')
+
+async function connectAs (name: string): Promise<Net> {
+  const { dataDir, address } = fleet.agent(name)
+  const identity = identityFromBytes(readFileSync(join(dataDir, 'identity.key')))
+  const net = libp2pNet({ identity, listen: [address] })({
+    onFrame () {}, onOpened () {}, onClosed () {}, onGone () {}, onLog () {},
+    onJoinRequest: async () => new Uint8Array(1), async onPull () {}, async onCall () {}
+  })
+  await net.start()
+  net.setPeers(await Promise.all(PRESENT.map(async peer =>
+    ({ id: await idOf(peer), addresses: [fleet.agent(peer).address], admitted: true, keepConnected: true }))))
+  return net
+}
+
+/** Collect the frames of an answer, however it ends. */
+function collect (answer: AsyncIterable<Uint8Array>) {
+  const frames: Uint8Array[] = []
+  const read = async (): Promise<void> => { for await (const frame of answer) frames.push(frame) }
+  return { frames, ended: read().catch(() => {}) }
+}
+
+/** Pull the log from each member and through the relay d, and call each member. It claims to be in the new epoch. */
+async function askEverybody (net: Net) {
+  const stamp = { cluster: clusterId((await statusOf('a')).cluster?.id ?? ''), lineage: 0, epoch: epoch(2) }
+  const pull = { stamp, after: index(0), chain: NO_CHAIN, wantState: true, through: index(0) }
+  const relayed = { nonce: new Uint8Array(16), signers: [await idOf('a')], hops: 0 }
+  const [ids, relay] = [await Promise.all(PRESENT.map(idOf)), await idOf('d')]
+  await until('a connection to each member', () => net.peers().every(({ connected }) => connected))
+  const signal = AbortSignal.timeout(60_000)
+  return {
+    pulls: [
+      ...ids.map(id => collect(net.pull(id, encodePull(pull), signal))),
+      collect(net.pull(relay, encodePull({ ...pull, relayed }), signal))
+    ],
+    calls: ids.map(id => collect(net.call(id, encodeCall({ name: 'node-progress', input: null }), signal)))
+  }
+}
+
+function indexesIn (bytes: Uint8Array): readonly number[] {
+  const frame = decodePullFrame(bytes)
+  if (frame.type === 'signed') return indexesIn(frame.frame)
+  return frame.type === 'entries' ? frame.entries.map(entry => entry.index) : []
+}
+
+t.before(async () => {
+  await fleet.voters(3)
+  for (const name of ['d', 'e']) await fleet.join(name, 'a')
+})
+
+t.test('the option is refused while a member runs 0.1.3', { skip: old === null }, async t => {
+  await fleet.join('old', 'a')
+  t.match((await tryOn('a', BUMP)).stderr, /HIVE_UPGRADE_PENDING.*runs on old/)
+  t.equal((await statusOf('a')).epoch, 1)
+  await fleet.kill('old')
+  await type('node remove old --yes')
+})
+
+t.test('every member ends the open streams of an absent node, and answers no new ones', async t => {
+  await type(`role enable ${writeIdleRole(fleet.directory)} --on e`)
+  await type('config set members.stale stop')
+  expectOk(await fleet.run('a', ['secret', 'set', 'word', '--roles', 'idle'], { input: 'first' }))
+  await fleet.kill('e')
+  const net = await connectAs('e')
+  t.teardown(() => net.stop())
+  const before = await askEverybody(net)
+  await until('all answers', () => [...before.pulls, ...before.calls].every(({ frames }) => frames.length > 0))
+
+  process.kill(fleet.agent('c').pid, 'SIGSTOP')
+  const printed = await type(BUMP)
+  t.match(printed, /^epoch 2\nshut out: c, e\nindex \d+/)
+  const bumpIndex = Number(/index (\d+)/.exec(printed)?.[1])
+  await Promise.all(before.pulls.map(({ ended }) => ended))
+  t.strictSame(before.pulls.flatMap(({ frames }) => frames.flatMap(indexesIn)).filter(at => at >= bumpIndex), [])
+
+  const after = Object.values(await askEverybody(net)).flat()
+  await Promise.all(after.map(({ ended }) => ended))
+  t.strictSame(after.flatMap(({ frames }) => frames), [])
+
+  const claim = { id: net.self, name: 'e', addresses: [], version: (await statusOf('a')).agent.version }
+  const request = encodeJoin({ type: 'join', cluster: clusterId(''), claim, voter: false, token: null })
+  const { reply } = await net.requestJoin(fleet.agent('d').address, request, 5_000)
+  t.equal(decodeJoinReply(reply).type, 'pending', 'a join with an empty log waits too')
+})
+
+t.test('two nodes that return together stay out after a plain bump, and both sides say why', async t => {
+  t.match(await type('epoch bump --yes'), /^epoch 3\nshut out: c, e\n/)
+  process.kill(fleet.agent('c').pid, 'SIGCONT')
+  await fleet.start('e')
+  await type('secret rotate')
+  const { stdout } = await tryOn('a', 'status')
+  t.match(stdout, /shut out c, e .* hivemind join-request approve NAME/)
+  const { stdout: problems } = await tryOn('a', 'problems -o json')
+  for (const name of ['c', 'e']) {
+    await until(`${name} to know`, async () => (await statusOf(name)).degradedReason.startsWith(`${name} is shut out`))
+    t.ok((await statusOf(name)).epoch < 3)
+    t.match((await tryOn(name, 'status')).stdout, `hivemind join-request approve ${name}`)
+    t.match(problems, `If you trust it: hivemind join-request approve ${name}`)
+  }
+  t.not(keysOf('c'), keysOf('b'), 'the voter has not got the new key')
+  t.match(await type('join-request list --status waiting'), 'shut out since epoch 2')
+  t.match((await tryOn('a', 'join-request deny e --reason unknown')).stderr, 'HIVE_MEMBER_SHUT_OUT')
+  t.match((await tryOn('d', 'join-request approve e')).stderr, 'HIVE_WRITE_DENIED')
+})
+
+t.test('each approved node returns by itself, with its log, vote and roles', async t => {
+  for (const name of ['c', 'e']) {
+    t.ok((await statusOf(name)).epoch < 3, `${name} is still out`)
+    await type(`join-request approve ${name}`)
+    await until(`${name} to return`, async () => {
+      const { epoch, health } = await statusOf(name)
+      return epoch === 3 && health === 'healthy'
+    })
+    t.notOk(existsSync(join(fleet.agent(name).dataDir, 'archive')))
+  }
+  await until('c to have the new key', () => keysOf('c') === keysOf('b'))
+  await until('a healthy cluster', async () => (await tryOn('a', 'status')).stdout.includes('HEALTHY'))
+  t.equal((await statusOf('a')).quorum.reachable, 3)
+  t.match(await type('role show idle'), /\be\b.*ready/)
+})
