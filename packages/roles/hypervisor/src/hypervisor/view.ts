@@ -128,6 +128,7 @@ class ViewTracker implements StateTracker<View> {
       net,
       networks: validRows(rest, NETWORK_KIND, readNetwork),
       networkNodes: validRows(rest, NODE_ADDRESS_KIND, readNodeAddress)
+        .filter(({ node }) => node === self.id || this.#members.get(node)?.isShutOut !== true)
         .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
       images: validRows(rest, IMAGE_KIND, readImage),
       backupJobs: rest.filter(({ kind, parent }) => kind === BACKUP_JOB.name && parent === self.id),
@@ -187,7 +188,8 @@ function otherNode (
   return {
     id: member.id, name: member.name, reachable: member.reachable, addresses: addressesOf(member),
     moves: Object.fromEntries(read), port: Number.isInteger(port) ? Number(port) : 0,
-    images: hashesOf('images'), tickets: hashesOf('tickets')
+    // With its last tickets, a node that is shut out would go on copying volumes to its standbys.
+    images: hashesOf('images'), tickets: member.isShutOut === true ? [] : hashesOf('tickets')
   }
 }
 

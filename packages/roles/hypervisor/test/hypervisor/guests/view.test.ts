@@ -29,3 +29,21 @@ t.test('volumes must arrive as files once the log has the manifest of this relea
   t.ok(movesFiles(role.manifest.performs))
   t.ok(movesFiles(), 'other changes leave it')
 })
+
+t.test('a node that is shut out is in no network and has no ticket for standbys, until it is approved', async t => {
+  const [tracker, none] = [trackView(), { put: [], drop: [] }]
+  const address = {
+    id: 'R1', kind: 'network-address', name: 'lan-b', definition: { network: 'lan', node: 'B', address: '10.20.0.2' },
+    tags: {}, parent: '', keys: [], version: 1
+  }
+  const feed = { topic: 'guest-moves', origin: 'B', boot: 1, seq: 1, at: 1, facts: hashFacts('tickets', ['hash']) }
+  tracker.apply({ members: none, resources: { put: [address], drop: [] }, feeds: { put: [feed], drop: [] } })
+  function grantedIf (isShutOut: boolean): readonly string[] {
+    const member = { id: 'B', name: 'b', addresses: ['10.0.0.2:7400'], reachable: false, isShutOut }
+    tracker.apply({ members: { put: [member], drop: [] }, resources: none, feeds: none })
+    const { networkNodes, others } = tracker.view({ self: { id: 'A', name: 'a' }, degraded: false })
+    return [...networkNodes.flatMap(({ hosts }) => hosts), ...others.flatMap(({ tickets }) => tickets)]
+  }
+  t.strictSame(grantedIf(true), [])
+  t.strictSame(grantedIf(false), ['10.0.0.2', 'hash'])
+})
