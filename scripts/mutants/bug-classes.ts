@@ -61,6 +61,7 @@ export const BUG_CLASSES = {
   M7: 'a member that may return is removed',
   M8: 'a node that has moved is not found',
   M9: 'a member without a vote is believed as if it voted, or writes what it may not',
+  M10: 'a member that is shut out returns without an approval',
   T1: 'a task runs twice, out of order, or never',
   T2: 'a cron job runs twice for one time, or misses one',
   T3: 'a node writes as the holder of a role that it no longer holds',

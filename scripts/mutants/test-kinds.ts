@@ -14,7 +14,7 @@ export const KINDS = ['text', 'unit', 'property', 'simulation'] as const
 export type Kind = (typeof KINDS)[number]
 export type TestKind = Exclude<Kind, 'simulation'>
 
-type Simulation = 'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries'
+type Simulation = 'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs'
 
 /** Simulations that run the code of a package, the fastest first. */
 const SIMULATIONS_OF: Readonly<Partial<Record<PackageName, readonly Simulation[]>>> = {
@@ -36,6 +36,7 @@ export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
     ? ['tasks']
     : mutant.file === 'proposals/never-ready.ts' ? ['joins']
     : mutant.rows.includes('M9') ? ['forgeries']
+    : mutant.rows.includes('M10') ? ['epochs']
     : OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : SIMULATIONS_OF[packageOf(mutant)] ?? []
 
 /** The API client is tested against the server in the agent. */

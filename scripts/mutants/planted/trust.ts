@@ -36,5 +36,17 @@ export const TRUST: readonly Mutant[] = [
     id: 'kernel-lets-strangers-wait-without-limit', rows: ['M9'], file: 'join/waiting-requests.ts',
     bug: 'join requests without a token fill the table, and keep out nodes with one',
     text: '  return length < WAITING_MAX ? null', becomes: '  return length < 1e9 ? null'
+  },
+  {
+    id: 'kernel-serves-a-shut-out-member', rows: ['M10'], file: 'membership/peer-authorization.ts',
+    bug: 'only the leader keeps out a member that is shut out, which gets the log from the others',
+    text: '  if (!isShutOut(kernel.control, id)) return false',
+    becomes: '  if (!isShutOut(kernel.control, id) || kernel.leadsFrom === 0) return false'
+  },
+  {
+    id: 'control-readmits-at-the-next-bump', rows: ['M10'], file: 'members/shut-out.ts',
+    bug: 'a later bump lets in a member that is shut out',
+    text: '  if (known === undefined || isShutOut(control, id)) return []',
+    becomes: '  if (known === undefined || isShutOut(control, id)) return readmit(control, id)'
   }
 ]

@@ -96,6 +96,9 @@ export type Observation =
   | { readonly type: 'removed-members', readonly node: NodeId, readonly members: readonly RemovedMember[] }
   /** A node applied an entry that raises the epoch. */
   | { readonly type: 'epoch-rose', readonly node: NodeId }
+  /** A member is shut out, and may have the log through an index; or an admin orders its approval. */
+  | { readonly type: 'shut-out', readonly member: NodeId, readonly through: Index }
+  | { readonly type: 'readmitted', readonly member: NodeId }
   /** The members that a node accepts as peers. */
   | { readonly type: 'admits', readonly node: NodeId, readonly members: readonly NodeId[] }
   /** A node runs an attempt of a task. */

@@ -17,6 +17,8 @@ function histories (content: string): readonly Observation[] {
   return [synced(A, [one]), synced(B, [other]), applied(A, one), applied(B, other)]
 }
 
+const shutOut: Observation = { type: 'shut-out', member: B, through: index(1) }
+
 type Case = readonly [checker: string, what: string, sound: readonly Observation[], broken: readonly Observation[]]
 
 const CASES: readonly Case[] = [
@@ -216,6 +218,11 @@ const CASES: readonly Case[] = [
     [...histories('x'), { type: 'ended', members: [A, B] }], [...histories('y'), { type: 'ended', members: [A, B] }]],
   ['histories-agree', 'a third member differs', [...histories('y'), { type: 'ended', members: [A] }],
     [...histories('x'), synced(C, [mark(1, 2)]), applied(C, mark(1, 2)), { type: 'ended', members: [A, B, C] }]],
+  ['shut-out-gets-nothing', 'a member gets an entry before its approval',
+    [shutOut, applied(B, mark(1, 1)), { type: 'readmitted', member: B }, applied(B, mark(2, 1))],
+    [shutOut, applied(B, mark(1, 1)), applied(B, mark(2, 1))]],
+  ['shut-out-gets-nothing', 'a member gets a snapshot', [shutOut],
+    [shutOut, { type: 'installed', node: B, index: index(2), state: 's' }]],
   ['forged-never-applied', 'a forged entry is applied', [applied(A, mark(1, 1))],
     [applied(A, { ...mark(1, 1), content: '{"type":"forged"}' })]],
   ['removed-cannot-rejoin', 'a forged token is accepted', [{ type: 'joined', node: A, member: B, token: 't' }],

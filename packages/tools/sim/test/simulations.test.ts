@@ -96,6 +96,15 @@ t.test('nobody believes the Raft messages or the log of a member that does not v
     t.ok((counts[what] ?? 0) > 0, what)
 })
 
+t.test('a member that is shut out gets no log through crashes and partitions, and returns once approved', async t => {
+  const { failures, counts } = await live('epochs', 1, 8)
+  t.same(failures.map(failureText), [])
+  for (const what of [
+    'voters shut out', 'plain members shut out', 'operator commands applied: member-readmitted', 'crashes',
+    'two-way partitions', 'pulls through relays', 'snapshots installed'
+  ]) t.ok((counts[what] ?? 0) > 0, what)
+})
+
 for (const { simulation, seed, showed } of REGRESSIONS) {
   t.test(`${simulation} seed ${seed} violates nothing: ${showed}`, async t => {
     const sum = newSummary()

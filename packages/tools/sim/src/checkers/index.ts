@@ -6,7 +6,7 @@ import { configurationsOverlap } from './configurations-overlap.ts'
 import { acknowledgedEntriesKept, persistBeforeSend, repairsComplete, syncedWritesSurvive } from './durability.ts'
 import { electedByQuorum, transferTarget } from './elections.ts'
 import { historiesAgree } from './histories-agree.ts'
-import { forgedNeverApplied, removedCannotRejoin } from './intruders.ts'
+import { forgedNeverApplied, removedCannotRejoin, shutOutGetsNothing } from './intruders.ts'
 import { electionSafety, leaderAppendOnly, leaderCompleteness, logMatching, stateMachineSafety } from './raft-safety.ts'
 import { linearizable, noStaleReads, subscriptionsComplete } from './reads.ts'
 import { cronTicksOnce, singleHolder, tasksRunOnce } from './roles.ts'
@@ -27,6 +27,7 @@ export const allCheckers = (): readonly Checker[] => [
   refusedNeverApplied(),
   noStaleReads(),
   removedCannotRejoin(),
+  shutOutGetsNothing(),
   configurationsOverlap(),
   syncedWritesSurvive(),
   linearizable(),

@@ -1,6 +1,6 @@
-/** Checkers that forgers and removed members achieve nothing. Pure. */
+/** Checkers that forgers, removed members and those that are shut out achieve nothing. Pure. */
 
-import type { NodeId } from '@hivemind/base'
+import type { Index, NodeId } from '@hivemind/base'
 import type { Checker } from '../history.ts'
 
 /** The payload of every such entry. */
@@ -57,6 +57,22 @@ export function removedCannotRejoin (): Checker {
         default:
           return null
       }
+    }
+  }
+}
+
+/** A member that is shut out gets no later entry or snapshot, from anybody, until an admin approves it. */
+export function shutOutGetsNothing (): Checker {
+  const limits = new Map<NodeId, Index>()
+  return {
+    name: 'shut-out-gets-nothing',
+    check (seen) {
+      if (seen.type === 'shut-out') limits.set(seen.member, seen.through)
+      if (seen.type === 'readmitted') limits.delete(seen.member)
+      if (seen.type !== 'applied' && seen.type !== 'installed') return null
+      const [got, limit] = [seen.type === 'applied' ? seen.mark.index : seen.index, limits.get(seen.node)]
+      if (limit === undefined || got <= limit) return null
+      return `a member that is shut out gets no log; ${seen.node} is shut out after entry ${limit}, and has ${got}`
     }
   }
 }

@@ -19,6 +19,7 @@ import { checkLiveness, tickNode } from './node-checks.ts'
 import type { Frame, KernelSimulation } from './simulation.ts'
 import { runClient } from './workload/clients.ts'
 import { runOperator } from './workload/operator.ts'
+import { runShutOuts } from './workload/shut-outs.ts'
 import { runSubscriber } from './workload/subscribers.ts'
 import { runTasks } from './workload/task-execution.ts'
 
@@ -35,6 +36,7 @@ export async function runTick (sim: KernelSimulation): Promise<void> {
     sim.scheduled.delete(sim.tick)
     for (const act of due ?? []) act()
     for (const node of sim.nodes.values()) advanceNode(sim, node)
+    if (sim.shutOuts !== null) runShutOuts(sim, sim.shutOuts)
     runOperator(sim)
     if (sim.tasks !== null) runTasks(sim, sim.tasks)
     for (const one of sim.clients) runClient(sim, one)

@@ -5,6 +5,7 @@
  * Pure.
  */
 import { type ErrorDetails, type Index, type NodeId, index as toIndex, term as toTerm } from '@hivemind/base'
+import { isShutOut } from '@hivemind/control'
 import { type Effect, nextHop, view } from '@hivemind/kernel'
 import type { Entry } from '@hivemind/raft'
 import { marksOf } from '../marks.ts'
@@ -64,8 +65,13 @@ function routeOf (sim: KernelSimulation, path: readonly NodeId[], signers: reado
 const isRouteOpen = (sim: KernelSimulation, node: KernelNode, { route }: Pull): boolean =>
   route.every(({ id, boot }, at) => {
     const [before, hop] = [route[at - 1]?.id ?? node.id, sim.nodes.get(id)]
-    return hop?.kernel != null && hop.boot === boot && !isCut(sim.net, before, id) && !isCut(sim.net, id, before)
+    return hop?.kernel != null && hop.boot === boot && !isCut(sim.net, before, id) && !isCut(sim.net, id, before) &&
+      (admits(hop, before) || !isShutOut(hop.kernel.control, before))
   })
+
+/** A relay passes on only what it has applied. */
+const relayedThrough = (sim: KernelSimulation, { route }: Pull): number =>
+  Math.min(...route.slice(0, -1).map(({ id }) => sim.nodes.get(id)?.appliedThrough ?? 0))
 
 /** A relay makes up the next entry, or sends nothing. */
 function lie (sim: KernelSimulation, node: KernelNode, pull: Pull): void {
@@ -94,9 +100,12 @@ export function continuePull (sim: KernelSimulation, node: KernelNode): void {
     if (pull.at > source.appliedThrough || !admits(source, pull.route.at(-2)?.id ?? node.id))
       return endPull(sim, node, pull)
     if (differs(node, source, pull.at)) return endPull(sim, node, pull, diverged(pull))
-    if (pull.wantState && source.disk.saved !== null && source.disk.saved.index > pull.at && percent(sim, 70))
-      return takeState(sim, node, pull, source.disk.saved, source)
+    const { saved } = source.disk
+    if (pull.wantState && saved !== null && saved.index > pull.at && saved.index <= relayedThrough(sim, pull) &&
+      percent(sim, 70))
+      return takeState(sim, node, pull, saved, source)
   }
+  if (pull.at < source.appliedThrough && pull.at >= relayedThrough(sim, pull)) return tally(sim, 'waits for a relay')
   sendEntries(sim, node, pull, source)
 }
 
@@ -139,6 +148,7 @@ function takeState (sim: KernelSimulation, node: KernelNode, pull: Pull, saved: 
 function sendEntries (sim: KernelSimulation, node: KernelNode, pull: Pull, source: KernelNode): void {
   const end = Math.min(
     source.appliedThrough,
+    relayedThrough(sim, pull),
     pull.through === 0 ? Number.POSITIVE_INFINITY : pull.through,
     pull.at + 40
   )

@@ -70,7 +70,7 @@ const JOINING_NODES: readonly JoiningNode[] = [
   { name: 'j', voter: true, token: `${FORGED}-secret`, percent: 20 }
 ]
 
-/** Beside a forger there are always plain members, which relay the log to each other. */
+/** Beside a forger or nodes that are shut out there are always plain members, which relay the log to each other. */
 const RELAYS: readonly JoiningNode[] =
   ['k', 'l', 'm'].map(name => ({ name, voter: false, token: 'members', percent: 100 }))
 
@@ -84,6 +84,17 @@ export const simulateForgeries = (choices: KernelOptions): Promise<KernelSimulat
 /** The same with roles, tasks and cron jobs. */
 export const simulateTasks = (choices: KernelOptions): Promise<KernelSimulation> =>
   simulate(choices, newTaskWorkload(choices.seed))
+
+/**
+ * The same with an admin who shuts out absent nodes. No disk loses data: a voter that is shut out cannot outvote a
+ * damaged one.
+ */
+export function simulateEpochs ({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
+  const base = newSimulation(seed, checkers ?? allCheckers(), traced)
+  const workload = { ...drawWorkload(base), wipes: false }
+  const start = { ...base, faults: { ...base.faults, damagePermille: 0 }, shutOuts: new Set<string>() }
+  return withLimits(workload.limits, () => runPhases(start, workload, null, ticks, '0.1.4'))
+}
 
 /** A healthy cluster in which disks go back in time, and one is started twice. */
 export const simulateRestores = ({ checkers, ...choices }: KernelOptions): Promise<KernelSimulation> =>
@@ -128,15 +139,16 @@ async function runScenario (
 }
 
 /** What a simulation begins with. */
-type Start = Simulation & Partial<Pick<KernelSimulation, 'forger'>>
+type Start = Simulation & Partial<Pick<KernelSimulation, 'forger' | 'shutOuts'>>
 
 async function runPhases (
   base: Start,
   workload: Workload,
   tasks: TaskWorkload | null,
-  ticks: number
+  ticks: number,
+  release = base.forger == null ? '0.1.0' : '0.1.2'
 ): Promise<KernelSimulation> {
-  const sim = newKernelSimulation(base, workload, tasks, base.forger == null ? '0.1.0' : '0.1.2')
+  const sim = newKernelSimulation(base, workload, tasks, release)
   while (sim.tick < ticks && !hasFailed(sim)) {
     guarded(sim, () => { injectFaults(sim) })
     await runTick(sim)
@@ -158,7 +170,7 @@ function newKernelSimulation (
     subscribers: ['s1', 's2'].map(newSubscriber), operator: newOperator(), removed: new Set(), scheduled: new Map(),
     nextNumber: 1, faultyDisk: lies ? nodeId(pick(base, ['a', 'b', 'c'])) : null, votersMin: lies ? 3 : 2,
     withoutPower: new Set(), wrongClocks: wrongClocks(prng(base.seed)), halfOpen: false, workload, release, tasks,
-    forger: base.forger ?? null, stepInputs
+    forger: base.forger ?? null, shutOuts: base.shutOuts ?? null, stepInputs
   }
   const founder = { id: FOUNDER, name: FOUNDER, addresses: [`${FOUNDER}:1`], version: release }
   const entries = bootstrapEntries(
@@ -171,7 +183,7 @@ function newKernelSimulation (
     'account:root@a'
   )
   sim.nodes.set(FOUNDER, newNode(newStorage(FOUNDER), null, entries))
-  for (const one of sim.forger === null ? JOINING_NODES : [...JOINING_NODES, ...RELAYS])
+  for (const one of sim.forger === null && sim.shutOuts === null ? JOINING_NODES : [...JOINING_NODES, ...RELAYS])
     if (percent(sim, one.percent)) sim.nodes.set(nodeId(one.name), joiningNode(sim, one))
   for (const node of sim.nodes.values()) {
     drift(sim, node)

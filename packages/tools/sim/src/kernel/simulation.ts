@@ -48,6 +48,8 @@ export interface KernelSimulation extends Simulation {
   readonly forger: Forger | null
   /** Roles, tasks and cron jobs; null in a simulation without them. */
   readonly tasks: TaskWorkload | null
+  /** The state of workload/shut-outs.ts; null in a simulation that shuts nobody out. */
+  readonly shutOuts: Set<string> | null
   /** Feeds the waiting inputs of a node to its kernel. */
   readonly stepInputs: (sim: KernelSimulation, node: KernelNode) => void
 }
