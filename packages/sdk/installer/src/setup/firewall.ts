@@ -1,11 +1,11 @@
 /** The rules that a node needs in ufw; docs/reference/ports.md explains the ports. Pure. */
-import { AGENT_PORT } from '../machine/reachability.ts'
+import { AGENT_PORT, TRANSFER_PORT, TUNNEL_PORT } from '../machine/reachability.ts'
 import { quoted } from '../machine/ssh.ts'
 
 export const API_PORT = 7443
 export const WEB_PORTS: readonly number[] = [80, 443]
 /** The ports between members: for agents, and for the hypervisors' images, live migration, VXLAN and WireGuard. */
-export const MEMBER_PORTS = { tcp: `${AGENT_PORT},7456,49152:49215`, udp: '4789,7457' } as const
+export const MEMBER_PORTS = { tcp: `${AGENT_PORT},${TRANSFER_PORT},49152:49215`, udp: `4789,${TUNNEL_PORT}` } as const
 
 /** Steps that open the cluster's ports to other members. ufw skips a rule that it has. */
 export const admitMembers = (addresses: readonly string[]): string[] => addresses.flatMap(address =>

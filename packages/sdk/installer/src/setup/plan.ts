@@ -158,9 +158,16 @@ export function linkRefusals (
   return targets.flatMap(({ machine, label, where, tried }) => {
     const cutOff = [...Map.groupBy(tried, ({ from }) => from)]
       .filter(([, attempts]) => attempts.every(({ state }) => state !== 'open')).map(([from]) => from)
-    if (cutOff.length === 0 || (excusesUfw && machine?.survey.hasUfw === true)) return []
-    return `${label}: ${where} cannot be reached from ${cutOff.join(', ')}; open it in the firewall of the machine or ` +
+    if (excusesUfw && machine?.survey.hasUfw === true) return []
+    const refusal = (what: string, senders: readonly string[]): string =>
+      `${label}: ${what} cannot be reached from ${senders.join(', ')}; open it in the firewall of the machine or ` +
       'of its provider'
+    const ports = tried.flatMap(({ from, address, closed = [] }) =>
+      closed.map(port => ({ from, what: `${port} at ${address}, which applications need,` })))
+    return [
+      ...cutOff.length === 0 ? [] : [refusal(where, cutOff)],
+      ...[...Map.groupBy(ports, ({ what }) => what)].map(([what, all]) => refusal(what, all.map(({ from }) => from)))
+    ]
   })
 }
 
