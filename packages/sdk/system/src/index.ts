@@ -9,6 +9,7 @@ export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, 
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory, syncFile } from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export { parseMoment } from './moment.ts'
+export { MonitorProgram } from './monitor-program.ts'
 export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
