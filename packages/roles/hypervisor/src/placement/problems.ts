@@ -12,7 +12,7 @@ import { guestState } from './guests/state.ts'
 import { discardObstacle, type Listed } from './kept/discard-advice.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
 import { setsOf } from './standbys/groups.ts'
-import { standbyProblems } from './standbys/status.ts'
+import { lostWritesProblems, standbyProblems } from './standbys/status.ts'
 import type { PlacementView } from './view.ts'
 
 

@@ -10,6 +10,7 @@
  * Each write names the version that was read, and none depends on another write of its step. So any subset of them may
  * reach the log, at any time, and the next holder continues from what is there.
  */
+
 import { cancelledReplacement, NO_RESTORE, type Replaced, type Replacement } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { hasNode, isGuest, isMoving, isReplica, readVm, type Vm } from '../../shared/vm.ts'
@@ -21,6 +22,7 @@ import { isPendingJob } from '../cluster/replicas.ts'
 import { isSameRefusal } from '../guests/revisions.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
 import type { Scorer } from '../scheduler/scoring.ts'
+import { lossText } from '../standbys/status.ts'
 import type { PlacementView } from '../view.ts'
 import { type Write, Writes } from '../writes.ts'
 import { PromotionStep } from './promotion-step.ts'
@@ -187,7 +189,14 @@ class ReplacementStep {
         const next = withPredecessor(replaced, old, row.id)
         // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
         const noted = isSameData ? { ...old.replaced ?? NO_RESTORE, ids: next.ids } : next
-        this.writes.change(row, { replaced: noted }, `it replaces ${name}`)
+        const lostAfter = promotion === 'failover' ? this.#lostAfter(row, old) : undefined
+        if (lostAfter === undefined) this.writes.change(row, { replaced: noted }, `it replaces ${name}`)
+        else
+          this.writes.change(
+            row,
+            { replaced: { ...noted, lostAfter } },
+            `it replaces ${name}, and ${lossText(lostAfter, at)}`
+          )
       } else if (!isSameData || this.#letExpire(old, isLate)) {
         this.writes.remove(old, `${promotion === undefined ? 'a restore' : 'its standby'} replaces it`)
       }
@@ -204,6 +213,15 @@ class ReplacementStep {
       ...type === 'volume' && promotion === undefined && { nodeTags: undefined }
     }
     this.writes.change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
+  }
+
+  /**
+   * The time of a standby's data, if the cluster has switched the old node off. `volume promote` tells it by itself.
+   */
+  #lostAfter ({ id }: ResourceRow, old: Vm): number | undefined {
+    const standby = this.#view.vms.get(id)
+    const isAutomatic = this.#view.hosts.get(old.parent)?.fence?.verified !== undefined
+    return isAutomatic && standby !== undefined ? currentFact(standby, this.#view)?.received?.at : undefined
   }
 
   /**

@@ -2,7 +2,7 @@
 import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { restoreAdvice } from '../../shared/advice.ts'
-import type { Volume } from '../../shared/vm.ts'
+import { isVolume, type Vm, type Volume } from '../../shared/vm.ts'
 import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
@@ -52,6 +52,23 @@ export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<strin
 )
 
 const timeText = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '')
+
+/** The end is rounded up, so that the period contains every lost write. */
+export const lossText = (from: number, to: number): string =>
+  `has lost what was written between ${timeText(from)} and ${timeText(to + 999)}`
+
+const LOSS_REPORTED_MS = 86_400_000
+
+/** Nobody has ordered an automatic failover, so nobody has read what it cost. The volume works, hence `info`. */
+export function lostWritesProblems (vm: Vm, now: number): readonly Problem[] {
+  const { at = 0, lostAfter } = vm.replaced ?? {}
+  if (lostAfter === undefined || !isVolume(vm) || vm.follows !== undefined) return []
+  return Math.abs(now - at) > LOSS_REPORTED_MS ? [] : [{
+    type: 'writes-lost', object: `vm/${vm.name}`, severity: 'info', since: at,
+    cause: `the volume ${vm.volumeName} has failed over to its standby, and ${lossText(lostAfter, at)}`,
+    remedy: 'Repeat those writes. If the old node returns, it keeps the copy that has them: hivemind vm disks'
+  }]
+}
 
 type Finding = Pick<Problem, 'type' | 'cause' | 'remedy'> & Partial<Problem>
 

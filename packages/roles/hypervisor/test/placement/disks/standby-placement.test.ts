@@ -1,8 +1,10 @@
 /** `placement` gives volumes standbys, guards them, tells what is wrong with them, and promotes them. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { factName } from '../../../src/shared/facts.ts'
+import { FENCE_KIND } from '../../../src/shared/fence.ts'
 import { isStandby, type Standby } from '../../../src/shared/vm.ts'
 import { PROTECTION_FEATURE } from '../../../src/shared/volume.ts'
 import { Cluster } from '../placement-cluster.ts'
@@ -131,6 +133,20 @@ t.test('the problem of a lost node suggests a promotion, which reinstalls the co
   t.match(cluster.vm('volume.data'), { backup: 'daily', replaced: { last: { id, node: 'b' } } })
   t.equal(cluster.vm('volume.logs').standbySeconds, 7_200)
   await cluster.until(() => cluster.sites === 'a,a')
+})
+
+t.test('a failover from a node that the cluster has switched off names each volume and the lost period', async t => {
+  const cluster = await running(t)
+  cluster.set('b', { reachable: false })
+  const definition = { node: 'b', isOff: true, reason: 'it is off', verified: 1 }
+  const fence = { id: 'Rfence', kind: FENCE_KIND, name: 'b', parent: '', tags: {}, keys: [], version: 1, definition }
+  cluster.role.apply({ resources: [...cluster.role.resources, fence] })
+  await cluster.role.ask('volume-promote', { name: 'data' })
+  await cluster.runsOn('c')
+  const from = new Date(cluster.receivedAt).toISOString().replace(/\.\d+/, '')
+  const losses = (await cluster.role.problems()).filter(({ type }) => type === 'writes-lost')
+  t.same(losses.map(({ cause }) => cause.replace(/ and \S+Z$/, '')), ['data', 'logs'].map(name =>
+    `the volume ${name} has failed over to its standby, and has lost what was written between ${from}`))
 })
 
 t.test('a drain promotes the standbys, and the container moves there with its own disk', async t => {
