@@ -1,4 +1,5 @@
 /** The problems of applications, guests and volumes, while all nodes run. */
+
 import { findProgram } from '@hivemind/system'
 import { problemsOf } from '../../packages/roles/deployer/src/rollout/problems.ts'
 import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
@@ -6,13 +7,17 @@ import { ModelClient } from '../../packages/roles/deployer/test/model/client.ts'
 import { Model } from '../../packages/roles/deployer/test/model/model.ts'
 import { serving, shop } from '../../packages/roles/deployer/test/model/shop.ts'
 import {
-  conversionProblem, forwardingProblem, fullStorageProblems, growthProblem, hypervisorProblems, memoryKillProblem,
-  networkProblem, refusedPortProblem, sharedMemoryProblem, unusableRuncProblem
+  firewallProblem, repairProblem, tunnelProblems
+} from '../../packages/roles/hypervisor/src/hypervisor/networks/watch/problems.ts'
+import {
+  conversionProblem, deletedDiskProblem, driverProblems, forwardingProblem, fullStorageProblems, growthProblem,
+  hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, refusedPortProblem, sharedMemoryProblem,
+  unusableRuncProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
 import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
-import { failedPromotion } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
+import { failedPromotion, lostWritesProblems } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
 import { readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'
 import { casesOf, dryRun, type Raised } from './case.ts'
@@ -63,10 +68,35 @@ const ON_NODES = casesOf('hypervisor', [
         sharedMemoryProblem('a', 'EROFS'), forwardingProblem('a'), networkProblem('lan', 'a', 'dnsmasq has ended')
       ]
     }
+  },
+  {
+    // test/faults/host-damage.test.ts types the commands of the system that these remedies name.
+    raises: [
+      'tunnel-fails', 'network-split', 'firewall-drops', 'network-repaired', 'driver-fails', 'guest-impaired',
+      'disk-deleted'
+    ],
+    async compute (site) {
+      const box = await vmOf(site, 'box')
+      return [
+        ...tunnelProblems('a', { peer: { id: 'b', name: 'b' }, isEncrypted: false, passingBytes: 0 }, ['lan']),
+        firewallProblem('lan', 'a', 'inside'), repairProblem('a', ['the route of the network lan'], 0),
+        ...driverProblems([box], { container: 'this node lacks runc' }, 'a'),
+        impairedGuestProblem(box, 'a', 'it is frozen'),
+        deletedDiskProblem(box, 'a', { title: 'its disk', device: '/dev/loop0', file: '/srv/root.ext4' })
+      ]
+    }
   }
 ])
 
 const PLACEMENT = casesOf('hypervisor', [
+  {
+    raises: ['writes-lost'],
+    compute: async site =>
+      lostWritesProblems(
+        { ...(await vmOf(site, 'volume.ledger')), replaced: { set: '', at: 9, ids: [], lostAfter: 0 } },
+        9
+      )
+  },
   {
     raises: ['no-node vm/huge'],
     make: ['vm define huge --driver container --image box --memory 4000G', 'vm start huge --detach']

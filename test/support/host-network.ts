@@ -87,7 +87,7 @@ export class Network {
     this.configure(host, `route change ${NETWORK}.0/24 dev eth0 src ${this.ip(host)} rto_min 30s`)
   }
 
-  #processesOf (host: string): readonly number[] {
+  processesOf (host: string): readonly number[] {
     return (runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? []).map(Number)
   }
 
@@ -106,7 +106,7 @@ export class Network {
     // One may have started another since it was listed, as nginx does at a reload.
     for (let count = 0; count < done.size;) {
       count = done.size
-      for (const pid of hosts.flatMap(host => this.#processesOf(host)).filter(pid => !done.has(pid))) {
+      for (const pid of hosts.flatMap(host => this.processesOf(host)).filter(pid => !done.has(pid))) {
         try {
           process.kill(pid, 'SIGKILL')
           done.add(pid)

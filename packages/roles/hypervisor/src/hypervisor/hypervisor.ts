@@ -15,6 +15,7 @@ import { isMoving, isReplica, readVm, type Vm } from '../shared/vm.ts'
 import type { Config } from './config.ts'
 import { Archives, type NodeAccess } from './controllers/archives.ts'
 import { BackupJobs } from './controllers/backup-queue.ts'
+import { ContainerWatch } from './controllers/container-watch.ts'
 import { GuestNetworks } from './controllers/guest-networks.ts'
 import { SharedMemory } from './controllers/shared-memory.ts'
 import { areDependenciesUp, runningGuests, StartPace } from './controllers/start-order.ts'
@@ -36,11 +37,11 @@ import { MIB } from './os/files.ts'
 import { StorageWatch } from './os/storage-watch.ts'
 import { measureStorages, type Storage } from './os/storages.ts'
 import { saveSettings } from './power/shut-down.ts'
-import { fullStorageProblems, hypervisorProblems } from './problems.ts'
+import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { Receiver } from './standbys/receiver.ts'
 import { Sender } from './standbys/sender.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
-import { hashFacts, PORT_FACT, type View } from './view.ts'
+import { hashFacts, PORT_FACT, PROBES_FACT, type View } from './view.ts'
 import { Journal } from './volumes/standby-record.ts'
 
 export type HypervisorContext = Context<Config, View>
@@ -94,7 +95,7 @@ export class Hypervisor {
     changed: () => this.#publishFacts()
   })
   readonly #networks = new GuestNetworks({
-    context: () => this.#context, guests: () => this.#guests,
+    context: () => this.#context, guests: () => this.#guests, changed: () => this.#publishFacts(),
     firstCluster: id => this.#directories?.firstCluster(id) ?? id
   })
   readonly lookup: GuestLookup = new GuestLookup({
@@ -120,6 +121,7 @@ export class Hypervisor {
     directory: () => join(this.#directory, 'guests'), offeredMiB: () => offeredMiB(this.#context.config),
     vms: () => this.#vms, workers: () => this.#guests?.all ?? []
   })
+  readonly #containerWatch = new ContainerWatch()
   readonly #storageWatch = new StorageWatch()
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null
@@ -188,6 +190,7 @@ export class Hypervisor {
     this.#signal = signal
     this.publishOffer(context)
     signal.addEventListener('abort', () => this.#transfer.close(), { once: true })
+    this.#networks.watch.begin(signal)
     void this.#catchUp(context)
     return this.#guests
   }
@@ -258,7 +261,10 @@ export class Hypervisor {
       name, failure, vm: vms.get(id), shouldRun: this.#context.view.vms.get(id)?.definition['wanted'] === 'running'
     }))
     const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
+    const { running } = this.#networks
     return [
+      ...running.length === 0 ? [] : this.#containerWatch.problems(running, join(this.#directory, 'guests'), self.name),
+      ...driverProblems(running, this.#drivers.problems, self.name),
       ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#memory.problems(self.name),
       ...this.#growth?.problems(self.name) ?? [], ...this.#conversions?.problems(self.name) ?? [],
       ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
@@ -267,6 +273,8 @@ export class Hypervisor {
 
   async pruneLogs (): Promise<void> { if (this.#guests !== null) await this.logs.prune() }
   async adjustMemory (): Promise<void> { if (this.#guests !== null) await this.#memory.adjust() }
+  async watchNetworks (): Promise<void> { if (this.#guests !== null) await this.#networks.watch.round() }
+  async retryNetworks (): Promise<void> { await this.#networks.retry() }
   measure (): void { this.#guests?.measure() }
 
   metrics (): readonly Metric[] {
@@ -279,7 +287,7 @@ export class Hypervisor {
     await this.#drivers.check()
     this.publishOffer(context)
     this.#serveFiles(context)
-    await this.#networks.update(true)
+    await this.#networks.watch.check(true)
     await this.#transfer.refreshKey()
     this.#publishFacts()
   }
@@ -287,7 +295,7 @@ export class Hypervisor {
   /** The role is removed from this node. Running guests continue, and keep their networks. */
   async leave (context: HypervisorContext): Promise<void> {
     this.#lastContext = context
-    await this.#networks.node.leave()
+    await this.#networks.leave()
   }
 
   #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {
@@ -366,7 +374,7 @@ export class Hypervisor {
       try {
         publish(MOVES, {
           [PORT_FACT]: this.#transfer.port, ...hashFacts('images', this.images.announced(SHARED_IMAGES_MAX)),
-          ...hashFacts('tickets', this.#receiver?.ticketHashes ?? []),
+          [PROBES_FACT]: this.#networks.watch.answering, ...hashFacts('tickets', this.#receiver?.ticketHashes ?? []),
           ...this.#guests.moves(this.lookup.snapshotting), ...this.#copies.facts()
         })
         publish(GUESTS, { ...this.#guests.facts(), ...adoptionFacts(this.#guests.all) })

@@ -24,6 +24,7 @@ import { attachAsks, execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands, uploadPartAsk } from './commands/images.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
 import { config } from './config.ts'
+import { WATCH_MS } from './controllers/network-watch.ts'
 import { ADJUST_MS } from './controllers/shared-memory.ts'
 import { SYSTEM_PACKAGES } from './drivers/drivers.ts'
 import { MEASURE_MS } from './guests/usage-meter.ts'
@@ -83,6 +84,8 @@ export const role = defineRole({
   every: {
     usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
     memory: { ms: ADJUST_MS, run: async () => await hypervisor.adjustMemory() },
+    networks: { ms: WATCH_MS, run: async () => await hypervisor.watchNetworks() },
+    repairs: { ms: WATCH_MS, run: async () => await hypervisor.retryNetworks() },
     logs: { ms: PRUNE_MS, run: async () => await hypervisor.pruneLogs() },
     archives: { ms: 60_000, run: async () => await hypervisor.archives.tend() },
     drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },

@@ -85,6 +85,34 @@ export const hypervisorProblems = (
   )
 ]
 
+const restartCommand = ({ name, replica }: Vm): string => replica === undefined
+  ? `hivemind vm stop ${name} and hivemind vm start ${name}`
+  : `hivemind app restart ${replica.application} ${replica.service}`
+
+export const impairedGuestProblem = (vm: Vm, node: string, why: string): Problem => ({
+  type: 'guest-impaired', object: `vm/${vm.name}`, severity: 'critical', cause: `${titleOf(vm)} on ${node}: ${why}`,
+  remedy: `Restart it: ${restartCommand(vm)}`
+})
+
+export const deletedDiskProblem = (
+  vm: Vm, node: string, { title, device, file }: Readonly<Record<'title' | 'device' | 'file', string>>
+): Problem => ({
+  type: 'disk-deleted', object: `vm/${vm.name}`, severity: 'critical',
+  cause: `${titleOf(vm)} on ${node}: the file of ${title} was deleted, so that data is lost when the container stops`,
+  remedy: `Keep it running, but let nobody write to it. Copy the data back on ${node} (sync && cp ${device} ${file}), ` +
+    `and only then restart it: ${restartCommand(vm)}`
+})
+
+/** A node need not have every driver, so only those of running guests count. @param failures - by driver */
+export const driverProblems = (
+  running: ReadonlyArray<Pick<Vm, 'driver'>>, failures: Readonly<Record<string, string>>, node: string
+): readonly Problem[] => Object.entries(failures).filter(([name]) => running.some(({ driver }) => driver === name))
+  .map(([name, why]) => ({
+    type: 'driver-fails', object: `node/${node}`, severity: 'warning',
+    cause: `${node} could not restart its guests with the driver ${name}: ${why}`,
+    remedy: 'Correct that on the node. It checks again every 30 seconds.'
+  }))
+
 export const unusableRuncProblem = (node: string, why: string): Problem => ({
   type: 'runc-unusable', object: `node/${node}`, severity: 'warning', adminOnly: true,
   cause: `${node} uses the runc of its system, and not that of the setting "runc": ${why}`,
@@ -116,7 +144,7 @@ export const forwardingProblem = (node: string): Problem => ({
   type: 'forwarding-unfiltered', object: `node/${node}`, severity: 'info', adminOnly: true,
   cause: `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
   remedy: 'This ends with its next reboot. If it is no router, run there: sysctl -w net.ipv4.ip_forward=0. Within ' +
-    '30 seconds it is turned on again, for guests only; until then they have no way out.'
+    'three seconds it is turned on again, for guests only; until then they have no way out.'
 })
 
 export const networkProblem = (name: string, node: string, why: string): Problem => ({

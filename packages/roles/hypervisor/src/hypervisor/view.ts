@@ -33,6 +33,8 @@ export interface OtherNode {
   readonly images: readonly string[]
   /** Hashes of the tickets with which its standbys ask for their data. */
   readonly tickets: readonly string[]
+  /** Its addresses in networks of guests at which it answers probes. Absent up to release 0.1.3. */
+  readonly answering?: readonly unknown[]
 }
 
 /** Address of a hypervisor in a network of guests, and those at which other nodes reach it. */
@@ -164,8 +166,9 @@ function isHereOrIncoming (row: ResourceRow, self: string): boolean {
   return typeof vm !== 'string' && vm.moveTo === self
 }
 
-/** Besides moves, the topic has facts about the node itself: its port, its images and its tickets. */
+/** Besides moves, the topic has facts about the node itself: its port, its probes, its images and its tickets. */
 export const PORT_FACT = 'port'
+export const PROBES_FACT = 'probes'
 /** A fact has at most 8 KiB, and each hash 64 characters. */
 const HASHES_MAX = 100
 
@@ -176,7 +179,7 @@ export const hashFacts = (list: HashList, hashes: readonly string[]): Readonly<R
     [`${list}-${index}`, hashes.slice(index * HASHES_MAX, (index + 1) * HASHES_MAX)]))
 
 function otherNode (
-  member: MemberRow, { [PORT_FACT]: port, ...facts }: Readonly<Record<string, unknown>>
+  member: MemberRow, { [PORT_FACT]: port, [PROBES_FACT]: answering, ...facts }: Readonly<Record<string, unknown>>
 ): OtherNode {
   const all = Object.entries(facts)
   const hashesOf = (list: HashList): readonly string[] =>

@@ -8,7 +8,7 @@ import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
 import { type Problem, SERVICES } from '@hivemind/role'
 import { findProgram } from '@hivemind/system'
 import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
-import { readVm, type Vm } from '../../shared/vm.ts'
+import { isMoving, readVm, type Vm } from '../../shared/vm.ts'
 import type { LookupSources } from '../guests/lookup.ts'
 import { type NetworkState, NodeNetworks } from '../networks/node-networks.ts'
 import { offeredPorts, readNodePorts } from '../networks/node-ports.ts'
@@ -22,9 +22,10 @@ import {
 } from '../networks/presence.ts'
 import { closedPorts, type Forwards, planForwards } from '../networks/published-ports.ts'
 import { applicationsHere, chosenServers, nameRecords } from '../networks/resolver/records.ts'
-import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
+import { forwardingProblem, impairedGuestProblem, networkProblem, refusedPortProblem } from '../problems.ts'
+import { NetworkWatch } from './network-watch.ts'
 
-export interface NetworkSources extends Pick<LookupSources, 'context' | 'guests'> {
+export interface NetworkSources extends Pick<LookupSources, 'context' | 'guests' | 'changed'> {
   /** The cluster that devices are named after, if that is not the present one. */
   readonly firstCluster?: (present: string) => string
 }
@@ -33,7 +34,13 @@ const NO_FORWARDS: Forwards = { forwards: [], refused: new Map() }
 
 export class GuestNetworks {
   readonly node = new NodeNetworks(() => this.#state)
+  readonly watch = new NetworkWatch(this.node, {
+    context: () => this.#sources.context(), changed: () => this.#sources.changed(),
+    repair: async () => await this.#repair()
+  })
   readonly #sources: NetworkSources
+  /** Why the last repair has failed. */
+  #failure: string | null = null
   #forwards = NO_FORWARDS
   /** The inputs from which `#forwards` was planned, as JSON. */
   #plannedFor = ''
@@ -64,6 +71,11 @@ export class GuestNetworks {
 
   get present (): readonly PresentGuest[] { return presentGuests(this.known, this.#sources.context().self.id) }
 
+  /** The guests that run here and stay, with the networks that they were started with. */
+  get running (): readonly Vm[] {
+    return this.present.flatMap(({ vm, isConfirmed }) => isConfirmed && !isMoving(vm) ? vm : [])
+  }
+
   /** The network features that this node offers to `placement`. */
   get features (): readonly string[] {
     if (!this.#sources.context().view.net.isUpgraded) return []
@@ -73,7 +85,7 @@ export class GuestNetworks {
   get ports (): NodePorts { return offeredPorts(readNodePorts(this.#sources.context().config.lowPorts ?? [])) }
 
   /**
-   * A failure is only logged: guests without networks must still run, and the others report it when they start.
+   * A failure is not thrown: guests without networks must still run, and the others report it when they start.
    *
    * @param isRepair - check and repair everything, even if nothing has changed in the cluster
    */
@@ -85,9 +97,37 @@ export class GuestNetworks {
       this.#planForwards(isRepair)
       await this.node.update(isRepair)
       if (isRepair) await this.node.keepOnly(() => [...(this.#sources.guests() ?? guests).all].map(({ id }) => id))
+      if (isRepair) this.#failure = null
     } catch (error) {
-      if (view.networks.length > 0) log('warn', (error as Error).message)
+      const { message } = error as Error
+      if (view.networks.length > 0 && message !== this.#failure) log('warn', message)
+      this.#failure = message
     }
+    this.watch.follow()
+  }
+
+  /** Repeat a failed update soon if guests depend on it, so that only a lasting failure becomes a problem. */
+  async retry (): Promise<void> {
+    if (this.#failure !== null && this.#usedNetworks.length > 0) await this.watch.check(true)
+  }
+
+  async #repair (): Promise<boolean> {
+    await this.update(true)
+    this.#sources.changed() // A new tunnel has a new key.
+    return this.#failure === null && this.node.failures.size === 0
+  }
+
+  get #usedNetworks (): readonly string[] {
+    return [...new Set(this.running.flatMap(({ networks }) => networks.map(({ network }) => network)))]
+  }
+
+  /** The port of a guest outlasts the guest by some moments, and would keep its network on this node for good. */
+  async leave (): Promise<void> {
+    const guests = this.#sources.guests()
+    try {
+      if (guests !== null)
+        await this.node.keepOnly(() => [...guests.all].flatMap(({ id, fact }) => fact?.state === 'stopped' ? [] : id))
+    } finally { await this.node.leave() }
   }
 
   /** Plan again only when the inputs have changed, because listing the sockets of a busy node is slow. */
@@ -124,7 +164,14 @@ export class GuestNetworks {
   problems (): readonly Problem[] {
     const { name: node } = this.#sources.context().self
     const vms = new Map(this.known.map(({ vm }) => [vm.name, vm]))
+    const failure = this.#failure
     return [
+      ...this.watch.problems(),
+      ...this.running.flatMap(vm => {
+        const why = this.node.failureOf(vm)
+        return why === undefined ? [] : impairedGuestProblem(vm, node, why)
+      }),
+      ...failure === null ? [] : this.#usedNetworks.map(name => networkProblem(name, node, failure)),
       ...this.node.forwarding.isUnfiltered ? [forwardingProblem(node)] : [],
       ...[...this.node.failures].map(([name, why]) => networkProblem(name, node, why)),
       ...[...this.#forwards.refused].map(([name, why]) => refusedPortProblem(vms.get(name) ?? { name }, node, why))

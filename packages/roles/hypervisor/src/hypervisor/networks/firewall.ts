@@ -8,6 +8,7 @@
  * `node-rules.ts` has the rules for resolvers and published ports, and `forwarding.ts` those for other hosts' traffic.
  * With br_netfilter, frames that only cross a bridge pass the hooks for routing too.
  */
+
 import { VXLAN_PORT } from '../../shared/exposure.ts'
 import { LINK_LOCAL, subnetText } from '../../shared/network.ts'
 import type { GuestLink } from '../driver.ts'
@@ -15,6 +16,7 @@ import type { Links } from './links.ts'
 import { clusterPrefix, type GuestPort } from './names.ts'
 import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
 import { RESOLVER_PORTS } from './resolver/scopes.ts'
+import { COUNTER_PRIORITIES, counterName, FLOWS, type Flow } from './watch/drops.ts'
 
 /**
  * Masquerading keeps a guest's source port if it can. Our own ports are remapped, or the guest would receive what other
@@ -22,7 +24,7 @@ import { RESOLVER_PORTS } from './resolver/scopes.ts'
  */
 const MASQUERADES = [`udp sport { ${VXLAN_PORT}, 7400-7499 } masquerade to :32768-60999`, 'masquerade']
 
-const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cluster)}`
+export const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cluster)}`
 const hairpinOf = (table: string, port: string): string => `element bridge ${table} hairpins { "${port}" . "${port}" }`
 
 /** The rules of each port are in a chain of its own, so that guests do not wait for each other. */
@@ -57,7 +59,7 @@ export function networkRules (cluster: string, networks: readonly LocalNetwork[]
     `add rule ip ${table} bridged iifname "${clusterPrefix(cluster)}b*" ether daddr ${GATEWAY_MAC} notrack`,
     ...routed.flatMap(({ network }) => MASQUERADES.map(rule =>
       `add rule ip ${table} leaving ip saddr ${subnetText(network)} oifname != "${clusterPrefix(cluster)}*" ${rule}`)),
-    ...isolationRules(table, cluster, networks)
+    ...isolationRules(table, cluster, networks), ...counterRules(table, cluster, networks)
   ]
 }
 
@@ -188,4 +190,29 @@ function isolationRules (table: string, cluster: string, networks: readonly Loca
       ...metadataRules(ours) // A proxy for that service may listen on the node.
     ])
   ]
+}
+
+/** The counters of `watch/drops.ts`. They skip established connections, which most firewalls let through. */
+function counterRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+  const ours = `"${clusterPrefix(cluster)}*"`
+  const routed = networks.filter(({ network }) => network.gateway !== '')
+  const bridges = networks.map(({ devices: { bridge } }) => `"${bridge}" . "${bridge}"`)
+  return Object.entries(COUNTER_PRIORITIES).flatMap(([side, priority]) => {
+    const count = (flow: Flow): string => `counter name "${counterName(flow, side)}"`
+    const chain = (hook: string, rules: readonly string[]): readonly string[] => [
+      `add chain ip ${table} ${side}-${hook} { type filter hook ${hook} priority ${priority}; policy accept; }`,
+      `flush chain ip ${table} ${side}-${hook}`,
+      ...['ct state established,related,invalid accept', ...rules]
+        .map(rule => `add rule ip ${table} ${side}-${hook} ${rule}`)
+    ]
+    return [
+      ...FLOWS.map(flow => `add counter ip ${table} ${counterName(flow, side)}`),
+      ...chain('forward', [
+        `udp dport ${VXLAN_PORT} accept`, `ip daddr ${METADATA} accept`, // Our own rules drop these.
+        ...bridges.length === 0 ? [] : [`iifname . oifname { ${bridges.join(', ')} } ${count('inside')}`],
+        ...routed.length === 0 ? [] : [`iifname { ${devicesOf(routed)} } oifname != "hn*" ${count('outside')}`]
+      ]),
+      ...chain('input', [`iifname ${ours} ct status dnat udp dport ${RESOLVER_PORTS.join('-')} ${count('resolver')}`])
+    ]
+  })
 }

@@ -54,9 +54,28 @@ export async function changeLinks (commands: readonly string[]): Promise<void> {
   if (commands.length > 0) await run('ip', ['-batch', '-'], `${commands.join('\n')}\n`)
 }
 
+/** Each of our transactions first adds and deletes this table, which tells its events from those of other programs. */
+export const SIGNATURE_TABLE = 'hivemind-signature'
+
 /** Apply a script for nft(8): all of it, or nothing. */
 export async function applyNftScript (script: readonly string[]): Promise<void> {
-  await run('nft', ['-f', '-'], `${script.join('\n')}\n`)
+  const signed = [`add table ip ${SIGNATURE_TABLE}`, `delete table ip ${SIGNATURE_TABLE}`, ...script]
+  await run('nft', ['-f', '-'], `${signed.join('\n')}\n`)
+}
+
+const counterList = z.object({
+  nftables: z.array(z.object({ counter: z.object({ name: z.string(), packets: z.number() }).optional() }))
+})
+
+/** The packets of each named counter in a table of the family `ip`. */
+export async function listCounters (table: string): Promise<ReadonlyMap<string, number>> {
+  const { nftables } = counterList.parse(JSON.parse(await run('nft', ['--json', `list counters table ip ${table}`])))
+  return new Map(nftables.flatMap(({ counter }) => counter === undefined ? [] : [[counter.name, counter.packets]]))
+}
+
+/** The devices that have an IPv4 route without a gateway. */
+export async function listRoutedDevices (): Promise<ReadonlySet<string>> {
+  return new Set((await readFile('/proc/net/route', 'utf8')).match(/^\S+(?=\t\w+\t0{8}\t)/gm))
 }
 
 const chainList = z.object({

@@ -2,7 +2,9 @@
  * Connects this node and its guests to the networks of the cluster. Each network has a bridge on every node, and a
  * VXLAN (RFC 7348) between these bridges, which sends a copy of each broadcast to every node.
  */
+
 import { getServers } from 'node:dns'
+import { isStopped, sendSignal, statOf } from '@hivemind/system'
 import PQueue from 'p-queue'
 import { isVxlan, type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
@@ -10,25 +12,26 @@ import type { Driver, GuestLink } from '../driver.ts'
 import type { NetworkNode } from '../view.ts'
 import { Batches } from './batches.ts'
 import {
-  aliasOf, deleteGuestRules, deleteNetworkRules, guestPorts, guestRules, networkRules, replaceGuestRules
+  aliasOf, deleteGuestRules, deleteNetworkRules, guestPorts, guestRules, networkRules, replaceGuestRules, tableOf
 } from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
 import {
-  announcement, applyNftScript, changeLinks, disableIpv6, type Links, listLinks, sendFrames, setFdbEntries, setFlooding,
-  writeIpv4Sysctl
+  announcement, applyNftScript, changeLinks, disableIpv6, type Links, listCounters, listLinks, listRoutedDevices,
+  readIpv4Sysctl, sendFrames, setFdbEntries, setFlooding, writeIpv4Sysctl
 } from './links.ts'
-import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
+import { cardDevices, isGuestPort, nodePrefix, otherPorts, portsOf } from './names.ts'
 import { deleteNodeRules, nodeRules, ownerName } from './node-rules.ts'
 import {
   type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
   planRemoval, underlayOf
 } from './plan.ts'
 import type { Forward } from './published-ports.ts'
-import { Resolvers } from './resolver/resolvers.ts'
+import { type Resolver, Resolvers } from './resolver/resolvers.ts'
 import {
   type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
 } from './resolver/scopes.ts'
-import { connectPeers, openTunnel } from './tunnel.ts'
+import { connectPeers, openTunnel, tunnelProcesses } from './tunnel.ts'
+import { cardFailure, damageOf, type HostNetwork, planReconnection } from './watch/damage.ts'
 
 /** What `NodeNetworks` has to know of the cluster. */
 export interface NetworkState {
@@ -46,6 +49,9 @@ export interface NetworkState {
 }
 
 interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
+
+const resolverTitle = ({ scope }: Resolver): string => `the resolver (dnsmasq) of the network ${scope.networks[0].name}`
+const hasEnded = ({ pid }: Resolver): boolean => statOf(pid) === null
 
 export class NodeNetworks {
   readonly #state: () => NetworkState
@@ -70,12 +76,23 @@ export class NodeNetworks {
   #tunnel: ConnectedTunnel | null = null
   /** Why there is no tunnel although a network needs one. */
   #tunnelFailure: string | null = null
+  #local: readonly LocalNetwork[] = []
+  /** The devices as they were seen last. */
+  #links: Links = new Map()
+  #underlayMtu = 0
+  /** A guest may be detached after `leave`, which must not bring the networks back. */
+  #hasLeft = false
 
   /** @param state - returns the current state */
   constructor (state: () => NetworkState) { this.#state = state }
 
   /** The key of this node's tunnel, if it has one. */
   get publicKey (): string | undefined { return this.#tunnel?.publicKey }
+
+  /** The networks that were set up last. */
+  get local (): readonly LocalNetwork[] { return this.#local }
+
+  get hasLostResolver (): boolean { return this.#resolvers.running.some(hasEnded) }
 
   /** What does not work, by the name of the network. */
   get failures (): ReadonlyMap<string, string> {
@@ -86,14 +103,76 @@ export class NodeNetworks {
     ])
   }
 
+  /** Why a running guest is cut off from one of its networks until it restarts. */
+  failureOf ({ id, parent, networks }: Vm): string | undefined {
+    return networks.flatMap((card, index) => {
+      const local = this.#local.find(({ network }) => network.name === card.network)
+      return (local && cardFailure([parent, id, index], local, this.#links)) ?? []
+    })[0]
+  }
+
+  async counters (): Promise<ReadonlyMap<string, number>> { return await listCounters(tableOf(this.#state().cluster)) }
+
+  /**
+   * Compare the node with what was set up last, and change nothing.
+   *
+   * @returns what is missing, in words, and whether something else calls for a repair, such as a new MTU
+   */
+  async inspect (): Promise<{ readonly losses: readonly string[], readonly isOutdated: boolean }> {
+    return await this.#queue.add(async () => {
+      const links = await listLinks()
+      const host = await this.#readHost(links)
+      this.#links = links
+      return {
+        losses: [
+          ...this.#local.flatMap(one => damageOf(one, host) ?? []),
+          ...this.#resolvers.running.filter(hasEnded).map(resolverTitle)
+        ],
+        isOutdated: this.#underlayMtu !== this.#underlayMtuIn(links) ||
+          this.#local.some(one => planNetwork(one, links).length > 0)
+      }
+    })
+  }
+
+  /**
+   * Continue the programs that a signal has stopped.
+   *
+   * @param isTunnelSuspect - whether to look for wireguard-go too, which takes a search of all processes
+   * @returns their names
+   */
+  resumePrograms (isTunnelSuspect: boolean): readonly string[] {
+    const tunnel = isTunnelSuspect || this.#tunnelFailure !== null ? this.#tunnel : null
+    const stopped = [
+      ...this.#resolvers.running.map(one => ({ pid: one.pid, title: resolverTitle(one) })),
+      ...tunnel === null ? [] : tunnelProcesses(tunnel).map(pid => ({ pid, title: 'the program wireguard-go' }))
+    ].filter(({ pid }) => isStopped(pid))
+    for (const { pid } of stopped) sendSignal(pid, 'SIGCONT')
+    return stopped.map(({ title }) => title)
+  }
+
+  async #readHost (links: Links): Promise<HostNetwork> {
+    const { cluster, self } = this.#state()
+    return {
+      links, routed: await listRoutedDevices(), isForwarding: await readIpv4Sysctl('ip_forward') !== 0,
+      ports: guestPorts(cluster, links).filter(({ port }) => port.startsWith(nodePrefix(self)))
+    }
+  }
+
+  #underlayMtuIn (links: Links): number {
+    const { self, networkNodes } = this.#state()
+    const own = networkNodes.find(({ node }) => node === self)
+    return own === undefined ? 0 : underlayOf(own, links).mtu
+  }
+
   /**
    * Join the networks that this node has an address in, and leave those that are gone.
    *
    * @param isRepair - check everything although the cluster has not changed: an admin may have removed a device or rule
    */
   async update (isRepair = false): Promise<void> {
-    if (isRepair) this.#applied = ''
+    this.#hasLeft = false
     await this.#queue.add(async () => {
+      if (isRepair) this.#applied = ''
       if (!isRepair && this.#applied === this.#stateKey) return this.#resolvers.updateHosts(this.#hostsFiles())
       const { links, local } = await this.#reconcileDevices()
       const { cluster } = this.#state()
@@ -104,14 +183,18 @@ export class NodeNetworks {
       if (isRepair && local.length === 0 && this.#tunnelFailure !== null)
         await applyNftScript(networkRules(cluster, local))
       await this.#applyResolversAndPorts(local, links, isRepair)
+      if (local.length === 0) return
+      const host = await this.#readHost(links)
+      await changeLinks(local.flatMap(one => planReconnection(one, host)))
     })
   }
 
   /** Leave all networks to which no guest of this node is connected. */
   async leave (): Promise<void> {
+    this.#hasLeft = true
     await this.#queue.add(async () => {
       const { cluster, self } = this.#state()
-      const { links } = await this.#reconcileDevices(true)
+      const { links } = await this.#reconcileDevices()
       // A container's port vanishes when it ends, but its resolver would stay until the next repair.
       if (guestPorts(cluster, links).length === 0)
         await this.#resolvers.keep(ownerName(cluster, self), [], this.#hostsFiles())
@@ -124,6 +207,7 @@ export class NodeNetworks {
   }
 
   async #attach (guests: readonly Attachment[]): Promise<ReadonlyArray<readonly GuestLink[]>> {
+    this.#hasLeft = false
     const { cluster, self } = this.#state()
     const { links, local } = await this.#reconcileDevices()
     const cardsOfGuests = guests.map(({ vm, device }) => vm.networks.map((card, index) => {
@@ -144,7 +228,8 @@ export class NodeNetworks {
       `link set ${devices.port} alias ${aliasOf(cluster, link)}`
     ]))
     await applyNftScript(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
-    await this.#applyResolversAndPorts(local, await listLinks())
+    this.#links = await listLinks()
+    await this.#applyResolversAndPorts(local, this.#links)
     return cardsOfGuests.map(own => this.#withResolvers(own))
   }
 
@@ -199,9 +284,8 @@ export class NodeNetworks {
    * Create the missing devices of this node's networks, and remove those of other networks. After each change it plans
    * again, so that the returned links are current.
    */
-  async #reconcileDevices (
-    isLeaving = false
-  ): Promise<{ readonly links: Links, readonly local: readonly LocalNetwork[] }> {
+  async #reconcileDevices (): Promise<{ readonly links: Links, readonly local: readonly LocalNetwork[] }> {
+    const isLeaving = this.#hasLeft
     const { cluster, self, networks, networkNodes } = this.#state()
     const text = this.#stateKey
     for (let attempt = 1; ; attempt++) {
@@ -211,6 +295,10 @@ export class NodeNetworks {
       const local = isLeaving ? [] : localNetworks(node, networks, networkNodes, links, this.#tunnel)
       const removal = planRemoval(cluster, local, links, needsTunnel)
       const commands = [...removal, ...local.flatMap(network => planNetwork(network, links))]
+      if (commands.length === 0) {
+        this.#local = local
+        this.#links = links
+      }
       if (commands.length === 0 && text === this.#applied) return { links, local }
       if (local.length > 0) await this.forwarding.prepare(links, local.some(({ network }) => network.gateway !== ''))
       try {
@@ -226,6 +314,7 @@ export class NodeNetworks {
       }
       for (const network of local) await configureDevices(network)
       this.#applied = text
+      this.#underlayMtu = this.#underlayMtuIn(links)
       if (commands.length === 0) return { links, local }
     }
   }
@@ -307,7 +396,9 @@ export class NodeNetworks {
     await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
     await applyNftScript(ports.flatMap(port => deleteGuestRules(this.#state().cluster, port)))
     const { links, local } = await this.#reconcileDevices() // Their network may be gone already.
-    await this.#applyResolversAndPorts(local, links)
+    // After `leave`, the resolvers of the remaining guests must stay although their networks are no longer listed.
+    if (!this.#hasLeft || guestPorts(this.#state().cluster, links).length === 0)
+      await this.#applyResolversAndPorts(local, links)
   }
 }
 

@@ -14,9 +14,9 @@ import {
 import type { Tunnel } from './tunnel.ts'
 
 /** Ethernet, IPv4, UDP and VXLAN headers. */
-const VXLAN_HEADER = 50
+export const VXLAN_HEADER = 50
 /** The same with IPv6, inside of the tunnel. */
-const TUNNELED_VXLAN_HEADER = 70
+export const TUNNELED_VXLAN_HEADER = 70
 const USUAL_MTU = 1_500
 /** The gateway has the same MAC on every node, so that the ARP cache of a guest stays valid when it moves. */
 export const GATEWAY_MAC = '02:68:6d:67:77:01'

@@ -7,14 +7,14 @@
  */
 import { createHash } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
-import { findProgram, type ProgramError, run } from '@hivemind/system'
+import { commandLineOf, findProgram, type ProgramError, processIds, run } from '@hivemind/system'
 import { changeLinks, enableIpv6, type Links } from './links.ts'
 import { tunnelDevice } from './names.ts'
 
 /** The UDP port between hypervisors. */
 export const WIREGUARD_PORT = 7_457
 /** IPv4, UDP and WireGuard headers. */
-const WIREGUARD_HEADER = 60
+export const WIREGUARD_HEADER = 60
 const IPV6_MTU_MIN = 1_280
 const COMMAND_MS = 10_000
 const NO_KEY = '(none)'
@@ -81,6 +81,12 @@ async function createDevice (device: string): Promise<void> {
     })
   }
 }
+
+/** The process behind a device; none if the kernel has WireGuard. */
+export const tunnelProcesses = ({ device }: Tunnel): readonly number[] => processIds().filter(pid => {
+  const [program = '', name] = commandLineOf(pid)
+  return name === device && program.endsWith('wireguard-go')
+})
 
 async function ensureKey (device: string): Promise<string> {
   const present = await wg('show', device, 'public-key')

@@ -73,6 +73,10 @@ export const identityOf = (group: string): number | undefined =>
 export const countKills = (group: string): number =>
   Number(/^oom_kill (\d+)/m.exec(read(group, isVersion2() ? 'memory.events' : 'memory.oom_control'))?.[1] ?? 0)
 
+export const isFrozen = (group: string): boolean => isVersion2()
+  ? /^frozen 1/m.test(read(group, 'cgroup.events'))
+  : readOrEmpty(join(CGROUPS, 'freezer', group, 'freezer.state')) === 'FROZEN\n'
+
 export const processesOf = (group: string): readonly number[] =>
   read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
 

@@ -215,21 +215,34 @@ export async function unmountAt (point: string): Promise<void> {
   rmdirSync(point)
 }
 
+/** It ends with a newline, and is empty for a device without a file. */
+function backingFileOf (device: string): string {
+  try { return readFileSync(join('/sys/block', basename(device), 'loop/backing_file'), 'utf8') } catch { return '' }
+}
+
+/** The former path of a loop device's file, if that was deleted. */
+export const deletedFileOf = (device: string): string | undefined =>
+  /^(.*) \(deleted\)\n$/.exec(backingFileOf(device))?.[1]
+
 /** The loop device of a file; null if nobody uses it. */
 export function deviceOf (file: string): string | null {
   if (!existsSync(file)) return null
   const real = `${realpathSync(file)}\n`
-  const found = readdirSync('/sys/block').find(name => {
-    try { return readFileSync(join('/sys/block', name, 'loop/backing_file'), 'utf8') === real } catch { return false }
-  })
+  const found = readdirSync('/sys/block').find(name => backingFileOf(name) === real)
   return found === undefined ? null : `/dev/${found}`
 }
 
+export interface Mount { readonly device: string, readonly point: string, readonly isWritable: boolean }
+
 /** Devices, and where they are mounted. */
-function mounts (): ReadonlyArray<{ readonly device: string, readonly point: string }> {
+export function mounts (): readonly Mount[] {
   return readFileSync('/proc/self/mounts', 'utf8').split('\n').map(line => {
-    const [device = '', point = ''] = line.split(' ')
-    return { device, point: point.replace(/\\(\d{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8))) }
+    const [device = '', point = '', , options = ''] = line.split(' ')
+    return {
+      // After an error, newer kernels keep `rw` for ext4, and add an option.
+      device, isWritable: !/(^|,)(ro|emergency_ro|shutdown)(,|$)/.test(options),
+      point: point.replace(/\\(\d{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)))
+    }
   })
 }
 

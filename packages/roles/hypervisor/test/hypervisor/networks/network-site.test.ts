@@ -308,3 +308,10 @@ t.test('a node that leaves ends the resolver of a container whose port has gone 
   await b.call('leave')
   t.equal(await b.call('shell', 'ls /run/hivemind-resolvers'), '')
 })
+
+t.test('a guest that is detached after its node has left takes the tunnel and the tables with it', async t => {
+  const { vm } = await site.boot(b, 'last', { secret: '10.22.0.19' })
+  await b.call('leave')
+  await b.call('detach', vm)
+  t.strictSame([await b.call('nft'), (await b.call('links')).match(/^h[gn]\w+/gm)], ['', null])
+})

@@ -17,7 +17,9 @@ runc "$@" resume "$id" && exit $held`
 /**
  * This file is written before the pause, so that the container is resumed even if the role and the script are killed.
  */
-const markOf = (place: GuestPlace): string => join(bundleOf(place), 'paused')
+const markOf = (place: Pick<GuestPlace, 'directory'>): string => join(bundleOf(place), 'paused')
+
+export const isPausedByRole = (place: Pick<GuestPlace, 'directory'>): boolean => existsSync(markOf(place))
 
 /** @param resume - resumes the containers before the work is done */
 export type PausedWork = (resume: () => Promise<void>) => Promise<void>
@@ -46,7 +48,7 @@ export async function whilePaused (places: readonly GuestPlace[], work: PausedWo
 }
 
 export async function endPause (place: GuestPlace): Promise<void> {
-  if (!existsSync(markOf(place))) return
+  if (!isPausedByRole(place)) return
   if ((await findContainer(place))?.status === 'paused') await resumeContainer(place)
   rmSync(markOf(place), { force: true })
 }

@@ -23,14 +23,20 @@ const START_MS = 10_000
 /** The exit code of dnsmasq when it cannot listen. */
 const NETWORK_FAILURE = 2
 
-export interface Resolver { readonly scope: Scope, readonly directory: string, readonly port: number }
+export interface Resolver {
+  readonly scope: Scope
+  readonly directory: string
+  readonly port: number
+  readonly pid: number
+}
 
 const readText = (file: string): string => existsSync(file) ? readFileSync(file, 'utf8') : ''
+const pidIn = (directory: string): number => Number(readText(join(directory, 'pid')))
 const pidOption = (directory: string): string => `--pid-file=${join(directory, 'pid')}`
 
 /** The resolver with this directory; null if it does not run. */
 function findProcess (directory: string): { readonly pid: number, readonly port: number } | null {
-  const pid = Number(readText(join(directory, 'pid')))
+  const pid = pidIn(directory)
   const words = commandLineOf(pid)
   const port = words.find(word => word.startsWith('--port='))?.slice('--port='.length)
   return words.includes(pidOption(directory)) ? { pid, port: Number(port) } : null
@@ -61,7 +67,8 @@ export class Resolvers {
         writeHosts(directory, hostsOf(scope))
         const found = findProcess(directory)
         if (found !== null) closeResolverDirectory(directory, found.pid)
-        running.push({ scope, directory, port: found?.port ?? await start(directory, scope) })
+        const port = found?.port ?? await start(directory, scope)
+        running.push({ scope, directory, port, pid: pidIn(directory) })
       } catch (error) { failures.set(scope, `its guests have no resolver: ${explain(error as ProgramError)}`) }
     }
     this.#running = running
