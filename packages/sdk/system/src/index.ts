@@ -9,7 +9,6 @@ export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, 
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory, syncFile } from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export { parseMoment } from './moment.ts'
-export { MonitorProgram } from './monitor-program.ts'
 export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
@@ -17,5 +16,7 @@ export {
   childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
   type ProcessIdentity, type ProcessStat, processIds, sendSignal, statOf, usageOf
 } from './processes.ts'
-export { findProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync } from './programs.ts'
+export {
+  findProgram, MonitorProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync
+} from './programs.ts'
 export { mappingsOf, replacedFilesOf } from './replaced-files.ts'

@@ -1,4 +1,5 @@
-/** Runs a program to its end, without a shell, and returns what it has printed. */
+/** Runs a program without a shell: to its end, returning what it has printed, or as a source of events. */
+import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
 
@@ -102,3 +103,52 @@ export function runSync (program: string, args: readonly string[], options: RunO
 /** @returns the path of a program in `PATH`; undefined if it is not installed */
 export const findProgram = (name: string, path = process.env['PATH'] ?? ''): string | undefined =>
   path.split(delimiter).filter(directory => directory !== '').map(directory => join(directory, name)).find(existsSync)
+
+/** The memory of `nft monitor` grows with the events that it has seen. */
+const RENEWAL_LINES = 5_000
+
+/** Runs a program that prints a line for each event, such as `ip monitor` or `nft monitor`. */
+export class MonitorProgram {
+  readonly #command: readonly [string, ...string[]]
+  readonly #onLine: (line: string) => void
+  #child: ChildProcess | null = null
+  #lines = 0
+
+  constructor (command: readonly [string, ...string[]], onLine: (line: string) => void) {
+    this.#command = command
+    this.#onLine = onLine
+  }
+
+  /**
+   * Start the program unless it runs. Call this regularly, and keep a slow check behind it: the program may be missing
+   * or be killed, and the kernel drops events when there are too many.
+   */
+  keep (): void {
+    if (this.#child !== null) return
+    const [program, ...args] = this.#command
+    const child = process.getBuiltinModule('node:child_process')
+      .spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] })
+    const forget = (): void => { if (this.#child === child) this.#child = null }
+    this.#child = child.on('error', forget).on('close', forget)
+    this.#lines = 0
+    let rest = ''
+    child.stdout?.setEncoding('utf8').on('data', (chunk: string) => {
+      const lines = (rest + chunk).split('\n')
+      rest = lines.pop() ?? ''
+      this.#lines += lines.length
+      if (this.#child === child) for (const line of lines) this.#onLine(line)
+    })
+  }
+
+  /** Replace a program that has printed much. Events are missed meanwhile, so call this just before the slow check. */
+  renew (): void {
+    if (this.#child === null || this.#lines < RENEWAL_LINES) return
+    this.stop()
+    this.keep()
+  }
+
+  stop (): void {
+    this.#child?.kill('SIGKILL')
+    this.#child = null
+  }
+}

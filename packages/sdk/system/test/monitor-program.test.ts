@@ -1,6 +1,6 @@
 import { EventEmitter, once } from 'node:events'
 import t from 'tap'
-import { MonitorProgram } from '../src/monitor-program.ts'
+import { MonitorProgram } from '../src/programs.ts'
 
 t.test('a monitor passes whole lines on, and is replaced when it has printed much', async t => {
   const [lines, events] = [[] as string[], new EventEmitter()]

@@ -191,6 +191,7 @@ function otherNode (
   return {
     id: member.id, name: member.name, reachable: member.reachable, addresses: addressesOf(member),
     moves: Object.fromEntries(read), port: Number.isInteger(port) ? Number(port) : 0,
+    ...Array.isArray(answering) && { answering },
     // With its last tickets, a node that is shut out would go on copying volumes to its standbys.
     images: hashesOf('images'), tickets: member.isShutOut === true ? [] : hashesOf('tickets')
   }

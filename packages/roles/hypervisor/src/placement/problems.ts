@@ -24,6 +24,7 @@ export const placementProblems = (view: PlacementView, now: number, listed: List
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
   ...clearNetworkProblems(view),
   ...standbyProblems(view, now),
+  ...[...view.vms.values()].flatMap(vm => lostWritesProblems(vm, now)),
   ...keptProblems(view, name => discardObstacle(name, view, listed)),
   ...runcProblems(view, now),
   ...view.invalid.map(({ name, problem }): Problem => ({
