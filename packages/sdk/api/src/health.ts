@@ -37,7 +37,9 @@ export interface LiteSummary {
     readonly problems?: Pick<ProblemSummary, 'critical' | 'warning'> | undefined
     readonly verdict: Omit<Verdict, 'reasons'> & { readonly reasons: ReadonlyArray<Pick<Reason, 'severity' | 'text'>> }
   }
-  readonly nodes: ReadonlyArray<Pick<Member, 'name' | 'condition' | 'stopped' | 'sinceMs' | 'raft' | 'addresses'>>
+  readonly nodes: ReadonlyArray<
+    Pick<Member, 'name' | 'condition' | 'stopped' | 'sinceMs' | 'raft' | 'addresses' | 'roles'>
+  >
   readonly meta: Meta
 }
 

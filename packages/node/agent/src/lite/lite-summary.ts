@@ -3,6 +3,7 @@
  * The objects and texts of problems are left out, because they can name users, paths and the output of programs.
  */
 import { type LiteSummary, type Reason, verdictOf } from '@hivemind/api/health'
+import { rolesHeldBy } from '../membership/member-roles.ts'
 import type { LocalNode } from '../status/local-node.ts'
 import { metaOf, problemSummary, statusOf } from '../status/status.ts'
 
@@ -31,8 +32,10 @@ export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
       problems: { critical, warning },
       verdict: { level, state, reasons: reasons.map(one => ({ severity: one.severity, text: textOf(one) })) }
     },
-    nodes: node.view().members.map(({ name, condition, stopped, conditionTicks, raft, addresses }) =>
-      ({ name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses] })),
+    nodes: node.view().members.map(({ id, name, condition, stopped, conditionTicks, raft, addresses }) => ({
+      name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses],
+      roles: rolesHeldBy(node.control(), id)
+    })),
     meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null }
   }
 }

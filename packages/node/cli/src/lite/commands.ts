@@ -6,7 +6,7 @@ import { columns, optionRows } from '../terminal/help-layout.ts'
 
 export const LITE_COMMANDS = {
   'status': 'Show a summary of the cluster. This is the default.',
-  'nodes': 'List the nodes and their state.',
+  'nodes': 'List the nodes, their state and their roles.',
   'log': 'Show the latest log entries. Use -f to follow.',
   ...Object.fromEntries(LITE_QUERIES.map(({ name, about }) => [name, about])),
   'health': 'Print one line for monitoring. Exit code 0 ok, 1 warning, 2 critical, 3 unknown.',
@@ -40,7 +40,8 @@ export const liteOptions = {
 
 export const liteHelp = (): string => [
   'hivemind-lite [command] [options]\n\nShow the cluster through the agent of this node. This program cannot change ' +
-    'anything, works without a quorum,\nand prints the age of its data. Every account can use status, nodes and health.',
+    'anything, works without a quorum,\nand prints the age of its data. ' +
+    'Every account can use status, nodes, health and who-leads.',
   `Commands:\n${columns(Object.entries(LITE_COMMANDS))}`,
   `Options:\n${columns(optionRows(liteOptions))}`,
   'Examples:\n  hivemind-lite\n  hivemind-lite nodes -w\n  hivemind-lite log -f\n  hivemind-lite dns web.service ' +

@@ -8,6 +8,7 @@ import {
   conditionWord, formatDuration, type Output, paint, printable, type Result, renderTable, type Style
 } from '@hivemind/command/output'
 import { rowText } from '../terminal/log-text.ts'
+import { rolesText } from '../terminal/roles-text.ts'
 import { VERSION } from '../version.ts'
 import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
@@ -42,13 +43,14 @@ async function showSummary (command: LiteCommand, read: () => Promise<LiteSummar
     const item = { version: VERSION, agent: null }
     return { shown: { kind: 'Version', item, text: () => `hivemind-lite ${VERSION}` }, exit: EXIT.ok }
   }
-  if (command !== 'status' && command !== 'nodes' && command !== 'health') {
+  if (command !== 'status' && command !== 'nodes' && command !== 'health' && command !== 'who-leads') {
     const name = typeof command === 'string' ? command : command.name
-    throw await liteError('HIVE_API_FORBIDDEN', `this account may use status, nodes and health, but not ${name}`,
+    throw await liteError('HIVE_API_FORBIDDEN', `this account may use status, nodes, health and who-leads, but not ${name}`,
       `Run it as root: sudo hivemind-lite ${name}.`)
   }
   const { status, nodes: items, meta } = await read()
   if (command === 'health') return healthResult(status, meta)
+  if (command === 'who-leads') return leaderResult({ leader: status.leader, degraded: meta.degraded }, meta)
   if (command === 'nodes') return nodesResult(items, meta)
   const text = withAge(meta, style => summaryText(status, style))
   return { shown: { kind: 'Status', item: status, meta, text }, exit: exitOfStatus(status.verdict) }
@@ -100,14 +102,16 @@ const nodesResult = (items: LiteSummary['nodes'], meta: Meta): LiteResult =>
 const nodes = (members: LiteSummary['nodes'], style: Style): string =>
   renderTable({
     columns: [
-      { title: 'NAME' }, { title: 'STATE' }, { title: 'SINCE', right: true }, { title: 'VOTER' }, { title: 'ADDRESS' }
+      { title: 'NAME' }, { title: 'STATE' }, { title: 'SINCE', right: true }, { title: 'VOTER' }, { title: 'ADDRESS' },
+      { title: 'ROLES' }
     ],
     rows: members.map(member => [
       member.name,
       conditionWord(member.condition, member.stopped),
       member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
       member.raft === 'voter' ? 'yes' : 'no',
-      member.addresses.join(',')
+      member.addresses.join(','),
+      rolesText(member)
     ]),
     empty: 'no nodes'
   }, style)
@@ -145,13 +149,19 @@ function healthResult (status: LiteSummary['status'], meta: Meta): LiteResult {
 }
 
 async function showLeader (reader: Reader): Promise<LiteResult> {
-  const {
-    item: { leader, term, degraded },
-    meta
-  } = await reader.read('status')
+  const { item: { leader, term, degraded }, meta } = await reader.read('status')
+  return leaderResult({ leader, term, degraded }, meta)
+}
+
+/** The summary for every account has no term. */
+interface Leadership extends Pick<LiteSummary['status'], 'leader'> { readonly term?: number, readonly degraded: boolean }
+
+function leaderResult (item: Leadership, meta: Meta): LiteResult {
+  const { leader, term } = item
+  const state = leader === null ? 'no leader, ' : term === undefined ? '' : `term ${term}, `
   return {
-    shown: { kind: 'Leader', item: { leader, term, degraded }, meta, text: () => printable(leader?.name ?? '') },
-    note: style => `${leader === null ? 'no leader' : `term ${term}`}, ${ageLine(meta, style)}`,
+    shown: { kind: 'Leader', item, meta, text: () => printable(leader?.name ?? '') },
+    note: style => state + ageLine(meta, style),
     exit: leader === null ? EXIT.degraded : EXIT.ok
   }
 }

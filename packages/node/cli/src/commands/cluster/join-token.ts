@@ -11,7 +11,9 @@ export const joinTokenCreate = defineCommand({
   name: 'join-token create',
   about: 'Create a join token.',
   details:
-    'The token is shown only once. It is the only output on stdout, for use in scripts; the details go to stderr.',
+    'The token is shown only once. It is the only output on stdout, for use in scripts; the details go to stderr. ' +
+    'A token brings roles through its tags: after hivemind role enable dns -l dns, every node that joins with a ' +
+    'token of --tags dns runs that role.',
   examples: [
     'hivemind join-token create',
     'hivemind join-token create --voter --ttl 10m',
@@ -21,7 +23,10 @@ export const joinTokenCreate = defineCommand({
   ],
   operands: [],
   options: {
-    role: { kind: 'text', value: 'R', about: 'Role for the nodes that join with it.' },
+    role: {
+      kind: 'text', value: 'LABEL',
+      about: 'A label for the nodes that join with it, which node show prints. It starts no role; --tags does.'
+    },
     uses: { kind: 'count', value: 'N', default: '1', minimum: 1, about: 'Number of nodes that can join with it.' },
     ttl: {
       kind: 'duration', value: 'TIME', plain: 's', default: '1h', minimum: 1_000,
@@ -52,6 +57,7 @@ export const joinTokenCreate = defineCommand({
     if (context.output.form === 'table') {
       context.progress.hint(`token ${id}: ${uses} ${uses === 1 ? 'use' : 'uses'}, ` +
         `${formatDuration(ttl)}${voter ? ', voters' : ''}  index ${index}  txid ${txid}; it is not shown again`)
+      if (role) context.progress.hint('(--role is only a label. To bring roles, use --tags with hivemind role enable -l.)')
     }
     return EXIT.ok
   }
@@ -74,7 +80,7 @@ export const joinTokenList = defineCommand({
       return resultOf(reply, style => renderTable({
         columns: [
           { title: 'ID' }, { title: 'STATUS' }, { title: 'USES LEFT', right: true }, { title: 'EXPIRES' },
-          { title: 'VOTER' }, { title: 'ROLE' }
+          { title: 'VOTER' }, { title: 'LABEL' }
         ],
         rows: reply.items.map(token => [
           token.id,

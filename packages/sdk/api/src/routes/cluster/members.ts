@@ -15,7 +15,9 @@ const member = z.object({
   name: z.string(),
   addresses: z.array(z.string()),
   version: z.string(),
-  role: z.string(),
+  role: z.string().meta({ description: 'The label that it got when it joined. It starts no role.' }),
+  roles: z.array(z.string()).optional()
+    .meta({ description: 'The roles that it holds; absent if the agent is older than 0.1.4.' }),
   tags: z.record(z.string(), z.string()).optional()
     .meta({ description: 'Tags for selectors; absent if there are none.' }),
   draining: z.boolean().optional()

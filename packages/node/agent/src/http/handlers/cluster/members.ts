@@ -5,6 +5,7 @@ import { type Accuser, processesOf } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import { errorOf } from '../../../errors.ts'
 import { readHostFacts } from '../../../facts/host-facts.ts'
+import { rolesHeldBy } from '../../../membership/member-roles.ts'
 import { dataNames, expectNoData } from '../../../membership/node-data.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
@@ -126,7 +127,7 @@ function memberOf ({ node, tickMs }: Service): (member: MemberView) => Member {
     } = member
     const peer = peers.get(id)
     return {
-      id, name, addresses: [...addresses], version, role,
+      id, name, addresses: [...addresses], version, role, roles: rolesHeldBy(node.control(), id),
       ...(Object.keys(tags).length === 0 ? {} : { tags: { ...tags } }),
       ...(drainedIndex === undefined ? {} : { draining: true }), wanted, raft, condition, stopped,
       sinceMs: conditionTicks * tickMs,

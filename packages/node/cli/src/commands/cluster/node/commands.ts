@@ -17,13 +17,15 @@ import {
 import { membershipText } from '../../../cluster/voters.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 import { cancelledUpdate } from '../../../roles/losses.ts'
+import { rolesText } from '../../../terminal/roles-text.ts'
 import { waitForDataToMove, waitForHandover } from './drain.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal.ts'
 import { factRows, nodeState, nodeTable, seenRows, tagsText, treeText, withParents } from './text.ts'
 
 export const nodeList = defineCommand({
   name: 'node list',
-  about: 'List the nodes of the cluster and their state.',
+  about: 'List the nodes of the cluster, their state and their roles.',
+  details: 'ROLES has the roles that a node holds now. To see whether one works there, use hivemind role show.',
   examples: [
     'hivemind node list', 'hivemind node list -w', 'hivemind node list -l zone=ams', 'hivemind node list -o ndjson'
   ],
@@ -59,7 +61,8 @@ export const nodeShow = defineCommand({
         ['id', member.id],
         ['state', `${paint(style, state.paint, state.text)} for ${formatDuration(member.sinceMs)}`],
         ['membership', membershipText(member)],
-        ['role', printable(member.role) || '-'],
+        ['roles', printable(rolesText(member))],
+        ...member.role === '' ? [] : [['label', printable(member.role)] as const],
         ['tags', tagsText(member.tags)],
         ['addresses', printable(`${member.addresses.join(', ')}${unreached(member.addressError)}`)],
         [

@@ -6,19 +6,20 @@ import type { HostFacts, Member, Resource, Seen } from '@hivemind/api'
 import { formatSize } from '@hivemind/base'
 import { ageText, conditionWord, emptyText, paint, printable, renderTable, type Style } from '@hivemind/command/output'
 import { membershipText } from '../../../cluster/voters.ts'
+import { rolesText } from '../../../terminal/roles-text.ts'
 
 /** The table of nodes. */
 export const nodeTable = (members: readonly Member[], style: Style, selector?: string): string =>
   renderTable({
     columns: [
-      { title: 'NAME' }, { title: 'STATE' }, { title: 'MEMBERSHIP' }, { title: 'ROLE' }, { title: 'TAGS' },
+      { title: 'NAME' }, { title: 'STATE' }, { title: 'MEMBERSHIP' }, { title: 'ROLES' }, { title: 'TAGS' },
       { title: 'ADDRESS' }, { title: 'VERSION' }, { title: 'JOINED', cut: true }, { title: 'ID' }
     ],
     rows: members.map(member => [
       member.name,
       nodeState(member),
       membershipText(member),
-      member.role || '-',
+      rolesText(member),
       tagsText(member.tags),
       member.addresses.join(','),
       member.version,
