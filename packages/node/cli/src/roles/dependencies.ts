@@ -28,7 +28,7 @@ export interface PackedPackage {
 }
 
 /** The agent provides these to every role, in the version that fits it. */
-const PROVIDED = new Set(['@hivemind/role', '@hivemind/base'])
+export const PROVIDED = new Set(['@hivemind/role', '@hivemind/base'])
 
 export const manifestIn = (directory: string): Manifest | null => {
   const path = join(directory, 'package.json')
@@ -70,7 +70,7 @@ const linkedPlace = (place: string): string =>
 const placeOf = (folder: string, name: string): string => posix.join(folder, 'node_modules', name)
 
 /** Names in order, each with whether the package needs it. */
-function wantedBy (
+export function wantedBy (
   { dependencies = {}, optionalDependencies = {}, peerDependencies = {}, peerDependenciesMeta = {} }: Manifest
 ): ReadonlyArray<readonly [string, boolean]> {
   const peers = Object.keys(peerDependencies).filter(name => peerDependenciesMeta[name]?.optional !== true)

@@ -1,8 +1,8 @@
 /**
- * Selects the files of a role's directory and packs them with its production dependencies. The same files give the same
- * archive.
+ * Selects the files of a role's directory or tarball, and packs them with its production dependencies. The same files
+ * give the same archive.
  *
- * Loaded when a role is enabled from a directory, since it needs libraries.
+ * Loaded when a role is enabled from such a source, since it needs libraries.
  */
 import { hash } from 'node:crypto'
 import { type Dirent, existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
@@ -10,7 +10,8 @@ import { join, posix, relative } from 'node:path'
 import { formatSize, HivemindError, LIMITS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import { type ArchiveEntry, writeArchive } from '../archive.ts'
-import { manifestIn, type PackedPackage, productionDependencies } from './dependencies.ts'
+import { manifestIn, type PackedPackage, PROVIDED, productionDependencies, wantedBy } from './dependencies.ts'
+import { readTarball, realpathIn, type TarballEntry } from './tarball.ts'
 
 export interface PackedRole {
   readonly sha256: string
@@ -33,15 +34,71 @@ export async function packRole (path: string): Promise<PackedRole> {
   const packages = productionDependencies(directory)
   const files = own.files.map(file => fileIn(directory, '.', file))
   for (const one of packages) files.push(...await filesOf(one))
+  const links = packages.flatMap(({ at, link }) => link === null ? [] : [linkTo(at, link)])
+  return await pack(files, links, own.leftOut, `${process.platform}-${process.arch}`)
+}
+
+/** Pack a tarball anew, so that the nodes get an archive like that of a directory. @throws {HivemindError} HIVE_CLI_PACK */
+export async function packTarball (tarball: string): Promise<PackedRole> {
+  try {
+    const all = (await readTarball(tarball)).filter(({ path }) => !isProvided(path))
+    const entries = all.filter(({ path }) => unwantedPart(path) === null)
+    const files = entries.flatMap(entry => entry.file === null ? [] : [{ ...entry, bytes: entry.file.length }])
+    if (!files.some(({ path }) => ENTRIES.includes(path))) throw new Error(`it has none of ${ENTRIES.join(', ')}`)
+    checkBundled(tarball, entries)
+    const leftOut = new Set(all.flatMap(({ path }) => unwantedPart(path) ?? []))
+    return await pack(files, linksIn(entries), [...leftOut], 'the kind of system that built it')
+  } catch (cause) {
+    if (cause instanceof HivemindError) throw cause
+    throw new HivemindError(errorOf('HIVE_CLI_PACK', `cannot use ${tarball}: ${(cause as Error).message}`, {
+      hint: 'Make the tarball with npm pack, or with: tar -czf role.tgz -C DIRECTORY .'
+    }), { cause })
+  }
+}
+
+const isProvided = (path: string): boolean => [...PROVIDED].some(name => `/${path}/`.includes(`/node_modules/${name}/`))
+
+/** The start of a path up to a secret or a file for development; null without one. Installed packages stay whole. */
+function unwantedPart (path: string): string | null {
+  const names = path.split('/')
+  const at = names.findIndex(name => name === 'node_modules' || SECRET.test(name) || FOR_DEVELOPMENT.test(name))
+  return at === -1 || names[at] === 'node_modules' ? null : names.slice(0, at + 1).join('/')
+}
+
+function linksIn (entries: readonly TarballEntry[]): readonly ArchiveEntry[] {
+  const realpath = realpathIn(entries)
+  return entries.filter(({ file }) => file === null).flatMap(({ path }) => {
+    const target = realpath(path)
+    if (target !== null) return [linkTo(target, path)]
+    // Package managers link to tools on the machine that built it. `checkBundled` finds a dependency among those.
+    if (path.startsWith('node_modules/')) return []
+    throw new Error(`the link ${path} leads to nothing in it`)
+  })
+}
+
+function checkBundled (tarball: string, entries: readonly TarballEntry[]): void {
+  const realpath = realpathIn(entries)
+  const manifest = entries.find(({ path }) => path === 'package.json')?.file ?? '{}'
+  const missing = wantedBy(JSON.parse(manifest.toString()) as object)
+    .filter(([name, isRequired]) => isRequired && realpath(`node_modules/${name}/package.json`) === null)
+  if (missing.length === 0) return
+  throw new HivemindError(errorOf('HIVE_CLI_PACK', `${tarball} lacks its dependencies ${listOf(missing.map(([name]) => name))}`, {
+    hint: 'Nodes install nothing. Add "bundleDependencies": true to package.json, and run npm install before npm pack.'
+  }))
+}
+
+/** @param system - where its native code runs */
+async function pack (
+  files: readonly FoundFile[], links: readonly ArchiveEntry[], leftOut: readonly string[], system: string
+): Promise<PackedRole> {
   const total = files.reduce((sum, { bytes }) => sum + bytes, 0)
   if (files.length > LIMITS.codeFilesMax || total > LIMITS.codeBytesMax)
     throw tooLarge(files, `has ${files.length} files with ${formatSize(total)}, at most ${LIMITS.codeFilesMax} files ` +
       `with ${formatSize(LIMITS.codeBytesMax)} are allowed`)
-  const links = packages.flatMap(({ at, link }) => link === null ? [] : [linkTo(at, link)])
   const archive = await writeArchive([...files, ...links], LIMITS.codeArchiveBytesMax)
   if (archive === null)
     throw tooLarge(files, `has more than ${formatSize(LIMITS.codeArchiveBytesMax)} when it is packed`)
-  return { sha256: hash('sha256', archive, 'hex'), archive, notes: notesOn(own.leftOut, files) }
+  return { sha256: hash('sha256', archive, 'hex'), archive, notes: notesOn(leftOut, files, system) }
 }
 
 function checkEntry (directory: string, files: readonly string[]): void {
@@ -66,16 +123,16 @@ function fileIn (directory: string, at: string, name: string): FoundFile {
 }
 
 const linkTo = (at: string, link: string): ArchiveEntry =>
-  ({ path: link, file: null, isProgram: false, target: posix.relative(posix.dirname(link), at) })
+  ({ path: link, file: null, isProgram: false, target: posix.relative(posix.dirname(link), at) || '.' })
 
-function notesOn (leftOut: readonly string[], files: readonly FoundFile[]): readonly string[] {
+function notesOn (leftOut: readonly string[], files: readonly FoundFile[], system: string): readonly string[] {
   // A package that comes with code for several kinds of systems keeps it in `prebuilds`.
   const native = files.filter(({ path }) => path.endsWith('.node') && !path.includes('/prebuilds/'))
   const packages = new Set(native.map(({ path }) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? path))
   return [
     ...leftOut.length === 0 ? [] : [`left out: ${listOf(leftOut)}`],
     ...packages.size === 0 ? [] : [
-      `native code that only runs on ${process.platform}-${process.arch}: ${listOf([...packages])}`
+      `native code that only runs on ${system}: ${listOf([...packages])}`
     ]
   ]
 }

@@ -1,9 +1,9 @@
-/** Where the code of a role comes from: packs a directory, and sends it to the voters before the role is enabled. */
+/** Where the code of a role comes from: packs a directory or tarball, and sends it to the voters. */
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
-import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
+import { type Context, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
 import { lacksCodeDistribution, lacksRoute } from '../compat.ts'
 import type { PackedRole } from './pack-role.ts'
 
@@ -23,9 +23,10 @@ export interface SourceOptions { readonly 'in-place': boolean, readonly 'ignore-
 /** Bytes of a request, which are a third more in Base64. */
 const PART_BYTES = 2 * 1024 * 1024
 const WAIT_MS = 1_000
+const TARBALL = /\.(tgz|tar|tar\.gz)$/
 
 /**
- * Find the source that SOURCE means, and distribute the code of a directory.
+ * Find the source that SOURCE means, and distribute the code of a directory or tarball.
  *
  * @throws {HivemindError} HIVE_CLI_OPEN_CODE, HIVE_CLI_PACK, HIVE_ROLE_CODE; the role is as it was
  */
@@ -33,21 +34,25 @@ export async function distributeSource (
   context: Context, client: Client, text: string, options: SourceOptions, dryRun = false
 ): Promise<RoleSource> {
   const { 'in-place': inPlace, 'ignore-permissions': ignoresPermissions } = options
-  if (!/^[./]/.test(text) && !existsSync(text)) return { type: 'package', at: text }
+  const found = existsSync(text) ? statSync(text) : null
+  const isTarball = TARBALL.test(text) && found?.isDirectory() !== true
+  if (isTarball && found === null) throw usageError(`there is no file ${text}`, 'Name a tarball on this machine.')
+  if (isTarball && inPlace) throw usageError('a tarball cannot be used in place', 'Let the cluster deliver it, or unpack it.')
+  if (!/^[./]/.test(text) && found === null) return { type: 'package', at: text }
   const path = resolve(text)
   const inPlaceSource = { type: 'path', at: path } as const
   if (!ignoresPermissions) await refuseOpenCode(path)
-  if (!existsSync(path)) return inPlaceSource // It may be on the node of the agent, which reports it if not.
-  if (inPlace || !statSync(path).isDirectory()) return inPlaceSource
-  const { packRole } = await import('./pack-role.ts')
+  if (found === null) return inPlaceSource // It may be on the node of the agent, which reports it if not.
+  if (inPlace || !(isTarball || found.isDirectory())) return inPlaceSource
+  const { packRole, packTarball } = await import('./pack-role.ts')
   context.progress.step(`packing ${path}`)
   try {
-    const packed = await packRole(path)
+    const packed = isTarball ? await packTarball(path) : await packRole(path)
     await sendArchive(context, client, packed, dryRun)
     for (const note of packed.notes) context.progress.hint(note)
     return { type: 'archive', at: packed.sha256, packedFrom: path }
   } catch (error) {
-    if (!lacksCodeDistribution(error)) throw error
+    if (isTarball || !lacksCodeDistribution(error)) throw error
     const reason = lacksRoute(error) ? 'the agent is of an older release' : error.message
     context.progress.hint(`The code is not distributed, and must be at ${path} on every node: ${reason}.`)
     return inPlaceSource

@@ -81,19 +81,20 @@ export const roleEnable = defineCommand({
   details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
     'yet, or a secret is missing, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
     'single ones, or only the nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
-    'need it. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
+    'need it. So is a tarball (.tgz, .tar.gz or .tar), which must contain those dependencies. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
     'agent that runs as root and an account that can read the code. Where that fails, the agent tries again every ' +
     'ten seconds; see hivemind role doctor. Settings that cannot work are refused. A node that cannot use new ' +
     'settings, for example because a file is missing there, keeps the last ones.',
   examples: [
     'hivemind role enable ./pages --on b,c',
     'hivemind role enable /opt/roles/pages --config \'{"directory":"/var/www"}\'',
+    'hivemind role enable pages-1.0.0.tgz',
     'hivemind role enable ./pages --in-place',
     'hivemind role enable hivemind-role-pages -l zone=ams',
     'hivemind role enable /opt/roles/pages --user www-data',
     'hivemind role enable dns --on d,e --set zone=hive.internal'
   ],
-  operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, or the name of a package.` }],
+  operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, a tarball, or the name of a package.` }],
   options: {
     on: {
       kind: 'text', value: 'NAMES', repeats: ',',
@@ -195,7 +196,7 @@ export const roleUpdate = defineCommand({
   ],
   operands: [
     { name: 'NAME', about: 'Name of an enabled role.' },
-    { name: 'SOURCE', about: 'Path or package of the new version.', optional: true }
+    { name: 'SOURCE', about: 'Path, tarball or package of the new version.', optional: true }
   ],
   options: {
     config: { kind: 'text', short: 'c', value: 'JSON', about: 'All settings anew: a JSON object, or @FILE.' },
