@@ -110,7 +110,7 @@ t.test('a process that ignores SIGTERM is FAILED and can be released; an unmanag
   ok(await fleet.run('a', ['process', 'add', 'site', '--on', 'b', '--template', 'deaf']))
   await until('it ignores the signal', async () =>
     ok(await fleet.run('b', ['process', 'logs', 'b.deaf-1'])).stdout === 'deaf\n')
-  t.match(await fleet.run('c', ['process', 'logs', 'b.deaf-1']), { code: 5, stderr: /HIVE_PROCESS_ELSEWHERE/ })
+  t.equal(ok(await fleet.run('a', ['process', 'logs', 'b.deaf-1'])).stdout, 'deaf\n', 'a voter asks its node')
   t.equal((await fleet.run('a', ['process', 'stop', 'b.deaf-1'])).code, 1)
   const left = await becomes('b.deaf-1', 'FAILED')
   ok(await fleet.run('a', ['process', 'remove', 'b.deaf-1', '--yes']))

@@ -22,6 +22,10 @@ export const supportsInitialConfig = (control: Members): boolean => everyoneRuns
 export const supportsSecrets = ({ members }: Members, id: NodeId): boolean =>
   !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.1')
 
+/** Whether a member answers the reads that another one forwards, which came with 0.1.4. */
+export const answersForwardedReads = ({ members }: Members, id: NodeId): boolean =>
+  !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.4')
+
 /** Whether a member can say how far it has followed a change, which came with 0.1.4. */
 export const tellsProgress = ({ members }: Members, id: NodeId): boolean =>
   !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.4')

@@ -17,6 +17,7 @@ import { guardRemoteCallers } from './auth/remote-callers.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
 import type { Service } from './call/call.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
+import { ForwardedReads, forwardingMember } from './call/forwarded-reads.ts'
 import { TokenUses } from './call/token-use.ts'
 import { readIndexOnce } from './call/write-commands.ts'
 import { HANDLERS } from './handlers/index.ts'
@@ -37,7 +38,7 @@ export interface Application {
   route (request: IncomingMessage, response: ServerResponse): void
   /** Switch a connection to NDJSON RPC. */
   upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void
-  /** Carry out a call that another node has delegated to this voter, if the caller's token permits it. */
+  /** Carry out a call of another node: a forwarded read, or one that the token of its caller permits. */
   answerDelegated (call: DelegatedCall, from: NodeId): Promise<unknown>
   /** Close all NDJSON RPC connections, even with calls in progress. */
   cut (): void
@@ -62,7 +63,8 @@ export async function openApplication (
     : async (call: DelegatedCall, denied: HivemindError) => await delegate(peers, call, denied)
   const service: Service = {
     node, log, tickMs, logPages: new LogPages(node), readIndex, tokens: new TokenAuthority(node, readIndex),
-    changes: new ChangeWatcher(node), delegate: delegation, https, stopping
+    changes: new ChangeWatcher(node), reads: new ForwardedReads(node, peers?.calls), delegate: delegation, https,
+    stopping
   }
   const app = application(log, audit)
   logAccess(app, log)
@@ -163,7 +165,7 @@ async function answerDelegated (
   // The other node could lie about its caller's address, so a token's networks are compared with the node's own.
   const holder = tokenHolder(String(token), control, service.node.now(), hostOf(control.members.get(from)))
   if (holder.permission !== null) uses.note(String(token), holder.actor)
-  const caller = { ...holder, token: '' }
+  const caller = forwardingMember(control, call, from) ?? { ...holder, token: '' }
   checkAccess(caller, route)
   checkValueCount(countValues(Buffer.from(JSON.stringify(body ?? null))), route)
   const request = { id: requestIdOf({ headers: {} }), headers: { accept: String(accept) } }

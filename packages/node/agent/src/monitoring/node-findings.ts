@@ -66,7 +66,7 @@ export function processFindings ({ control, feed, self }: Kernel): readonly Find
     return status?.state !== 'FAILED' ? [] : [{
       role: '', type: 'process-failed', object: `process/${name}`, severity: 'critical',
       cause: `process ${name} has failed: ${status.problem}`,
-      remedy: `Read its output on its node (hivemind process logs ${name}). Then: hivemind process start ${name}`
+      remedy: `Read its output (hivemind process logs ${name}). Then: hivemind process start ${name}`
     }]
   })
 }

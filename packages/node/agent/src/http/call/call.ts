@@ -14,6 +14,7 @@ import type { ChangeWatcher } from '../streams/change-watcher.ts'
 import type { LogPages } from '../streams/log-pages.ts'
 import type { Streamed } from '../streams/streamed.ts'
 import type { DelegatedCall } from './delegation.ts'
+import type { ForwardedReads } from './forwarded-reads.ts'
 
 /** The node, and the objects that live as long as the server and that all calls share. */
 export interface Service {
@@ -24,6 +25,7 @@ export interface Service {
   readonly changes: ChangeWatcher
   readonly readIndex: ReadIndexBatcher
   readonly tokens: TokenAuthority
+  readonly reads: ForwardedReads
   readonly https: HttpsPort
   /** Have a voter carry out a call that this node may not. @throws {HivemindError} its error, or `denied` */
   readonly delegate: (call: DelegatedCall, denied: HivemindError) => Promise<unknown>

@@ -22,13 +22,13 @@ export interface DelegatedCall {
 interface StreamHead { readonly streamed?: string }
 
 /** Name of the call between agents. */
-const CALL = 'api'
+export const API_CALL = 'api'
 
 /** Answer the calls that other nodes pass on. */
 export function answerDelegated (
   peers: Pick<VoterAccess, 'calls'> | undefined, answer: (call: DelegatedCall, from: NodeId) => Promise<unknown>
 ): void {
-  peers?.calls.handle(CALL, async function * (input, from, signal) {
+  peers?.calls.handle(API_CALL, async function * (input, from, signal) {
     const answered = await answer(input as DelegatedCall, from)
     if (!(answered instanceof Streamed)) return yield answered
     const pieces = answered.pieces(signal)
@@ -50,7 +50,7 @@ export async function delegate (
   const timer = setTimeout(() => ended.abort(), call.deadlineMs)
   try {
     return await askVoters({ voters: voters(), first: [leader()], unreached: () => denied }, async id =>
-      await answerIn(calls.call(id, CALL, call, ended.signal), ended))
+      await answerIn(calls.call(id, API_CALL, call, ended.signal), ended))
   } catch (error) {
     if (error instanceof HivemindError || !ended.signal.aborted) throw error
     const message = `no voter answered within ${call.deadlineMs} ms`

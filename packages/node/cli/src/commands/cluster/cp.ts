@@ -12,7 +12,7 @@ import { membershipText, waitForVoterChange } from '../../cluster/voters.ts'
 export const cpPeers = defineCommand({
   name: 'cp peers',
   about: 'List the voters and learners, the leader, and their replication lag.',
-  details: 'Only the leader knows the values of MATCH and LAG; use --addr to ask it.',
+  details: 'MATCH and LAG come from the leader, and are missing while it does not answer.',
   examples: ['hivemind cp peers', 'hivemind cp peers -w'],
   operands: [],
   options: {},
@@ -20,7 +20,7 @@ export const cpPeers = defineCommand({
   async run (_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
-      const reply = await client.call('control-plane-list')
+      const reply = await client.call('control-plane-list', { query: { lag: 'true' } })
       return resultOf(reply, style => peerTable(reply.items, style))
     })
   }

@@ -46,6 +46,9 @@ export const routes = {
     about: 'List voters, and members that are becoming or ceasing to be voters.',
     method: 'GET', path: '/v1/control-plane',
     permission: 'viewer',
+    query: z.object({
+      lag: z.enum(['true', 'false']).optional().describe('Ask the leader for `match` and `lag`, which only it knows.')
+    }),
     response: list('ControlPlanePeerList', controlPlanePeer),
     errors: []
   },

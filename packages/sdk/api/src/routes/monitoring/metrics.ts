@@ -45,7 +45,7 @@ const serviceInstance = z.object({
 export type ServiceInstance = z.output<typeof serviceInstance>
 
 const serviceList = list('ServiceInstanceList', serviceInstance).extend({
-  complete: z.boolean().meta({ description: 'False outside the control plane, where instances may be missing.' })
+  complete: z.boolean().meta({ description: 'False if instances may be missing, since the leader does not answer.' })
 })
 
 /** The format of Prometheus's `http_sd_configs`. */

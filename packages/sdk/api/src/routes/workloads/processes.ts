@@ -143,7 +143,7 @@ export const routes = {
   },
 
   'process-lines': {
-    about: 'Show the latest output of a process on this node.',
+    about: 'Show the latest output of a process. A node that does not vote needs a token for that of another node.',
     method: 'GET', path: '/v1/processes/{name}/lines',
     permission: 'viewer',
     params: byProcess,

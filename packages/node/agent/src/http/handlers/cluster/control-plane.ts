@@ -13,10 +13,15 @@ import { writeMember } from './members.ts'
 const BATCH = 500
 
 export const handlers: HandlersOf<'control-plane'> = {
-  'control-plane-list' (call) {
+  async 'control-plane-list' (call) {
+    const remote = call.query.lag === 'true' ? await call.reads.fromLeader('control-plane-list', call) : null
     const view = call.node.view()
     const counted = view.members.filter(({ raft, wanted }) => raft !== 'none' || wanted === 'voter')
-    return list(call, 'ControlPlanePeerList', counted.map(member => peerOf(member, view)))
+    return list(call, 'ControlPlanePeerList', counted.map(member => {
+      const peer = peerOf(member, view)
+      const { match, lag } = remote?.items.find(({ id }) => id === peer.id) ?? peer
+      return { ...peer, match, lag }
+    }))
   },
 
   async 'control-plane-load' (call) {

@@ -31,8 +31,10 @@ export const handlers: HandlersOf<'metrics'> = {
     return isOlder ? olderText(text) : text
   },
 
-  'service-list' (call) {
+  async 'service-list' (call) {
     const { node: { monitor }, query: { service: wanted } } = call
+    const remote = monitor.knowsAll ? null : await call.reads.fromLeader('service-list', call)
+    if (remote !== null) return { ...list(call, 'ServiceInstanceList', remote.items), complete: remote.complete }
     const [control, published] = [call.node.control(), monitor.topic(SERVICES)]
     const items = [...control.members.values()].flatMap(({ id, name: node, addresses: [first = '127.0.0.1'] }) =>
       publishedServices({ facts: parseFacts(published.get(id)?.contents.facts ?? []) }).services

@@ -94,8 +94,10 @@ export const handlers: HandlersOf<'processes'> = {
   },
 
   async 'process-lines' (call) {
-    const { resource: { id, name } } = await findProcess(call, call.params.name)
-    return one(call, 'ProcessLines', { name, lines: [...call.node.processOutput(id, call.query.lines)] })
+    const { resource: { id, name, parent } } = await findProcess(call, call.params.name)
+    const remote = await call.reads.fromNode(parent as NodeId, 'process-lines', call)
+    const lines = remote?.item.lines ?? [...call.node.processOutput(id, call.query.lines)]
+    return one(call, 'ProcessLines', { name, lines })
   }
 }
 

@@ -279,9 +279,9 @@ const POLL_MS = 500
 
 export const processLogs = defineCommand({
   name: 'process logs',
-  about: 'Show the output of a process on this node.',
-  details: 'Each node stores the output of its own processes, the latest 4 to 8 MiB. Use --addr for a process on ' +
-    'another node.',
+  about: 'Show the output of a process.',
+  details: 'Each node stores the output of its own processes, the latest 4 to 8 MiB. On a node that does not ' +
+    'vote, you must be signed in to read that of another node.',
   examples: ['hivemind process logs b.web-1 -n 500', 'hivemind process logs b.web-1 -f'],
   operands: [processOperand],
   options: {

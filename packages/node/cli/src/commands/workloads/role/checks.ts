@@ -35,7 +35,7 @@ const kindChecks = ({ kinds }: Role): CheckRow[] => kinds.length === 0 ? [] : [[
 
 /** The code on this node: manifest, handshake, settings and version. */
 function codeChecks (role: Role, examined: Examined): CheckRow[] {
-  if ('code' in examined) return [['code', 'failing', `${examined.code}: ${examined.message}`, examined.hint]]
+  if ('code' in examined) return [unexaminedCheck(role, examined)]
   const { name, version, fits, differs, undeclared } = examined
   return [
     ['code', 'ok', `${role.source.at} works with this agent and accepts its settings`],
@@ -52,6 +52,15 @@ function codeChecks (role: Role, examined: Examined): CheckRow[] {
     ],
     ...undeclared === undefined ? [] : [permissionCheck(undeclared)]
   ]
+}
+
+/** It is no fault of the role that the caller may not load its code, or that it is installed only on its holders. */
+function unexaminedCheck ({ source, here, holding }: Role, { code, message, hint }: HivemindError): CheckRow {
+  if (code === 'HIVE_API_FORBIDDEN') return ['code', 'warning', 'not checked', 'Only an admin can have the code checked.']
+  const [holder] = holding
+  return source.type !== 'archive' && here === null && holder !== undefined
+    ? ['code', 'warning', `not usable on this node, which does not hold the role: ${message}`, `Check it on ${holder.name}.`]
+    : ['code', 'failing', `${code}: ${message}`, hint]
 }
 
 export const undeclaredText = (undeclared: readonly string[]): string =>
@@ -139,7 +148,7 @@ function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[]
       crashes === 0
         ? 'none recently'
         : `${crashes}; the last: ${lastEnd}${words.length === 0 ? '' : `; last output: ${words.at(-1)}`}`,
-      `All its output is in agent.log. For the last lines: hivemind role logs ${name}`
+      `Read its output: hivemind role logs ${name}`
     ],
     [
       'memory', rssBytes > RSS_WARNING_BYTES ? 'warning' : 'ok', formatSize(rssBytes),
