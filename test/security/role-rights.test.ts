@@ -201,7 +201,7 @@ t.test('what an action writes names who ordered the task or added the job, and w
 t.test('a request about the node of a caller who is signed in never acts on a voter instead', async t => {
   expectOk(await as('operator', register('kept', 'a', null)))
   await onVoter('role', 'enable', 'host', '--on', 'a')
-  await until('b to lose the role', async () => (await as('root', ['service', 'list'])).code !== 0)
+  await until('b to lose the role', async () => (await as('root', ['service', 'list', '--on', 'b'])).code !== 0)
   t.not((await as('operator', ['service', 'deregister', 'kept'])).code, 0)
   t.ok((await namesOn('a')).includes('kept'))
   t.match(await as('admin', ['package', 'add', '/dev/null']), { stderr: /is about the node that answers/ })

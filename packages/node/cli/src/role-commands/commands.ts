@@ -7,10 +7,11 @@ import type { CommandOverride } from '@hivemind/command/clients'
 import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
 import {
-  answerResult, answerTextOf, fromLogNote, isRow, onOption, outputLine, refusedIn, requestIn, runPipe, runTerminal,
-  type SendOptions, sendCommand, showAnswer
+  answerResult, answerTextOf, fromLogNote, holdersElsewhere, isRow, onOption, outputLine, refusedIn, requestIn,
+  runPipe, runTerminal, type SendOptions, sendCommand, showAnswer
 } from '@hivemind/command/roles'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
+import { askFirstHolder, showAllHolders } from './holders.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
@@ -85,7 +86,13 @@ async function runCommand (
   const isAll = how.on === 'all'
   if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
   if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how.on)
-  const request = async (): Promise<RoleReply> => await send(context, role, command, input, how)
+  const choosesHolder = command.readsNode === true && !writes(command) && how.on === undefined
+  const holders = choosesHolder ? await holdersElsewhere(await context.client(), role) : []
+  if (holders.length > 1 && command.columns.length > 0 && command.next === undefined)
+    return await showAllHolders(context, role, command, input)
+  const ask = async (on = how.on): Promise<RoleReply> => await send(context, role, command, input, { ...how, on })
+  const request = async (): Promise<RoleReply> =>
+    holders.length === 0 ? await ask() : await askFirstHolder(context, holders, ask)
   const text = answerTextOf(command)
   if (context.globals.watch) {
     return await showOrWatch(context, async () => {

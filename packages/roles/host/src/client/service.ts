@@ -5,7 +5,7 @@ import { shippedPermission } from '@hivemind/catalogue'
 import { defineCommand, parsedBy, usageError } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
 import { ageText, emptyText, type Paint, renderTable, showOrWatch, showReply } from '@hivemind/command/output'
-import { askRole } from '@hivemind/command/roles'
+import { askRole, holdersElsewhere } from '@hivemind/command/roles'
 import { parseProbe, parseProbeHeaders } from '@hivemind/system'
 import type { Health, Service } from '../service.ts'
 
@@ -25,6 +25,7 @@ const PAINTS: Readonly<Record<string, Paint>> = { passing: 'green', failing: 're
 export const serviceList = defineCommand({
   name: 'service list',
   about: 'List the services of this node and of all applications and guests, with their health.',
+  details: 'A node without the role host has no services of its own, and lists those of all nodes.',
   examples: [
     'hivemind service list',
     'hivemind service list --on all -w',
@@ -36,12 +37,13 @@ export const serviceList = defineCommand({
     on: { kind: 'text', value: 'NODE', about: 'List only those of this node, or those of all.' }
   },
   watches: true,
-  async run ({ options: { selector, on } }, context) {
+  async run ({ options: { selector, on: chosen } }, context) {
     const client = await context.client()
+    const on = chosen ?? ((await holdersElsewhere(client, 'host')).length > 0 ? 'all' : undefined)
     let silent: readonly string[] = []
     return await showOrWatch(context, async () => {
       const { reply, services, problems, isComplete } = await readServices(client, selector, on)
-      if (!isComplete && !context.globals.watch) context.progress.hint('(only a voter knows those of all guests)')
+      if (!isComplete && !context.globals.watch) context.progress.hint('(guests may be missing: no leader answers)')
       for (const problem of problems.filter(one => !silent.includes(one))) context.progress.failed(problem)
       silent = problems
       const hasNodes = on === 'all' || services.some(row => 'instance' in row)

@@ -34,6 +34,13 @@ export async function askRole<Answer> (
   return { kind, item: item.answer as Answer, meta }
 }
 
+/** The names of the holders of a role, the reachable ones first. Empty if the agent's own node runs the role. */
+export async function holdersElsewhere (client: Client, name: string): Promise<readonly string[]> {
+  const role = (await client.call('role-list')).items.find(one => one.name === name)
+  if (role?.here !== null) return []
+  return role.holding.toSorted((one, other) => Number(other.reachable) - Number(one.reachable)).map(one => one.name)
+}
+
 /** Generous, because one request may write hundreds of entries, as the release of a large application does. */
 const WRITE_DEADLINE_MS = 60_000
 

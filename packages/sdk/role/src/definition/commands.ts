@@ -134,6 +134,8 @@ export interface RoleCommand {
   readonly dryRun?: true
   /** Whether it works while no holder answers. */
   readonly fromLog?: true
+  /** Whether it only reads, and its answer is about the node that gives it. */
+  readonly readsNode?: true
   /** The ask of another role that gets the answer as its input. */
   readonly next?: { readonly role: string, readonly ask: string, readonly reads: boolean }
   /** The answer is shown as it is on the user's terminal, and what is typed there is sent with the ask `input`. */
@@ -168,9 +170,12 @@ export const readCommands = (
   if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
   const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
   if (taken !== undefined) fail(`--${taken} is an option of every command`)
-  const [dryRun, fromLog] = [ask.dryRun, ask.fromLog].map(flag => flag === true || undefined)
+  const [dryRun, fromLog, readsNode] = [ask.dryRun, ask.fromLog, ask.reads && ask.local]
+    .map(flag => flag === true || undefined)
   const permission = permissionOf(ask)
-  return withoutUndefined({ name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, fromLog })
+  return withoutUndefined({
+    name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, fromLog, readsNode
+  })
 })
 
 type Defined<Value> = { [Name in keyof Value]: Exclude<Value[Name], undefined> }

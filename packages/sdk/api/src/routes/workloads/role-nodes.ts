@@ -63,6 +63,8 @@ const roleCommands = z.object({
     confirm: z.string().optional().meta({ description: 'What it destroys; on a terminal the command asks first.' }),
     dryRun: z.boolean().optional().meta({ description: 'Whether its request can be tried without an effect.' }),
     fromLog: z.boolean().optional().meta({ description: 'Whether it works while no holder answers.' }),
+    readsNode: z.boolean().optional()
+      .meta({ description: 'Whether it reads the node that answers, so that other nodes must name a holder.' }),
     next: z.object({ role: roleName, ask: z.string(), reads: z.boolean() }).optional().meta({
       description: 'Request to another role, whose input is the answer. Its field `on` names the node to ask.'
     }),
