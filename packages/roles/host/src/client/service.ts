@@ -1,7 +1,7 @@
 /** `hivemind service list`, `register` and `deregister`. */
 import type { Client } from '@hivemind/api'
 import { EXIT, HivemindError, parseJson, parseSelector, selects } from '@hivemind/base'
-import { shippedPermission } from '@hivemind/catalogue'
+import { shippedPermission, shippedRoleOf } from '@hivemind/catalogue'
 import { defineCommand, parsedBy, usageError } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
 import { ageText, emptyText, type Paint, renderTable, showOrWatch, showReply } from '@hivemind/command/output'
@@ -124,7 +124,7 @@ export const serviceRegister = defineCommand({
     'is in DNS only while the check passes. The host role of this node runs the check. A script check is a JSON ' +
     'array of a program and its arguments, run without a shell.',
   examples: [
-    'hivemind service register web --port 8080 --check http://127.0.0.1:8080/healthz',
+    'hivemind service register wiki --port 8080 --check http://127.0.0.1:8080/healthz',
     'hivemind service register shop --port 8000 --check http://127.0.0.1:8000/ --check-header "Host: shop.example.com"',
     'hivemind service register db --port 5432 --check tcp:5432 --interval 2s --tags primary',
     'hivemind service register queue --port 5672 --address 10.0.0.7 --check \'["/usr/bin/queue-ready","--quiet"]\''
@@ -165,7 +165,9 @@ export const serviceRegister = defineCommand({
   async run ({ operands: [name = ''], options }, context) {
     const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
-    const reply = await askRole<Registered>(await context.client(), 'host', 'register', {
+    const client = await context.client()
+    const isShared = name === await balancerService(client)
+    const reply = await askRole<Registered>(client, 'host', 'register', {
       name, port, protocol, intervalMs, timeoutMs, rise, fall,
       check: withHeaders(check === undefined ? null : checkFrom(check), options['check-header']),
       tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
@@ -174,9 +176,20 @@ export const serviceRegister = defineCommand({
     showReply(context, reply, () => `${reply.item.replaced ? 'updated' : 'registered'} ${name}, port ${port}`)
     const { dropped = [] } = reply.item
     if (dropped.length > 0) context.progress.hint(`(it dropped ${dropped.join(', ')})`)
+    if (isShared) {
+      context.progress.print(`warning: the balancers also have the name ${name} in DNS, so it leads to them too. ` +
+        'Choose another name, or rename them: hivemind role update nginx --set service=NAME')
+    }
     return EXIT.ok
   }
 })
+
+/** The name of the service that the balancers offer; null without them. */
+async function balancerService (client: Client): Promise<unknown> {
+  const { items } = await client.call('role-list')
+  const nginx = items.find(({ name, source }) => shippedRoleOf(name, source)?.name === 'nginx')
+  return nginx === undefined ? null : nginx.config['service'] ?? 'web'
+}
 
 function checkFrom (text: string): CheckDefinition {
   if (/^https?:\/\//.test(text)) return { type: 'http', url: text }
@@ -206,7 +219,7 @@ function wordsFrom (text: string): readonly string[] {
 export const serviceDeregister = defineCommand({
   name: 'service deregister',
   about: 'Deregister a service of this node.',
-  examples: ['hivemind service deregister web'],
+  examples: ['hivemind service deregister wiki'],
   permission: shippedPermission('host', 'deregister'),
   operands: [{ name: 'NAME', about: 'Name of the service.' }],
   options: {},
