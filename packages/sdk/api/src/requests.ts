@@ -4,6 +4,7 @@ import { type Definitions, selectFields } from './routes/definitions.ts'
 import type { RouteRequest } from './schemas/route.ts'
 
 export { usageSample } from './routes/monitoring/metrics.ts'
+export { roleMessage } from './routes/workloads/role-nodes.ts'
 export type { RouteRequest }
 
 type AllRequests = Definitions<keyof RouteRequest>

@@ -23,13 +23,16 @@ import { applyJoinTags } from './join-tags.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
 import type { RoleReachOptions } from './reach/handlers.ts'
+import { MessageLog } from './reach/message-log.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import type { RoleReports } from './role-reports.ts'
 import type { Roles, RolesOptions } from './roles.ts'
 
 /** The calls between agents about roles. reach/handlers.ts answers them, and is loaded with the first one. */
-const ROLE_CALLS: readonly string[] =
-  ['role-ask', ASK_WITH_TERMS, ASK_WITH_SCOPE, 'role-status', 'role-commands', 'role-facts', 'role-restart']
+const ROLE_CALLS: readonly string[] = [
+  'role-ask', ASK_WITH_TERMS, ASK_WITH_SCOPE, 'role-status', 'role-commands', 'role-facts', 'role-restart',
+  'role-messages'
+]
 
 /** The longest time that a role waits for a secret. */
 const SECRET_MS = 10_000
@@ -66,6 +69,7 @@ export class RoleLoader {
   readonly broadcasts: Broadcasts
   readonly #node: RolesOptions
   readonly #calls: PeerCalls
+  readonly #messages: MessageLog
   #reach: Promise<RoleReach> | null = null
   #convergence: Promise<Convergence> | null = null
   readonly #progress: () => Promise<NodeProgress>
@@ -83,13 +87,14 @@ export class RoleLoader {
   ) {
     this.broadcasts = broadcasts
     this.#calls = calls
+    this.#messages = new MessageLog(dataDirectory)
     this.#progress = sharedQuestion(
       async () => await progressOf(kernel, async () => (await (await this.#loading)?.progress()) ?? [])
     )
     this.#answerCalls()
     this.#node = {
       calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
-      self: { id: kernel.self, name: kernel.name }, dataDirectory, log, broadcasts,
+      self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel),
       readSecret: async request => await secrets.ask('read', request, SECRET_MS),
@@ -206,7 +211,7 @@ export class RoleLoader {
     this.#reach ??= import('./reach/role-reach.ts').then(({ RoleReach }) =>
       new RoleReach({
         self, control, audit, calls: this.#calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts,
-        hasLostQuorum: this.#hasLostQuorum
+        hasLostQuorum: this.#hasLostQuorum, messages: this.#messages
       }))
     return this.#reach
   }

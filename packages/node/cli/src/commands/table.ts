@@ -136,7 +136,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'role update': async () => anyCommand((await import('./workloads/role/commands.ts')).roleUpdate),
   'role doctor': async () => anyCommand((await import('./workloads/role/commands.ts')).roleDoctor),
   'role ask': async () => anyCommand((await import('./workloads/role/commands.ts')).roleAsk),
-  'role logs': async () => anyCommand((await import('./workloads/role/commands.ts')).roleLogs),
+  'role logs': async () => anyCommand((await import('./workloads/role/logs.ts')).roleLogs),
   'role facts': async () => anyCommand((await import('./workloads/role/commands.ts')).roleFacts),
   'role scaffold': async () => anyCommand((await import('./workloads/role/commands.ts')).roleScaffold),
   'role test': async () => anyCommand((await import('./workloads/role/commands.ts')).roleTest),

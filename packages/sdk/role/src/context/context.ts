@@ -30,7 +30,7 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   readonly degraded: boolean
   /** Aborted when this member loses the role, or the agent stops. Then release everything and return. */
   readonly signal: AbortSignal
-  /** Write to the agent's log. */
+  /** Write to the agent's log, and to what `hivemind role logs` shows to operators. */
   readonly log: (
     level: 'debug' | 'info' | 'warn' | 'error',
     message: string,

@@ -1,5 +1,5 @@
 /**
- * Answers calls about the roles of this node, for local callers and for other agents: asks, status, commands and facts.
+ * Answers calls about the roles of this node, from here and from other agents: asks, status, messages, commands, facts.
  * The permission that another node claims for its caller counts only if that node is a voter.
  */
 import { type ErrorDetails, HivemindError, type NodeId, readScope } from '@hivemind/base'
@@ -20,6 +20,7 @@ import type { LocalRoleStatus } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { StreamedAnswer, WrittenAnswer } from '../process/pending-calls.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
+import type { MessageLog, MessageQuery } from './message-log.ts'
 
 interface AboutRole { readonly role: string, readonly withPrograms?: boolean, readonly topic?: string }
 
@@ -42,6 +43,7 @@ export interface RoleReachOptions extends Pick<NodeServices, 'control' | 'audit'
   readonly roles: () => Promise<LocalRoles>
   /** Facts that this node publishes on a topic; null for none. */
   readonly ownFacts: (topic: string) => Pick<Contents, 'at' | 'facts'> | null
+  readonly messages: Pick<MessageLog, 'read'>
   readonly self: NodeId
 }
 
@@ -117,6 +119,10 @@ const restartHandler = (
   yield null
 }
 
+/** Roles and their programs log such things as the URLs of clients, so another node gets that only if it votes. */
+const mayReadOutput = ({ self, control }: RoleReachOptions, from: NodeId): boolean =>
+  from === self || control().voters.includes(from)
+
 export const roleCallHandlers = (
   options: RoleReachOptions
 ): Readonly<Record<string, CallHandler>> => ({
@@ -126,15 +132,17 @@ export const roleCallHandlers = (
 
   /**
    * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.
-   * Programs write such things as the URLs of clients, so another node gets that only if it votes.
    */
   async * 'role-status' (input, from) {
     const [{ role, withPrograms }, roles] = [input as AboutRole, await options.roles()]
     const status = roles.localStatus(role)
-    const mayRead = from === options.self || options.control().voters.includes(from)
-    yield status !== null && withPrograms === true && mayRead
+    yield status !== null && withPrograms === true && mayReadOutput(options, from)
       ? { ...status, programs: roles.programOutput(role) }
       : status
+  },
+
+  async * 'role-messages' (input, from) {
+    yield mayReadOutput(options, from) ? await options.messages.read(Object(input) as MessageQuery) : null
   },
 
   async * 'role-facts' (input) {

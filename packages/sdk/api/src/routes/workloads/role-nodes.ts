@@ -5,12 +5,18 @@ import { milliseconds, strings, time } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { byRole, roleHere, roleName } from './roles.ts'
 
+export const roleMessage = z.object({ at: time, level: z.enum(['info', 'warn']), text: z.string() })
+export type RoleMessage = z.output<typeof roleMessage>
+
 /** A role on one of its nodes. */
 const roleNode = z.object({
   node: z.string().meta({ description: 'Name of the member.' }),
   here: roleHere.nullable().meta({ description: 'Its state there; null if it does not run.' }),
   programs: z.array(z.object({ name: z.string(), lines: z.array(z.string()) })).optional()
     .meta({ description: 'The latest output of the programs that the role runs there.' }),
+  messages: z.array(roleMessage).optional().meta({
+    description: 'What the role has logged and printed there, and how its processes ended. Only for operators.'
+  }),
   problem: z.string().optional().meta({ description: 'Why the member did not answer.' })
 }).meta({ id: 'RoleNode' })
 export type RoleNode = z.output<typeof roleNode>
@@ -90,7 +96,10 @@ export const routes = {
     params: byRole,
     query: z.strictObject({
       on: z.string().min(1).max(128).optional()
-        .meta({ description: 'Name or ID of a member. The default is all holders.' })
+        .meta({ description: 'Name or ID of a member. The default is all holders.' }),
+      messages: z.coerce.number<number>().int().min(1).max(10_000).optional()
+        .meta({ description: 'Add so many of the latest messages of each member, and former holders that have some.' }),
+      since: time.optional().meta({ description: 'Only messages from this time on, by the clock of their member.' })
     }),
     response: list('RoleNodeList', roleNode),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']

@@ -1,41 +1,34 @@
-/** The handlers for what the nodes of a role report about it: its processes, its facts and its commands. */
-import { errorOf, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+/** The handlers for what the nodes of a role report about it: its processes, messages, facts and commands. */
+import { errorOf, type Reply, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
+import { roleMessage } from '@hivemind/api/requests'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import type { Role } from '@hivemind/control'
+import { holdersOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import { timeText } from '../../../os/time.ts'
 import type { LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import type { NodeFacts } from '../../../roles/reach/handlers.ts'
+import type { MessageQuery } from '../../../roles/reach/message-log.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
+import { askerOf } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp } from '../../call/write-commands.ts'
 
 /** A list should not wait for a node that is slow. */
 const NODE_MS = 2_000
+/** How many nodes that do not hold a role are asked for its messages. */
+const OTHERS_MAX = 64
 const NEVER_ABORTED = new AbortController().signal
 
 export const handlers: HandlersOf<'role-nodes'> = {
   async 'role-nodes' (call) {
-    const { params: { name }, query: { on }, node } = call
+    const { params: { name }, query: { on, messages }, node } = call
     if (!node.control().roles.has(name)) await catchUp(call)
-    const reach = await node.roleReach()
-    const input = {
-      role: name,
-      withPrograms: call.caller.permission === 'admin' || call.caller.permission === 'operator'
-    }
-    const member = on === undefined ? null : await memberNamed(call, on)
-    const answers = member === null
-      ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), NEVER_ABORTED)
-      : reach.askNode<NodeStatus | null>(member.id, 'role-status', input, timeLimit(call), NEVER_ABORTED)
-    const rows: RoleNode[] = []
-    for await (const { node: id, part, error } of answers) {
-      const { programs, ...status } = part ?? {}
-      const here = part == null ? null : hereOf(status as LocalRoleStatus)
-      const row = { node: nameOf(call, id), here, ...programs !== undefined && { programs } }
-      rows.push(error === undefined ? row : { ...row, problem: error.message })
-    }
+    const member = on === undefined ? null : (await memberNamed(call, on)).id
+    if (messages === undefined || !mayReadOutput(call.caller))
+      return list(call, 'RoleNodeList', (await statusRows(call, member)).sort(byNode))
+    const rows = await rowsFromVoter(call, member) ?? await rowsWithMessages(call, member)
     return list(call, 'RoleNodeList', rows.sort(byNode))
   },
 
@@ -72,6 +65,70 @@ export const handlers: HandlersOf<'role-nodes'> = {
     return list(call, 'RoleCommandsList', items.filter(({ commands, problem }) =>
       commands.length > 0 || problem !== undefined))
   }
+}
+
+const mayReadOutput = ({ permission }: Pick<AnyCall['caller'], 'permission'>): boolean =>
+  permission === 'admin' || permission === 'operator'
+
+/** @param member - null for all holders */
+async function statusRows (call: Call<'role-nodes'>, member: NodeId | null): Promise<RoleNode[]> {
+  const { params: { name }, node, caller } = call
+  const reach = await node.roleReach()
+  const input = { role: name, withPrograms: mayReadOutput(caller) }
+  const answers = member === null
+    ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), NEVER_ABORTED)
+    : reach.askNode<NodeStatus | null>(member, 'role-status', input, timeLimit(call), NEVER_ABORTED)
+  const rows: RoleNode[] = []
+  for await (const { node: id, part, error } of answers) {
+    const { programs, ...status } = part ?? {}
+    const here = part == null ? null : hereOf(status as LocalRoleStatus)
+    const row = { node: nameOf(call, id), here, ...programs !== undefined && { programs } }
+    rows.push(error === undefined ? row : { ...row, problem: error.message })
+  }
+  return rows
+}
+
+/** Nodes give their messages only to a voter, which checks the token itself. @returns null if this node must ask */
+async function rowsFromVoter (call: Call<'role-nodes'>, member: NodeId | null): Promise<RoleNode[] | null> {
+  const { node, params, query, caller: { token } } = call
+  const { self, voters } = node.view()
+  if (token === '' || member === self || voters.includes(self) || !mayReadOutput(askerOf(call))) return null
+  const delegated = { route: 'role-nodes', params, query, token, deadlineMs: Math.ceil(call.deadlineMs / 2) } as const
+  return await call.delegate(delegated, new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered')))
+    .then(reply => (reply as Reply<'role-nodes'>).items, () => null)
+}
+
+/** A role that has moved has left the reason on its former node, so the nodes that could hold it are asked too. */
+async function rowsWithMessages (call: Call<'role-nodes'>, member: NodeId | null): Promise<RoleNode[]> {
+  const control = call.node.control()
+  const role = control.roles.get(call.params.name)
+  const holders = role === undefined ? [] : holdersOf(control, role)
+  const others = [...control.members.keys()].filter(id =>
+    role !== undefined && runsOn(control, role, id) && !isUnreachable(control, id) && !holders.includes(id))
+  const isVacant = member === null && holders.length === 0 && others.length > 0
+  const rows = new Map((isVacant ? [] : await statusRows(call, member)).map(row => [row.node, row]))
+  await Promise.all((member === null ? [...holders, ...others.slice(0, OTHERS_MAX)] : [member]).map(async id => {
+    const node = nameOf(call, id)
+    const row = rows.get(node)
+    const messages = row?.problem === undefined ? await messagesOf(call, id) : undefined
+    if (messages !== undefined && (row !== undefined || messages.length > 0))
+      rows.set(node, { node, here: null, ...row, messages })
+  }))
+  return [...rows.values()]
+}
+
+/** @returns undefined if the node does not give them */
+async function messagesOf (call: Call<'role-nodes'>, id: NodeId): Promise<RoleNode['messages']> {
+  const { params: { name: role }, query: { messages: count = 1, since } } = call
+  const query: MessageQuery = { role, count, sinceMs: since === undefined ? 0 : Date.parse(since) }
+  const reach = await call.node.roleReach()
+  try {
+    for await (const { part } of reach.askNode(id, 'role-messages', query, timeLimit(call), NEVER_ABORTED))
+      return roleMessage.array().safeParse(part).data
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+  }
+  return undefined
 }
 
 const nameOf = ({ node }: Pick<AnyCall, 'node'>, id: FromNode<unknown>['node']): string =>

@@ -1,0 +1,76 @@
+/**
+ * The messages of each role on this node, for `hivemind role logs`: a copy of the lines of the agent's log that name
+ * the role. That log itself will not do, because it may go to a journal or a terminal, and its level may hide them.
+ */
+import { appendFileSync, mkdirSync, renameSync, statSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { RoleMessage } from '@hivemind/api'
+import { NAMES } from '@hivemind/base'
+import type { Logger } from '../../os/logging.ts'
+
+/** The file before it is kept too. Both fit into one answer to another node. */
+const FILE_BYTES_MAX = 256 * 1024
+const TEXT_MAX = 4_000
+/** The fields that the agent's log hides as well. */
+const SECRET_FIELDS: ReadonlySet<string> = new Set(['token', 'secret', 'authorization'])
+
+type RoleLog = Pick<Logger, 'info' | 'warn'>
+type Fields = Readonly<Record<string, unknown>>
+
+export interface MessageQuery {
+  readonly role: string
+  /** How many of the latest messages. */
+  readonly count: number
+  readonly sinceMs: number
+}
+
+export class MessageLog {
+  readonly #directory: string
+
+  constructor (dataDirectory: string) { this.#directory = join(dataDirectory, 'roles', '.messages') }
+
+  /** A log that writes to the given one, and keeps here what has the field `role`. */
+  beside (log: RoleLog): RoleLog {
+    const writer = (level: RoleMessage['level']) => (fields: unknown, message?: string): void => {
+      log[level](fields, message)
+      this.#append(level, Object(fields) as Fields, message ?? '')
+    }
+    return { info: writer('info'), warn: writer('warn') }
+  }
+
+  /** @returns the oldest first. The query may come from another node. */
+  async read ({ role, count, sinceMs }: MessageQuery): Promise<readonly RoleMessage[]> {
+    const path = this.#pathOf(role)
+    if (path === null) return []
+    const texts = await Promise.all([`${path}.1`, path].map(async one => await readFile(one, 'utf8').catch(() => '')))
+    return texts.join('').split('\n').flatMap(parseLine).filter(({ at }) => Date.parse(at) >= sinceMs).slice(-count)
+  }
+
+  #append (level: RoleMessage['level'], { role, ...fields }: Fields, message: string): void {
+    const path = this.#pathOf(role)
+    if (path === null) return
+    try {
+      const size = statSync(path, { throwIfNoEntry: false })?.size
+      if (size === undefined) mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+      else if (size >= FILE_BYTES_MAX) renameSync(path, `${path}.1`)
+      const line: RoleMessage = { at: new Date().toISOString(), level, text: textOf(message, fields) }
+      // The line break comes first, so that a line that a full disk has cut does not spoil the next one.
+      appendFileSync(path, `\n${JSON.stringify(line)}`, { mode: 0o600 })
+    } catch { /* A role must go on when the disk is full, which is a problem of its own. */ }
+  }
+
+  #pathOf (role: unknown): string | null {
+    return typeof role === 'string' && NAMES.role.pattern.test(role) ? join(this.#directory, role) : null
+  }
+}
+
+function textOf (message: string, fields: Fields): string {
+  if (fields['stream'] === 'stdout' || fields['stream'] === 'stderr') return message.slice(0, TEXT_MAX)
+  const json = JSON.stringify(fields, (name, value: unknown) => SECRET_FIELDS.has(name) ? '[Redacted]' : value)
+  return (json === '{}' ? message : `${message} ${json}`).slice(0, TEXT_MAX)
+}
+
+function parseLine (line: string): readonly RoleMessage[] {
+  try { return [JSON.parse(line) as RoleMessage] } catch { return [] }
+}
