@@ -154,7 +154,10 @@ async function showLeader (reader: Reader): Promise<LiteResult> {
 }
 
 /** The summary for every account has no term. */
-interface Leadership extends Pick<LiteSummary['status'], 'leader'> { readonly term?: number, readonly degraded: boolean }
+interface Leadership extends Pick<LiteSummary['status'], 'leader'> {
+  readonly term?: number
+  readonly degraded: boolean
+}
 
 function leaderResult (item: Leadership, meta: Meta): LiteResult {
   const { leader, term } = item

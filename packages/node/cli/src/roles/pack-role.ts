@@ -38,7 +38,9 @@ export async function packRole (path: string): Promise<PackedRole> {
   return await pack(files, links, own.leftOut, `${process.platform}-${process.arch}`)
 }
 
-/** Pack a tarball anew, so that the nodes get an archive like that of a directory. @throws {HivemindError} HIVE_CLI_PACK */
+/**
+ * Pack a tarball anew, so that the nodes get an archive like that of a directory. @throws {HivemindError} HIVE_CLI_PACK
+ */
 export async function packTarball (tarball: string): Promise<PackedRole> {
   try {
     const all = (await readTarball(tarball)).filter(({ path }) => !isProvided(path))
@@ -82,9 +84,11 @@ function checkBundled (tarball: string, entries: readonly TarballEntry[]): void 
   const missing = wantedBy(JSON.parse(manifest.toString()) as object)
     .filter(([name, isRequired]) => isRequired && realpath(`node_modules/${name}/package.json`) === null)
   if (missing.length === 0) return
-  throw new HivemindError(errorOf('HIVE_CLI_PACK', `${tarball} lacks its dependencies ${listOf(missing.map(([name]) => name))}`, {
-    hint: 'Nodes install nothing. Add "bundleDependencies": true to package.json, and run npm install before npm pack.'
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_PACK', `${tarball} lacks its dependencies ${listOf(missing.map(([name]) => name))}`, {
+      hint: 'Nodes install nothing. Add "bundleDependencies": true to package.json, and run npm install before npm pack.'
+    })
+  )
 }
 
 /** @param system - where its native code runs */

@@ -37,7 +37,8 @@ export async function distributeSource (
   const found = existsSync(text) ? statSync(text) : null
   const isTarball = TARBALL.test(text) && found?.isDirectory() !== true
   if (isTarball && found === null) throw usageError(`there is no file ${text}`, 'Name a tarball on this machine.')
-  if (isTarball && inPlace) throw usageError('a tarball cannot be used in place', 'Let the cluster deliver it, or unpack it.')
+  if (isTarball && inPlace)
+    throw usageError('a tarball cannot be used in place', 'Let the cluster deliver it, or unpack it.')
   if (!/^[./]/.test(text) && found === null) return { type: 'package', at: text }
   const path = resolve(text)
   const inPlaceSource = { type: 'path', at: path } as const

@@ -44,7 +44,16 @@ t.test('npm and tar give the archive of the directory, without its secrets', asy
   for (const [program = '', ...words] of [
     ['npm', 'pack', '--offline', '--no-update-notifier', '--pack-destination', root],
     ['tar', '-czf', tarball, '.'],
-    ['tar', '-cf', tarball, '--format=pax', '--pax-option=LIBARCHIVE.xattr.com.apple.provenance:=AQ', '-C', root, 'pages']
+    [
+      'tar',
+      '-cf',
+      tarball,
+      '--format=pax',
+      '--pax-option=LIBARCHIVE.xattr.com.apple.provenance:=AQ',
+      '-C',
+      root,
+      'pages'
+    ]
   ]) {
     execFileSync(program, words, { cwd: role, stdio: 'ignore' })
     const { sha256, notes } = await packTarball(tarball)

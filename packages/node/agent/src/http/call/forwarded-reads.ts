@@ -49,13 +49,15 @@ export class ForwardedReads {
 
   /**
    * @returns null if this node has to answer: it is the one, the read was forwarded already, or the other is too old
-   * @throws {HivemindError} the error of that node; HIVE_TIMEOUT; HIVE_WRITE_DENIED, which delegates a call with a token
+   * @throws {HivemindError} the error of that node; HIVE_TIMEOUT; HIVE_WRITE_DENIED, which delegates a call with a
+   * token
    */
   async fromNode<Name extends ForwardedRoute> (
     id: NodeId, route: Name, { caller, params, query, deadlineMs }: Read
   ): Promise<Reply<Name> | null> {
     const [control, { self }] = [this.#node.control(), this.#node.view()]
-    if (id === self || caller === MEMBER || this.#calls === undefined || !answersForwardedReads(control, id)) return null
+    if (id === self || caller === MEMBER || this.#calls === undefined || !answersForwardedReads(control, id))
+      return null
     requireRight(control, route, self)
     const call: DelegatedCall = { route, params, query, deadlineMs, token: '' }
     try {
@@ -65,9 +67,13 @@ export class ForwardedReads {
     } catch (cause) {
       if (cause instanceof HivemindError && !cause.code.startsWith('HIVE_NET_')) throw cause
       const name = control.members.get(id)?.name ?? id
-      throw new HivemindError(errorOf('HIVE_TIMEOUT', `${name} gave no answer: ${(cause as Error).message.slice(0, 200)}`, {
-        changed: 'no', hint: `Only that node has the answer. See: hivemind member why ${name}`
-      }), { cause })
+      throw new HivemindError(
+        errorOf('HIVE_TIMEOUT', `${name} gave no answer: ${(cause as Error).message.slice(0, 200)}`, {
+          changed: 'no',
+          hint: `Only that node has the answer. See: hivemind member why ${name}`
+        }),
+        { cause }
+      )
     }
   }
 

@@ -57,6 +57,7 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
   try {
     const { value: first } = await parts.next()
     if (first === undefined) throw new TypeError(`role ${role} gave no answer to ${ask}`)
+    delegateIfDenied(call, request, first.error)
     const isStream = isAll || (first.part !== undefined && 'values' in first.part && first.part.isList !== true)
     if (isStream && accepts(call, NDJSON)) return new Streamed(NDJSON, gone => {
       // The reader may leave before `rows` has started.
@@ -65,6 +66,7 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
       return rows(call, first, parts, gone, ended)
     })
     const { answers, last } = await collect(call, first, parts, ended)
+    for (const [, answer] of answers) delegateIfDenied(call, request, answer)
     if (isAll) return one(call, 'RoleAnswer', { role, ask, answer: null, answers: answers.map(rowOf(call)) })
     return one(call, 'RoleAnswer', {
       role, ask, answer: answers[0]?.[1] as RoleAnswer['answer'], node: nameOf(call, first.node),
@@ -74,6 +76,15 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
     ended.abort()
     throw withLostQuorum(error, call.node)
   }
+}
+
+/**
+ * Other holders take the callers of a node that does not vote for viewers. If the token of the caller permits more,
+ * this throws the refusal of one of them, so that a voter repeats the query.
+ */
+function delegateIfDenied (call: AskCall, { readsOnly }: AskRequest, answer: unknown): void {
+  const isDenied = answer instanceof HivemindError && answer.code === 'HIVE_WRITE_DENIED'
+  if (isDenied && readsOnly && askerOf(call).permission !== 'viewer') throw answer
 }
 
 /** Add the lost quorum to the error of a role whose lease has expired, since the role does not know that cause. */

@@ -56,10 +56,16 @@ function codeChecks (role: Role, examined: Examined): CheckRow[] {
 
 /** It is no fault of the role that the caller may not load its code, or that it is installed only on its holders. */
 function unexaminedCheck ({ source, here, holding }: Role, { code, message, hint }: HivemindError): CheckRow {
-  if (code === 'HIVE_API_FORBIDDEN') return ['code', 'warning', 'not checked', 'Only an admin can have the code checked.']
+  if (code === 'HIVE_API_FORBIDDEN')
+    return ['code', 'warning', 'not checked', 'Only an admin can have the code checked.']
   const [holder] = holding
   return source.type !== 'archive' && here === null && holder !== undefined
-    ? ['code', 'warning', `not usable on this node, which does not hold the role: ${message}`, `Check it on ${holder.name}.`]
+    ? [
+        'code',
+        'warning',
+        `not usable on this node, which does not hold the role: ${message}`,
+        `Check it on ${holder.name}.`
+      ]
     : ['code', 'failing', `${code}: ${message}`, hint]
 }
 

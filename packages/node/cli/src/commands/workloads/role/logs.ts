@@ -49,7 +49,10 @@ export const roleLogs = defineCommand({
 
 interface Shown { readonly since: string | undefined, readonly timestamps: boolean }
 
-function linesOf ({ here, messages, programs = [], problem }: RoleNode, { since, timestamps }: Shown): readonly string[] {
+function linesOf (
+  { here, messages, programs = [], problem }: RoleNode,
+  { since, timestamps }: Shown
+): readonly string[] {
   if (problem !== undefined) return [`(${problem})`]
   const logged = messages?.flatMap(message => messageLines(message, timestamps)) ?? here?.words ?? []
   if (since !== undefined) return logged
