@@ -165,11 +165,11 @@ export const serviceRegister = defineCommand({
   async run ({ operands: [name = ''], options }, context) {
     const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
+    const definition = withHeaders(check === undefined ? null : checkFrom(check), options['check-header'])
     const client = await context.client()
     const isShared = name === await balancerService(client)
     const reply = await askRole<Registered>(client, 'host', 'register', {
-      name, port, protocol, intervalMs, timeoutMs, rise, fall,
-      check: withHeaders(check === undefined ? null : checkFrom(check), options['check-header']),
+      name, port, protocol, intervalMs, timeoutMs, rise, fall, check: definition,
       tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
       ...address === undefined ? {} : { address }
     })
