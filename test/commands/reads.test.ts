@@ -85,28 +85,51 @@ t.before(async () => {
 
 /** The arguments with which a command must succeed. Any other one gets a name that does not exist. */
 const argumentsOf = (file: string): Readonly<Record<string, string>> => ({
-  'user sessions': '', 'route stats': '', 'service list': '', 'route test': 'http://shop.test/', 'route show': 'shop.test',
-  'process logs': 'b.bell-1', 'process show': 'b.bell-1', 'process configuration': 'b.bell-1', 'node show': 'b',
-  'member why': 'b', 'role show': 'gate', 'role logs': 'gate', 'role doctor': 'gate', 'role facts': 'nginx', 'why': 'b',
-  'dns query': 'a.node', 'log show': '1', 'plan': `-f ${path('hivemind.yaml')}`, 'backup save': file,
+  'user sessions': '',
+  'route stats': '',
+  'service list': '',
+  'route test': 'http://shop.test/',
+  'route show': 'shop.test',
+  'process logs': 'b.bell-1',
+  'process show': 'b.bell-1',
+  'process configuration': 'b.bell-1',
+  'node show': 'b',
+  'member why': 'b',
+  'role show': 'gate',
+  'role logs': 'gate',
+  'role doctor': 'gate',
+  'role facts': 'nginx',
+  'why': 'b',
+  'dns query': 'a.node',
+  'log show': '1',
+  'plan': `-f ${path('hivemind.yaml')}`,
+  'backup save': file,
   'debug bundle': file
 })
 
 t.test('each reading command ends on a node without roles, and through a context, as on the holder', async t => {
   for (const [at, { name, operands }] of (await readingCommands()).entries()) {
-    const unknown = operands.filter(({ optional }) => optional !== true).map(one => one.name === 'FILE' ? path('none') : 'none')
+    const unknown = operands
+      .filter(({ optional }) => optional !== true)
+      .map(one => (one.name === 'FILE' ? path('none') : 'none'))
     const results: Ran[] = []
     for (const who of ['root@a', 'admin@c', 'admin@laptop'])
       results.push(await as(who, `${name} ${argumentsOf(path(`${who}-${at}`))[name] ?? unknown.join(' ')}`))
     const ends = results.map(({ exit, err }) => exit === 0 ? 'ok' : `${exit} ${/HIVE_\w+/.exec(err)}`)
     const expected = name in argumentsOf('') ? 'ok' : ends[0]
-    t.strictSame(ends, [expected, expected, expected], `${name}: ${expected}`, { errors: results.map(({ err }) => err) })
+    t.strictSame(ends, [expected, expected, expected], `${name}: ${expected}`, {
+      errors: results.map(({ err }) => err)
+    })
   }
 })
 
 t.test('a table has the rows of all holders, unless this node is one', async t => {
-  for (const who of ['root@c', 'viewer@laptop']) t.equal(await output(who, 'gate list'), 'NODE  AT\na     a\nb     b\n')
-  t.strictSame(JSON.parse(await output('root@c', 'gate list --json')).items, [{ node: 'a', at: 'a' }, { node: 'b', at: 'b' }])
+  for (const who of ['root@c', 'viewer@laptop'])
+    t.equal(await output(who, 'gate list'), 'NODE  AT\na     a\nb     b\n')
+  t.strictSame(JSON.parse(await output('root@c', 'gate list --json')).items, [
+    { node: 'a', at: 'a' },
+    { node: 'b', at: 'b' }
+  ])
   t.equal(await output('root@b', 'gate list'), 'AT\nb\n')
   t.equal((await as('root@c', 'route test http://shop.test/')).err, '(the answer of a)\n')
 })
@@ -134,7 +157,13 @@ t.test('a read of another node has the rights of its caller', async t => {
 
 t.test('nodes show the roles that they hold, also to an account without rights', async t => {
   const { items } = await fleet.agent('c').client.call('member-list')
-  t.strictSame(items.slice(1).map(({ name, role, roles }) => [name, role, roles]), [['b', '', ['gate']], ['c', 'dns', []]])
+  t.strictSame(
+    items.slice(1).map(({ name, role, roles }) => [name, role, roles]),
+    [
+      ['b', '', ['gate']],
+      ['c', 'dns', []]
+    ]
+  )
   t.match(await onVoter('node list'), /^b +up +member +gate .*\nc +up +member +- /m)
   t.match(await onVoter('node show c'), /^roles +-\nlabel +dns$/m)
   const env = { HIVEMIND_LITE_SOCKET: path('c.sock'), HIVEMIND_DATA_DIR: path('none') }
@@ -155,7 +184,11 @@ t.test('a role is updated from a tarball, and its messages outlast its processes
   const logs = async (): Promise<string> => await output('admin@laptop', `role logs gate --since ${since}`)
   await until('the next process', async () => /exited.*opened/s.test(await logs()))
   const text = await logs()
-  for (const line of [/^b: stuck$/m, /^b: warning: .*exited with code 3/m, /^b: opened {"width":2,"token":"\[Redacted]"}$/m])
+  for (const line of [
+    /^b: stuck$/m,
+    /^b: warning: .*exited with code 3/m,
+    /^b: opened {"width":2,"token":"\[Redacted]"}$/m
+  ])
     t.match(text, line)
   t.notMatch(text, /^a: /m, 'earlier messages are left out')
 })

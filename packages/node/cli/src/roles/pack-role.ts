@@ -172,7 +172,9 @@ async function selectFiles (directory: string): Promise<Selection> {
   if (manifest === null) return selectAll(directory)
   // @ts-expect-error: it has no types
   const { default: packlist } = await import('npm-packlist') as { default: (tree: object) => Promise<string[]> }
-  const files = await packlist({ path: directory, package: manifest, isProjectRoot: true, edgesOut: new Map() })
+  // Dependencies are packed separately, and the library fails on `"bundleDependencies": true`.
+  const alone = { ...manifest, bundleDependencies: [] }
+  const files = await packlist({ path: directory, package: alone, isProjectRoot: true, edgesOut: new Map() })
   const isSecret = (path: string): boolean => path.split('/').some(name => SECRET.test(name))
   return { files: files.filter(path => !isSecret(path)), leftOut: files.filter(isSecret) }
 }

@@ -82,7 +82,7 @@ const REFUSED: ReadonlyArray<readonly [readonly Entry[], string]> = [
   [[link('x', '..'), { path: 'x/y' }], 'it has entries below x, which is no folder'],
   [[{ path: 'x', type: 'FIFO' }], 'x is neither a file, a folder nor a link to one'],
   [[{ path: 'x', type: 'SparseFile' }], 'x has the unknown type SparseFile'],
-  [[{ path: 'x', size: 2 ** 30 }], 'it unpacks to more than 512 MiB'],
+  [[{ path: 'x', size: 2 ** 30 }], 'it unpacks to more than 512.0 MiB'],
   [[link('index.js', 'x')], 'it has none of index.ts, index.js, index.mjs'],
   [[{ path: 'package.json', text: '{"dependencies":{"one":"1"}}' }], 'lacks its dependencies one']
 ]
