@@ -56,7 +56,9 @@ function tarballOf (version: string): string {
       list: at('viewer'), keys: at('operator'), own: at('root'),
       crash: defineAsk(z.object({}), () => { console.error('stuck'); process.exit(3) }, { needs: 'admin' })
     },
-    commands: { list: { about: 'List.', columns: ['at'] }, keys: { about: 'Keys.', columns: ['at'] }, own: { about: 'Own.' } }
+    commands: {
+      list: { about: 'List.', columns: ['at'] }, keys: { about: 'Keys.', columns: ['at'] }, own: { about: 'Own.' }
+    }
   })`)
   execFileSync('tar', ['-czf', path('gate.tgz'), '-C', fleet.directory, 'package'])
   return path('gate.tgz')
