@@ -4,6 +4,7 @@
  *
  * Starts agents in a temporary directory; as root also creates file systems and network namespaces, and removes them.
  */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { enterOwnNetwork } from '../test/support/host-network.ts'
@@ -16,6 +17,9 @@ import { FAULTS } from './torture/faults.ts'
 import { fillLog } from './torture/fill.ts'
 import { INCIDENT_NAMES, tortureIncidents } from './torture/incidents/run.ts'
 import { killCycles } from './torture/kill.ts'
+import { PLANTED_BUGS, type PlantedBug, torturePlanted } from './torture/mixed/planted.ts'
+import { type Plan, tortureMixed } from './torture/mixed/run.ts'
+import { FAULT_NAMES, parseSteps } from './torture/mixed/steps.ts'
 import { torture } from './torture/run.ts'
 import { prepareSetupTorture, tortureSetup } from './torture/setup/run.ts'
 import { AGENTS, tortureSize } from './torture/size/run.ts'
@@ -27,6 +31,9 @@ import { upgradeCluster } from './torture/upgrade.ts'
 const NAMES = [...FAULTS.keys()].join(',')
 const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles N] [--seed N]
        npm run torture -- [--cycles N] [--appends N] [--entries N]
+       npm run torture -- --mixed [--seed N] [--minutes N] [--faults LIST]
+       npm run torture -- --mixed --steps FILE
+       npm run torture -- --mixed --planted LAWS
        npm run torture -- --tasks N [--targets N] [--seed N]
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
@@ -44,6 +51,11 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
                 (default 10); every tenth cycle kills all agents
   --seed N      seed of the first cluster of each fault; later clusters count up (default: from the clock)
   --appends N   appends in each of these kill cycles (default 1000)
+  --mixed       instead: random commands and faults on a whole site, which must obey five laws. Its --faults are
+                ${FAULT_NAMES.join(',')};
+                with none, it types only ordinary commands, and no notice may be sent
+  --steps FILE  take these steps in place of random ones
+  --planted LAWS  plant a bug against each of these laws, which the mixed run must find; all, or some of 1,2,3,4,5
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times
   --targets N   agents that run each task, three of them voters (default 20)
@@ -85,6 +97,9 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     faults: { type: 'string' },
     seed: { type: 'string' },
+    mixed: { type: 'boolean' },
+    steps: { type: 'string' },
+    planted: { type: 'string' },
     tasks: { type: 'string' },
     targets: { type: 'string' },
     requests: { type: 'string' },
@@ -133,7 +148,19 @@ async function hurt (): Promise<number> {
 const incidentsIn = (list: string): readonly string[] =>
   list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
 
+const bugsIn = (laws: string): readonly PlantedBug[] =>
+  laws === 'all' ? PLANTED_BUGS : laws.split(',').map(law => PLANTED_BUGS[Number(law) - 1] ?? misused())
+
+function mixedPlan (): Plan {
+  if (values.steps !== undefined) return { steps: parseSteps(readFileSync(values.steps, 'utf8')) }
+  const names = values.faults === 'none' ? [] : values.faults?.split(',') ?? FAULT_NAMES
+  const faults = names.map(name => FAULT_NAMES.find(known => known === name) ?? misused())
+  return { seed: seedOf(), minutes: whole(values.minutes, 10), faults }
+}
+
 async function broken (): Promise<number> {
+  if (values.planted !== undefined) return await torturePlanted(say, bugsIn(values.planted))
+  if (values.mixed === true) return (await tortureMixed(say, mixedPlan())).length
   if (values.soak === true) {
     const minutes = whole(values.minutes, 60)
     return await soak(say, { minutes, rounds: whole(values.cycles, Math.ceil(minutes * 24 / 60)) })
@@ -169,8 +196,9 @@ if (values.help === true) {
   say(USAGE)
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
-  if (isForApplications || (values.backups ?? values.standbys ?? values.incidents ?? values.soak) !== undefined)
-    enterOwnNetwork()
+  if (values.mixed !== true && (values.steps ?? values.planted) !== undefined) misused()
+  const { backups, standbys, incidents, mixed } = values
+  if (isForApplications || (backups ?? standbys ?? incidents ?? mixed ?? values.soak) !== undefined) enterOwnNetwork()
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1
 }

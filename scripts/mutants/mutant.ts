@@ -31,21 +31,24 @@ export interface Mutant {
   readonly test?: string
 }
 
+/** The change itself, without what `npm run mutants` needs to classify and to find it. */
+export type Mutation = Omit<Mutant, 'rows' | 'test'>
+
 /** @throws {Error} when its id does not begin with a package */
-export function packageOf ({ id }: Mutant): PackageName {
+export function packageOf ({ id }: Mutation): PackageName {
   const found = PACKAGES.find(name => id.startsWith(`${name}-`))
   if (found === undefined) throw new Error(`${id} begins with none of the packages ${PACKAGES.join(', ')}`)
   return found
 }
 
 /** Path from the root of the repository. */
-export const pathOf = (mutant: Mutant): string => `${folderOfPackage(packageOf(mutant))}/src/${mutant.file}`
+export const pathOf = (mutant: Mutation): string => `${folderOfPackage(packageOf(mutant))}/src/${mutant.file}`
 
 /** Number of occurrences without overlaps. */
 const occurrences = (whole: string, text: string): number => text === '' ? 0 : whole.split(text).length - 1
 
 /** Why a mutant cannot be applied to the source of its file; null when it can. */
-export function mismatch ({ id, text, becomes, file }: Mutant, source: string): string | null {
+export function mismatch ({ id, text, becomes, file }: Mutation, source: string): string | null {
   const found = occurrences(source, text)
   if (found !== 1) return `${id}: text found ${found} times in ${file}, expected once`
   return text === becomes ? `${id}: changes nothing` : null
@@ -56,7 +59,7 @@ export function mismatch ({ id, text, becomes, file }: Mutant, source: string): 
  *
  * @throws {Error} when the text does not occur exactly once
  */
-export function applyMutant (mutant: Mutant, source: string): string {
+export function applyMutant (mutant: Mutation, source: string): string {
   const reason = mismatch(mutant, source)
   if (reason !== null) throw new Error(reason)
   return source.replace(mutant.text, () => mutant.becomes)

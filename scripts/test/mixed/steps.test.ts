@@ -1,0 +1,63 @@
+/** Goal: the steps of a mixed run can be printed and taken again, and its lists and planted bugs stay up to date. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { mismatch, pathOf } from '../../mutants/mutant.ts'
+import { PLANTED_BUGS } from '../../torture/mixed/planted.ts'
+import { commandIn } from '../../torture/mixed/recovery.ts'
+import { drawRounds, FAULT_NAMES, type FaultName, parseSteps, type Step } from '../../torture/mixed/steps.ts'
+
+const root = join(import.meta.dirname, '../../..')
+const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+
+function drawn (seed: number, faults: readonly FaultName[] = FAULT_NAMES): readonly Step[] {
+  const rounds = drawRounds(seed, faults)
+  return Array.from({ length: 200 }, () => rounds.next().value).flat()
+}
+
+const namesIn = (steps: readonly Step[]): readonly string[] =>
+  [...new Set(steps.map(step => 'name' in step ? step.name : step.type))].sort()
+
+t.test('the printed steps of a seed are the same steps again', async t => {
+  const printed = drawn(1).map(({ text }) => ` ${text} # why\n`).join('\n')
+  t.equal(JSON.stringify(parseSteps(printed)), JSON.stringify(drawn(1)))
+  t.not(JSON.stringify(drawn(1)), JSON.stringify(drawn(2)))
+})
+
+t.test('a seed has up to two faults at a time', async t => {
+  let active = 0
+  const counts = drawn(3).map(({ type }) => {
+    active += Number(type === 'fault') - Number(type === 'heal')
+    return active
+  })
+  t.strictSame([...new Set(counts)].sort(), [0, 1, 2])
+})
+
+t.test('the fixed lists have every command and fault that a seed draws', async t => {
+  const lists = globSync('scripts/torture/mixed/lists/*.txt', { cwd: root })
+  t.strictSame(namesIn(lists.flatMap(path => parseSteps(read(path)))), namesIn(drawn(4)))
+})
+
+t.test('a calm run has only ordinary commands', async t => {
+  t.strictSame(namesIn(drawn(5, [])),
+    ['apply', 'backup', 'drain', 'notices', 'rollback', 'scale', 'settle', 'undrain', 'wait'])
+})
+
+t.test('a line that is no step is refused', async t => {
+  for (const line of ['apply', 'scale 0', 'fault kill', 'fault kill d', 'fault repository a', 'wait 5 &', 'toString'])
+    t.throws(() => parseSteps(`settle\n${line}`), { message: `"${line}" is no step` })
+})
+
+t.test('the operator takes the last command of a remedy that changes something and has no placeholder', async t => {
+  t.equal(commandIn('See them (hivemind vm disks). Delete them: hivemind vm discard 01K7AB'), 'vm discard 01K7AB')
+  t.equal(commandIn('See why (hivemind member why c). Or: hivemind cp replace c NEW'), undefined)
+  t.equal(commandIn('Free some space.'), undefined)
+})
+
+t.test('each law has a planted bug that fits the source', async t => {
+  t.strictSame(PLANTED_BUGS.map(({ law }) => law), [1, 2, 3, 4, 5])
+  for (const bug of PLANTED_BUGS) {
+    t.equal(mismatch(bug, read(pathOf(bug))), null)
+    t.equal(parseSteps(bug.steps.join('\n')).length, bug.steps.length)
+  }
+})

@@ -1,0 +1,106 @@
+/** Begins and ends the faults of a mixed run. They touch only its own machines and its own folder. */
+import { existsSync, renameSync } from 'node:fs'
+import { runSystem } from '../../../test/support/cleanup.ts'
+import type { Clients } from './clients.ts'
+import type { Cluster } from './cluster.ts'
+import type { Journal } from './journal.ts'
+import { type FaultName, NODES } from './steps.ts'
+
+const [HOUR_SECONDS, YEAR_SECONDS] = [3_600, 365 * 86_400]
+
+/** The packets that get lost between a node and the others. TCP passes a small MTU, as if a router clamped its MSS. */
+const DROPPED: Partial<Record<FaultName, string>> =
+  { partition: '', udp: 'ip protocol udp', mtu: 'ip protocol udp ip length > 1300' }
+
+interface ActiveFault { readonly name: FaultName, readonly node: string, readonly end: () => unknown }
+
+export class Faults {
+  /** By the words of their steps. */
+  readonly #active = new Map<string, ActiveFault>()
+  readonly #cluster: Cluster
+  readonly #clients: Clients
+  readonly #journal: Journal
+
+  constructor (cluster: Cluster, clients: Clients, journal: Journal) {
+    this.#cluster = cluster
+    this.#clients = clients
+    this.#journal = journal
+  }
+
+  get areActive (): boolean { return this.#active.size > 0 }
+
+  get sparedNodes (): readonly string[] {
+    return NODES.filter(name => ![...this.#active.values()].some(({ node }) => node === name))
+  }
+
+  begin (key: string, name: FaultName, node: string): void {
+    if (this.#active.has(key)) return
+    this.#journal.record({ type: 'fault', name: `${name} ${node}` })
+    this.#active.set(key, { name, node, end: this.#strike(name, node) })
+    this.#filterPackets()
+  }
+
+  /** A list stays valid when somebody deletes the line that began a fault. */
+  async end (key: string): Promise<void> {
+    const fault = this.#active.get(key)
+    if (fault === undefined) return
+    await fault.end()
+    this.#active.delete(key)
+    this.#filterPackets()
+    this.#journal.record({ type: 'heal', name: `${fault.name} ${fault.node}` })
+  }
+
+  async endAll (): Promise<void> { for (const key of this.#active.keys()) await this.end(key) }
+
+  /** Write the rules of all faults anew, since a flush or a power cut takes them along. */
+  #filterPackets (): void {
+    const { network } = this.#cluster
+    for (const host of NODES) {
+      const drops = [...this.#active.values()].filter(({ name }) => name in DROPPED).flatMap(({ name, node }) =>
+        NODES.filter(peer => peer !== host && (node === host || node === peer))
+          .map(peer => `add rule ip path arriving iifname eth0 ip saddr ${network.ip(peer)} ${DROPPED[name]} drop`))
+      // At this priority, fragments are not yet put together.
+      const chain = 'add chain ip path arriving { type filter hook prerouting priority -450; }'
+      const script = ['add table ip path', chain, 'flush table ip path', ...drops].join('; ')
+      runSystem(...network.prefix(host), 'nft', script)
+    }
+  }
+
+  /** @returns what ends the fault */
+  #strike (name: FaultName, node: string): () => unknown {
+    if (name === 'repository') {
+      const path = this.#cluster.path(name)
+      renameSync(path, `${path}.away`)
+      return () => {
+        // A disk that is mounted again hides what was written in its place.
+        if (existsSync(path)) renameSync(path, `${path}.hidden-${Date.now()}`)
+        renameSync(`${path}.away`, path)
+      }
+    }
+    const machine = this.#cluster.machine(node)
+    switch (name) {
+      case 'kill':
+        machine.killAgent()
+        return () => machine.releaseAgent()
+      case 'freeze':
+        machine.freeze()
+        return () => {
+          this.#clients.readActs()
+          this.#journal.record({ type: 'wake', node })
+          machine.thaw()
+        }
+      case 'power':
+        machine.cutPower()
+        return async () => await this.#cluster.machine(node).boot()
+      case 'full': return machine.fillDisk()
+      case 'ahead':
+      case 'behind':
+        machine.setClock(name === 'ahead' ? YEAR_SECONDS : -HOUR_SECONDS)
+        return () => machine.setClock(0)
+      case 'flush':
+        runSystem(...this.#cluster.network.prefix(node), 'nft', 'flush ruleset')
+        return () => {}
+      default: return () => {}
+    }
+  }
+}

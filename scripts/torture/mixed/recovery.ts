@@ -1,0 +1,63 @@
+/** After the faults, the operator waits until all is well, and types only what the problems advise. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { commandsOf } from '../../../test/remedies/case.ts'
+import type { Clients } from './clients.ts'
+import { entriesOf, type History } from './history.ts'
+import type { Journal } from './journal.ts'
+import { complaintsOf, quietSinceMs, RECOVERY_MS, silentLosses } from './laws.ts'
+import type { Operator } from './operator.ts'
+import { NODES } from './steps.ts'
+
+/** A problem stays listed for up to 20 seconds after its end, and the cluster needs some time to heal itself. */
+const PATIENCE_MS = 45_000
+const LOOK_MS = 1_000
+/** Advice that goes in a circle must not postpone the verdict for ever. */
+const REMEDIES_MAX = 12
+
+const DELETES = /\b(discard|remove|reset|delete)\b|--(empty|forget-missing)\b/
+/** No waiting ends the problems that advise these. */
+const NEEDS_DECISION = /^(apply|vm discard)\b/
+const ASKS = /^(volume promote|(app|volume) restore)\b/
+/** These mend nothing, so they must not earn the cluster another two minutes. */
+const ONLY_READS = /^(\S+ )?(show|list|logs|why|doctor|status|problems|disks|nodes|peers)( |$)/
+const PLACEHOLDER = /[ =][A-Z][A-Z_:]+( |$)/
+
+/** Of several ways one is enough, so this is the last command that changes something and can be typed as it is. */
+export const commandIn = (remedy: string): string | undefined =>
+  commandsOf(remedy, { from: '', raises: [] }).findLast(one => !PLACEHOLDER.test(one) && !ONLY_READS.test(one))
+
+function dueRemedies (history: History, operator: Operator): readonly string[] {
+  const sinceMs = quietSinceMs(history)
+  const looks = entriesOf(history, 'look').filter(({ startMs }) => startMs >= sinceMs)
+  return NODES.flatMap(name => looks.findLast(({ node }) => node === name)?.problems ?? [])
+    .flatMap(({ severity, remedy }) => severity === 'info' ? [] : commandIn(operator.fillIn(remedy)) ?? [])
+    .filter(command => NEEDS_DECISION.test(command) || Date.now() - sinceMs >= PATIENCE_MS)
+}
+
+async function typeRemedy (operator: Operator, command: string): Promise<unknown> {
+  if (command === 'apply') return await operator.perform('apply', 'good')
+  if (/^node drain \S+ --undo$/.test(command)) return await operator.perform('undrain')
+  return await operator.type([...command.split(' '), ...ASKS.test(command) ? ['--yes'] : []])
+}
+
+export async function settle (operator: Operator, clients: Clients, journal: Journal): Promise<void> {
+  const { history } = journal
+  const typed = new Set<string>()
+  for (; complaintsOf(history).length > 0 && Date.now() - quietSinceMs(history) < RECOVERY_MS; await delay(LOOK_MS)) {
+    // A remedy could end a problem before its notice is sent.
+    if (clients.takesNotices || typed.size >= REMEDIES_MAX) continue
+    const due = dueRemedies(history, operator).filter(one => !typed.has(one))
+    const command = due.find(one => !DELETES.test(one)) ?? due[0]
+    if (command === undefined) continue
+    if (DELETES.test(command)) {
+      if (await clients.read(NODES[0]).catch(() => null) === null) continue
+      if ([...silentLosses(history)].length > 0) break
+    }
+    typed.add(command)
+    await typeRemedy(operator, command)
+  }
+  journal.record({ type: 'settled' })
+  const isWell = complaintsOf(history).length === 0
+  const facts = await operator.observe()
+  if (isWell && facts !== null) journal.record({ type: 'facts', facts })
+}

@@ -1,0 +1,87 @@
+/** The steps of a mixed run: their text form, and how a seed draws them. Pure. */
+import { draw, prng, type RandomSource } from '@hivemind/base'
+
+export const NODES = ['a', 'b', 'c'] as const
+export const FAULT_NAMES =
+  ['kill', 'freeze', 'power', 'partition', 'udp', 'mtu', 'flush', 'full', 'ahead', 'behind', 'repository'] as const
+export type FaultName = typeof FAULT_NAMES[number]
+
+/** Besides its name, a node can be given by what it does at that moment. */
+const NODE = `${NODES.join('|')}|db|holder|leader`
+/** The operand of each command, as a pattern. */
+const OPERANDS = {
+  'apply': 'good|broken|renamed|misnamed', 'rollback': '', 'scale': '[1-9]', 'backup': '', 'restore': '', 'promote': '',
+  'drain': NODE, 'undrain': '', 'replace': NODE, 'update-role': ''
+} as const
+export type CommandName = keyof typeof OPERANDS
+
+export type Step = { readonly text: string } & (
+  | { readonly type: 'command', readonly name: CommandName, readonly operand: string, readonly isDetached: boolean }
+  | { readonly type: 'fault' | 'heal', readonly name: FaultName, readonly node: string }
+  | { readonly type: 'wait', readonly seconds: number }
+  | { readonly type: 'settle' | 'notices' }
+)
+
+const fits = (pattern: string, text: string): boolean => new RegExp(`^(${pattern})$`).test(text)
+const isCommand = (word: string): word is CommandName => Object.hasOwn(OPERANDS, word)
+
+function parseStep (text: string): Step {
+  const isDetached = text.endsWith(' &')
+  const [verb = '', ...words] = text.split(' ')
+  const operand = words.slice(0, isDetached ? -1 : undefined).join(' ')
+  if (isCommand(verb) && fits(OPERANDS[verb], operand))
+    return { text, type: 'command', name: verb, operand, isDetached }
+  if (text === 'settle' || text === 'notices') return { text, type: text }
+  if (fits('wait \\d{1,5}', text)) return { text, type: 'wait', seconds: Number(operand) }
+  const [name, node] = [FAULT_NAMES.find(one => one === words[0]), words.slice(1).join(' ')]
+  if ((verb === 'fault' || verb === 'heal') && name !== undefined && fits(name === 'repository' ? '' : NODE, node))
+    return { text, type: verb, name, node }
+  throw new Error(`"${text}" is no step; docs/internals/torture.md lists them`)
+}
+
+/** Each line has one step, and `#` begins a comment. @throws at the first line that is no step */
+export const parseSteps = (text: string): readonly Step[] => text.split('\n')
+  .map(line => line.replace(/#.*/, '').trim().replace(/\s+/g, ' ')).filter(line => line !== '').map(parseStep)
+
+const pick = <Item>(chance: RandomSource, items: readonly Item[]): Item => items[draw(chance, items.length)] as Item
+
+function drawCommand (chance: RandomSource, isCalm: boolean): string {
+  const ordinary = ['apply good', 'rollback', `scale ${1 + draw(chance, 3)}`, 'backup', `drain ${pick(chance, NODES)}`]
+  const others = ['apply broken', 'apply renamed', 'apply misnamed', 'restore', 'promote', 'update-role']
+  return pick(chance, [...ordinary, ...isCalm ? ['apply good'] : others])
+}
+
+/** Most problems take 15 seconds to appear, and the operator should see them. */
+const SETTLE = ['wait 15', 'settle']
+
+const withEnding = (lines: readonly string[]): readonly string[] =>
+  [...lines, ...SETTLE, ...lines.some(line => line.startsWith('drain')) ? ['undrain'] : []]
+
+function drawFaultyRound (chance: RandomSource, names: readonly FaultName[]): readonly string[] {
+  const drawFault = (): string => {
+    const name = pick(chance, names)
+    return name === 'repository' ? name : `${name} ${pick(chance, NODES)}`
+  }
+  const faults = [...new Set(Array.from({ length: 1 + draw(chance, 2) }, drawFault))]
+  const lines = [
+    draw(chance, 8) === 0 ? `replace ${pick(chance, NODES)}` : drawCommand(chance, false),
+    ...draw(chance, 2) === 0 ? [`${drawCommand(chance, false)} &`, `wait ${draw(chance, 5)}`] : [],
+    ...faults.flatMap(fault => [`fault ${fault}`, `wait ${draw(chance, 15)}`]),
+    `${drawCommand(chance, false)} &`,
+    // Only the long wait lets a client fail for as long as the first law allows.
+    `wait ${pick(chance, [5, 20, 60, 60])}`,
+    ...(draw(chance, 2) === 0 ? faults : faults.toReversed())
+      .flatMap((fault, at) => [...at > 0 ? [`wait ${draw(chance, 40)}`] : [], `heal ${fault}`])
+  ]
+  // A second drained node would leave no place for the standby.
+  const firstDrain = lines.findIndex(line => line.startsWith('drain'))
+  return lines.filter((line, at) => at === firstDrain || !line.startsWith('drain'))
+}
+
+/** Rounds without end, each of which leaves a sound cluster. Without faults, they have only ordinary commands. */
+export function * drawRounds (seed: number, faults: readonly FaultName[]): Generator<readonly Step[]> {
+  const chance = { prng: prng(seed) }
+  const isCalm = faults.length === 0
+  if (isCalm) yield parseSteps('notices')
+  for (;;) yield withEnding(isCalm ? [drawCommand(chance, true)] : drawFaultyRound(chance, faults)).map(parseStep)
+}
