@@ -134,12 +134,13 @@ const SSH_PROXY = casesOf('ssh-proxy', [
   },
   {
     raises: [
-      'users-not-applied', 'host-key-unusable', 'targets-unchecked', 'no-targets', 'targets-partly-closed', 'no-room'
+      'users-not-applied', 'host-key-unusable', 'targets-unchecked', 'no-targets', 'targets-partly-closed', 'no-room',
+      'not-answering'
     ],
     values: { 'FILE': 'ssh.key', 'HOST:PORT': '127.0.0.1:5432', 'NODE': 'c' }, options: dryRun('node add'),
     compute: () => sshProblems({
       node: 'a', isWaiting: true, failure: '', hostKey: 'it has a passphrase', guard: 'the kernel is too old',
-      areAllFull: true, lacksTargets: true, partlyClosed: ['*:80']
+      areAllFull: true, lacksTargets: true, partlyClosed: ['*:80'], probe: 'sshd cannot start'
     })
   }
 ])

@@ -4,6 +4,7 @@
  */
 import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
+import { SelfCheck } from '@hivemind/system'
 import { upgradeProblem } from '../compat.ts'
 import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
@@ -63,6 +64,7 @@ export const role = defineRole({
   every: {
     sessions: { ms: 250, run: async context => await proxy.publishSessions(context) },
     connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
+    probe: { ms: SelfCheck.EVERY_MS, run: async () => await proxy.probe() },
     forwards: { ms: 60_000, run: ({ config }) => { expireForwards(config.forwardLogDays, Date.now()) } },
     usage: { ms: 250, run: async context => await proxy.publishUsage(context) }
   },

@@ -8,6 +8,8 @@ export interface ProxyHealth {
   readonly isWaiting: boolean
   /** Why it has not applied the latest users; empty if it has. */
   readonly failure: string
+  /** Why it fails its own probe; empty if it passes. */
+  readonly probe: string
   /** Why the secret with the host key is not used; empty if it is, or if there is none. */
   readonly hostKey: string
   /** Why targets with a pattern cannot be checked; empty if they can, or if there are none. */
@@ -24,6 +26,7 @@ export function proxyProblems ({
   node,
   isWaiting,
   failure,
+  probe,
   hostKey,
   guard,
   areAllFull,
@@ -36,6 +39,14 @@ export function proxyProblems ({
       type: 'users-not-applied', object: `node/${node}`, severity: 'critical',
       cause: `the proxy on ${node} does not have the present users: ${failure || 'it waits for a quorum to confirm them'}`,
       remedy: `See hivemind role logs ssh-proxy --on ${node}`
+    })
+  }
+  if (probe !== '') {
+    problems.push({
+      type: 'not-answering', object: 'role/ssh-proxy', severity: 'critical',
+      cause: `the proxy on ${node} cannot take logins: ${probe}`,
+      remedy: 'End a listener that hangs with kill -KILL, which keeps its sessions. If sshd cannot start, repair its ' +
+        `package, and have its files written again: hivemind role restart ssh-proxy --on ${node}`
     })
   }
   if (hostKey !== '') {

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Context, Metric, Problem, Self } from '@hivemind/role'
-import { readIfAny, replaceFileSync } from '@hivemind/system'
+import { readIfAny, replaceFileSync, SelfCheck } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
@@ -16,6 +16,7 @@ import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
 import { authorizedKeys, linesOfPresentKeys, refusedKeys, splitLines, withoutPatterns } from './sshd/files.ts'
+import { ProxyProbe } from './sshd/probe.ts'
 import { prepareAccounts, removeAccounts, SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
 import { removePamService } from './system-accounts/pam.ts'
@@ -53,6 +54,8 @@ export class SshProxy {
   #joined: KeysFile = { text: '', lines: [] }
   #isServing = false
   readonly #sshd = new SshdSetup()
+  readonly #probe = new ProxyProbe()
+  readonly #check = new SelfCheck()
   readonly #statistics = new Statistics()
   readonly #withdrawals = new Withdrawals()
 
@@ -123,12 +126,14 @@ export class SshProxy {
 
   async publishUsage (context: ProxyContext): Promise<void> { await this.#statistics.publishUsage(context) }
 
+  async probe (): Promise<void> { if (this.#isServing) await this.#check.run(async () => await this.#probe.run()) }
+
   problems ({ self, view, config }: ProxyContext): readonly Problem[] {
     const { load } = this.#statistics
     return proxyProblems({
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
       ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0,
-      lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
+      probe: this.#check.failure, lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
       partlyClosed: partlyClosed(allTargets(config), view.adminNetworks)
     })
   }
