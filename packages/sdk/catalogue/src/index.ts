@@ -11,6 +11,7 @@ export { OLD_WORDS } from './compat.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
 export type { Property, Served, ShippedRole } from './shipped-role.ts'
+export { isSideIssue } from './side-issues.ts'
 export { SHIPPED_ROLES }
 
 /** The shipped role whose code a source names; undefined for a team's role. */

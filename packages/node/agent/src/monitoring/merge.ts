@@ -4,7 +4,7 @@
  * hold, is ignored. Pure.
  */
 import type { NodeId } from '@hivemind/base'
-import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { isSideIssue, SHIPPED_ROLES } from '@hivemind/catalogue'
 import { type Control, fenceOf } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
@@ -68,6 +68,9 @@ export function mergeProblems (reports: readonly Report[]): readonly ClusterProb
 /** Nodes and roles have many kinds of problems, but only these keep them from working. */
 const OUTAGES: ReadonlySet<string> = new Set(['unreachable', 'no-holder', 'unserved', 'role-failing', 'role-not-ready'])
 
+export const isRoleOutage = ({ role, type, object }: NodeProblem): boolean =>
+  role === '' && object.startsWith('role/') && OUTAGES.has(type)
+
 export const isNode = (object: string): boolean => object.startsWith('node/')
 
 /** A role's problem about a node also depends on that node being up, unless the problem is about security. */
@@ -77,7 +80,7 @@ const dependenciesOf = ({ role, object, dependsOn = [], adminOnly }: ClusterProb
 function canExplain ({ role, type, object, severity, muted, adminOnly }: ClusterProblem): boolean {
   if (isNode(object) || object.startsWith('role/')) return role === '' && OUTAGES.has(type)
   // A late backup of an application is not why that application is down.
-  return (muted?.severity ?? severity) !== 'info' && adminOnly !== true
+  return (muted?.severity ?? severity) !== 'info' && adminOnly !== true && !isSideIssue(role, type)
 }
 
 const isCritical = ({ severity, muted }: ClusterProblem): boolean => (muted?.severity ?? severity) === 'critical'
@@ -85,6 +88,11 @@ const isCritical = ({ severity, muted }: ClusterProblem): boolean => (muted?.sev
 /** A warning about some part of an application, such as a job that has failed, is not why its route is down. */
 const isEnough = (cause: ClusterProblem, effect: ClusterProblem): boolean =>
   isCritical(cause) || !isCritical(effect) || dependenciesOf(effect).includes(cause.object)
+
+/** A role that fails on one node does not explain what the same role finds on another. */
+const isElsewhere = (cause: ClusterProblem, effect: ClusterProblem): boolean =>
+  cause.object === `role/${effect.role}` && !cause.nodes.some(node => effect.nodes.includes(node)) &&
+  [cause, effect].every(({ nodes, nodeCount }) => nodeCount > 0 && nodeCount === nodes.length)
 
 /**
  * Set `causedBy`. Of several possible causes the worst is taken, and so a muted one only if there is no other. A link
@@ -100,7 +108,8 @@ export function withCauses (problems: readonly ClusterProblem[]): readonly Clust
     from !== undefined && (from === to || leadsTo(causes.get(from), to))
   return problems.map(problem => {
     const cause = dependenciesOf(problem).flatMap(object => byWhole.get(object) ?? byObject.get(object) ?? [])
-      .sort(byUrgency).find(one => isEnough(one, problem) && !leadsTo(keyOf(one), keyOf(problem)))
+      .filter(one => isEnough(one, problem) && !isElsewhere(one, problem))
+      .sort(byUrgency).find(one => !leadsTo(keyOf(one), keyOf(problem)))
     if (cause === undefined) return problem
     causes.set(keyOf(problem), keyOf(cause))
     const { role, type, object } = cause

@@ -4,6 +4,7 @@
  * A fault explains those above it, so the deepest comes first. But a cluster always has some old warning at the bottom,
  * which must not pass for the cause of every outage: `explains` moves those to the end.
  */
+import { isSideIssue } from '@hivemind/catalogue'
 import type { Dependency } from '@hivemind/catalogue/dependencies'
 import type { DependencyGraph, Fault } from './graph.ts'
 
@@ -77,12 +78,20 @@ interface Found { readonly visit: Visit, readonly fault: Fault }
 
 /** First the causes that nothing deeper explains, then their effects, then what is related, and then the rest. */
 function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Found[] {
-  const critical = found.filter(({ fault }) => fault.severity === 'critical')
+  const reached = new Set(visits.map(({ object }) => object))
+  /** What the ssh proxy finds on a node, for example, does not stop a replica there. */
+  const isOfOtherRole = ({ visit: { object, path }, fault: { role = '' } }: Found): boolean =>
+    role !== '' && path.length > 1 && object.startsWith('node/') && !reached.has(`role/${role}`)
+  const isAside = ({ fault: { role = '', type, severity, adminOnly } }: Found): boolean =>
+    isSideIssue(role, type) || (adminOnly === true && severity !== 'critical')
+  const critical = found.filter(one => one.fault.severity === 'critical' && !isOfOtherRole(one))
   const outageSince = Math.max(...critical.flatMap(({ fault }) => fault.since ?? []))
   const belowOutage = new Set(critical.map(({ visit }) => visit))
   for (const visit of visits) if (belowOutage.has(visit)) for (const next of visit.below) belowOutage.add(next)
 
-  function explains ({ visit, fault: { type, severity, since = Infinity } }: Found): boolean {
+  function explains (one: Found): boolean {
+    const { visit, fault: { type, severity, since = Infinity } } = one
+    if (isOfOtherRole(one) || (isAside(one) && (critical.length > 0 || visit.path.length > 1))) return false
     if (severity === 'critical') return true
     if (critical.length > 0 && !belowOutage.has(visit) && visit.path.length > 1) return false
     return type === 'unreachable' || (visit.type === 'part' && since >= outageSince - PREEXISTING_MS)

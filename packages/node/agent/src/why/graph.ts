@@ -21,7 +21,7 @@ export interface Observations {
 type Reported = 'since' | 'nodes' | 'nodeCount'
 
 /** A problem, or a state that explains one. */
-export type Fault = Omit<Cause, Reported | 'path'> & Partial<Pick<ClusterProblem, Reported>>
+export type Fault = Omit<Cause, Reported | 'path'> & Partial<Pick<ClusterProblem, Reported | 'role' | 'adminOnly'>>
 
 /** An object as problems name it. */
 export const objectOf = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>

@@ -137,6 +137,23 @@ t.test('a warning about one service of an application does not explain an outage
     ['app/shop/dump warning - -', 'route/a critical - -'])
 })
 
+t.test('a failed release and kept disks explain nothing, although they have the object that is needed', async t => {
+  for (const aside of [
+    { role: 'hivemind-deployer', type: 'release-failed' },
+    { role: 'placement', type: 'kept-disks' }
+  ])
+    t.same(judged([about('route/a', ['app/shop']), about('app/shop', [], aside)], [], new Map(), 1), [
+      'app/shop warning - -',
+      'route/a warning - -'
+    ])
+})
+
+t.test('a failing role explains its own problems only on the same node', async t => {
+  const failingOn = (node: string) => about('role/nginx', [], { role: '', type: 'role-failing', nodes: [node] })
+  t.same(['b', 'c'].map(node => judged([failingOn(node), about('route/a', ['role/nginx'])], [], new Map(), 1)[1]),
+    ['route/a warning role/nginx -', 'route/a warning - -'])
+})
+
 t.test('what depends on an application is explained by a problem of one of its services', async t => {
   t.same(judged([about('route/a', ['app/shop']), about('app/shop/web', []), about('app/shop2', [])], [], new Map(), 1),
     ['app/shop/web warning - -', 'app/shop2 warning - -', 'route/a warning app/shop/web -'])
