@@ -5,6 +5,7 @@ import { type Control, start, unseenKeyClaim } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import { clusterFindings } from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
 import { copyFindings, rollbackFindings } from '../../packages/node/agent/src/monitoring/copy-findings.ts'
+import { evidenceFindings } from '../../packages/node/agent/src/monitoring/evidence/evidence-findings.ts'
 import {
   cutOffFindings, nodeFindings, openFileFindings, relayFindings
 } from '../../packages/node/agent/src/monitoring/node-findings.ts'
@@ -46,6 +47,11 @@ export const AGENT = casesOf('agent', [
       ...roleFindings('pages', 'a', { state: 'failing', stalled: true, problem: 'no progress', crashes: 0 } as never),
       ...loopFindings('pages', 'a', 'it has written in every reconcile')
     ]
+  },
+  {
+    raises: ['unconfirmed'],
+    compute: () => evidenceFindings(controlWith({ members: mapOf({ a: { name: 'a' } }) }),
+      () => ({ waitsFor: 'role nginx is not ready', behind: {} }))
   },
   {
     raises: ['upgrade-unfinished'],

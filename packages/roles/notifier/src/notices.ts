@@ -31,7 +31,8 @@ const SILENCING: ReadonlySet<string> = new Set([
   'role-failing',
   'role-not-ready',
   'problems-unknown',
-  'more-problems'
+  'more-problems',
+  'unconfirmed'
 ])
 
 /** The changes that have not been sent on a channel yet, however briefly they have lasted. */

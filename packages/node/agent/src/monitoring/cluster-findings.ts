@@ -3,7 +3,7 @@ import { LIMITS, type NodeId } from '@hivemind/base'
 import { enableCommandOf, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
   type Control, dataOn, holdersOf, isDraining, isShutOut, isUnreachable, mayHold, missingCapabilities, presentSecretKey,
-  type Role, runsOn
+  type Resource, type Role, runsOn
 } from '@hivemind/control'
 import type { Finding } from './finding.ts'
 
@@ -74,6 +74,9 @@ function unfinishedRotation (control: Control): readonly Finding[] {
 
 const NAMES_SHOWN = 3
 
+export const someNames = (names: readonly string[]): string =>
+  `${names.toSorted().slice(0, NAMES_SHOWN).join(', ')}${names.length > NAMES_SHOWN ? ' and others' : ''}`
+
 /** A role whose tags no node has waits for one, such as a machine of a pool: that alone is no problem. */
 function missingHolder (control: Control, role: Role): readonly Finding[] {
   if (holdersOf(control, role).length > 0) return []
@@ -99,7 +102,8 @@ function missingHolder (control: Control, role: Role): readonly Finding[] {
 function unserved (control: Control, { name, monitoring: { serves = [] } = {} }: ShippedRole): readonly Finding[] {
   const role = control.roles.get(name)
   if (role !== undefined && [...holdersOf(control, role), ...missingHolder(control, role)].length > 0) return []
-  const wanted = serves.map(one => ({ ...one, names: wantedNames(control, one) })).find(({ names }) => names.length > 0)
+  const wanted = serves.map(one => ({ ...one, names: wantedResources(control, one).map(({ name }) => name) }))
+    .find(({ names }) => names.length > 0)
   if (wanted === undefined) return []
   const { noun, names, names: { length: count }, list, problem } = wanted
   const [why, repair] = role === undefined
@@ -107,9 +111,8 @@ function unserved (control: Control, { name, monitoring: { serves = [] } = {} }:
     : [`no node has the tags of role ${name}`, `Give it to a node: hivemind node add NODE --role ${name}`]
   const cause = `${why}, so nobody serves ${count} ${noun}${count === 1 ? '' : 's'}`
   if (problem !== undefined) {
-    const shown = `${names.sort().slice(0, NAMES_SHOWN).join(', ')}${count > NAMES_SHOWN ? ' and others' : ''}`
     const remedy = role === undefined ? problem.remedy : repair
-    return [{ ...problem, role: '', object: `role/${name}`, cause: `${cause}: ${shown}`, remedy }]
+    return [{ ...problem, role: '', object: `role/${name}`, cause: `${cause}: ${someNames(names)}`, remedy }]
   }
   return [{
     role: '', type: 'unserved', object: `role/${name}`, severity: 'critical', cause,
@@ -120,13 +123,12 @@ function unserved (control: Control, { name, monitoring: { serves = [] } = {} }:
 }
 
 /** A team may have a kind of the same name, which no shipped role has defined and none needs to serve. */
-function wantedNames ({ kinds, resources }: Control, { kind, where = {}, having }: Served): string[] {
+export function wantedResources ({ kinds, resources }: Control, { kind, where = {}, having }: Served): Resource[] {
   if (!SHIPPED_ROLES.some(({ name }) => name === kinds.get(kind)?.role)) return []
   const conditions = Object.entries(where)
   return [...resources.values()]
     .filter(one => one.kind === kind && conditions.every(([field, value]) => one.definition[field] === value))
     .filter(({ definition }) => having === undefined || definition[having] !== undefined)
-    .map(({ name }) => name)
 }
 
 function stoppedUpdate (control: Control, { id, update }: Role): readonly Finding[] {

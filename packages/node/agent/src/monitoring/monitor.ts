@@ -25,6 +25,9 @@ import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
+import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
+import { evidenceFindings } from './evidence/evidence-findings.ts'
+import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
@@ -45,6 +48,7 @@ interface MonitorOptions extends AgentContext {
   readonly wal: Wal
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReporter | null
+  readonly roleStatus: (role: string) => RoleStatus | null
   readonly https: () => HttpsState | null
   /** The debug switches that are on. They cannot flap, so they are not debounced. */
   readonly notices: () => readonly NodeProblem[]
@@ -75,6 +79,7 @@ export class Monitor {
   readonly #options: MonitorOptions
   readonly #ofNode = new Debounce()
   readonly #ofCluster = new Debounce(0)
+  readonly #evidence: OwnEvidence
   readonly #dropped: DroppedEntries
   readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #muteIndex = new MuteIndex()
@@ -89,6 +94,10 @@ export class Monitor {
     this.#options = options
     this.records = new VoterRecords(options)
     this.#dropped = new DroppedEntries(options, options.wal)
+    this.#evidence = new OwnEvidence({
+      ...options, listed: () => [...this.#own, ...this.#checkCluster()],
+      findings: async () => [...await options.roleReports()?.findings() ?? [], ...this.#clusterFindings()]
+    })
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     options.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
     options.calls.handle('metrics', async function * () {
@@ -98,6 +107,7 @@ export class Monitor {
 
   start (): void {
     this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref()
+    void this.#evidence.confirmStart()
     const saved = loadProblems(this.#options.dataDirectory)
     if (saved !== null) void this.#restore(saved)
   }
@@ -116,6 +126,7 @@ export class Monitor {
   stop (): void {
     if (this.#timer !== null) clearInterval(this.#timer)
     this.#timer = null
+    this.#evidence.stop()
   }
 
   /** Whether this node stores the facts of all nodes: voters and learners do. */
@@ -200,8 +211,19 @@ export class Monitor {
     return factsOf(this.#options.kernel.feed, id)?.facts.get(key)
   }
 
+  #evidenceOf (id: NodeId): MissingEvidence | null {
+    const { self, feed } = this.#options.kernel
+    if (id === self) return this.#evidence.missing
+    const stored = feed.stored.get(id)
+    return stored === undefined ? null : decodeEvidence(stored.contents.facts)
+  }
+
   #checkCluster (): readonly NodeProblem[] {
-    const { kernel, runtime } = this.#options
+    return this.#ofCluster.update(this.#clusterFindings(), performance.now(), this.#options.runtime.wallClock.now())
+  }
+
+  #clusterFindings (): readonly Finding[] {
+    const { kernel } = this.#options
     const noQuorum: readonly Finding[] = !isDegraded(kernel)
       ? []
       : [
@@ -220,8 +242,10 @@ export class Monitor {
     const ofLog = this.knowsAll
       ? [...clusterFindings(kernel.control), ...this.#recoveryKey.findings(kernel.control)]
       : []
-    const findings = [...noQuorum, ...oldLogFindings(kernel), ...ofLog]
-    return this.#ofCluster.update(findings, performance.now(), runtime.wallClock.now())
+    // Without a quorum, the log does not tell which nodes are down, and so which of them owe evidence.
+    const unconfirmed =
+      this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
+    return [...noQuorum, ...oldLogFindings(kernel), ...ofLog, ...unconfirmed]
   }
 
   async #check (): Promise<void> {
@@ -241,6 +265,7 @@ export class Monitor {
       this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
       if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       await this.#publish()
+      this.#evidence.noteFailures(this.#own)
       if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, history())
       await this.#removeEndedMutes()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }

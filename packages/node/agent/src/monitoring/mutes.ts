@@ -37,7 +37,7 @@ const SPREAD_MS = 10_000
 const TIME_MS_MAX = Date.UTC(9999, 11, 31)
 /** While a role, a node or the cluster has one of these, its other problems may last without being listed. */
 const SILENCING: ReadonlySet<string> =
-  new Set(['no-holder', 'role-failing', 'role-not-ready', 'problems-unknown', 'more-problems'])
+  new Set(['no-holder', 'role-failing', 'role-not-ready', 'problems-unknown', 'more-problems', 'unconfirmed'])
 
 export const mutesIn = (resources: Iterable<Row>): readonly StoredMute[] => [...resources]
   .filter(({ kind, definition }) => kind === MUTE_KIND && isMute(definition))

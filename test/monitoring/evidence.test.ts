@@ -1,0 +1,84 @@
+/**
+ * Goal: a cluster is not HEALTHY while nothing shows that it serves, and is HEALTHY after ordinary commands. Method: a
+ * voter, and a node with the real nginx and sshd.
+ *
+ * Roles: host, nginx, ssh-proxy.
+ */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { verdictOf } from '@hivemind/api/health'
+import t from 'tap'
+import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
+import { unavailable } from '../support/cleanup.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+const application = createServer((_, answer) => answer.end('shop'))
+const hivemind = async (line: string, node = 'a'): Promise<string> =>
+  expectOk(await fleet.run(node, line.split(' '))).stdout
+const problems = async (): Promise<readonly string[]> =>
+  (await fleet.agent('a').client.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
+
+async function isHealthy (): Promise<boolean> {
+  const { item, meta } = await fleet.agent('a').client.call('status')
+  return verdictOf(item, meta).level === 'ok'
+}
+
+process.on('exit', () => endPrograms(fleet))
+t.teardown(async () => {
+  application.close().closeAllConnections()
+  await stopBalancers(fleet)
+})
+
+await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
+  const [host, port, servicePort, sshPort] = ['127.0.0.1', await freePort(), await freePort(), await freePort()]
+  await once(application.listen(servicePort, host), 'listening')
+  await fleet.init('a')
+
+  await t.test('joining and enabling roles raise no problem', async t => {
+    await hivemind('role enable host')
+    await fleet.join('b', 'a')
+    t.strictSame(await problems(), [])
+    for (const line of [
+      `role enable nginx --on b --set port=${port} --set address=${host}`,
+      `role enable ssh-proxy --on b --set port=${sshPort} --set address=${host}`,
+      `service register shop --port ${servicePort}`, 'route add shop.test --to service:shop'
+    ]) {
+      await hivemind(line)
+      t.strictSame(await problems(), [], line)
+    }
+  })
+
+  await t.test('after a start of all nodes, the first HEALTHY comes when the route serves', async t => {
+    for (const node of ['b', 'a']) await hivemind('agent stop --processes', node)
+    await fleet.start('a')
+    await fleet.start('b')
+    await until('the verdict', isHealthy)
+    t.equal(await askStatus({ host, port }, 'shop.test'), 200)
+  })
+
+  await t.test('if the application has not come back, no HEALTHY comes before its problem', async t => {
+    for (const node of ['a', 'b']) await fleet.kill(node)
+    application.close().closeAllConnections()
+    for (const node of ['a', 'b']) await fleet.start(node)
+    const verdicts = new Set<boolean>()
+    await until('only the real problems', async () => {
+      verdicts.add(await isHealthy())
+      const listed = (await problems()).join()
+      return listed.includes('route/shop.test') && !listed.includes('unconfirmed')
+    })
+    t.strictSame([...verdicts], [false])
+  })
+
+  await t.test('a frozen listener of the ssh proxy is a problem', async t => {
+    const problem = 'not-answering role/ssh-proxy'
+    t.notOk((await problems()).includes(problem))
+    const { pid } = JSON.parse(readFileSync(join(fleet.agent('b').dataDir, 'roles/ssh-proxy/connections.json'), 'utf8'))
+    process.kill(pid, 'SIGSTOP')
+    t.teardown(() => { process.kill(pid, 'SIGCONT') })
+    t.ok(await until(problem, async () => (await problems()).includes(problem)))
+  })
+})
