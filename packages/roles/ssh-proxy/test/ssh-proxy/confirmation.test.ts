@@ -24,8 +24,7 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
     }
     const context = {
       view, config: config.parse(settings), signal: new AbortController().signal, self: { id: 'a', name: 'a' },
-      progress () {},
-      report: (text: string) => { calls.push(text) }, publish: () => {},
+      report: (text: string) => { calls.push(text) }, publish: () => {}, progress: () => {},
       refresh: async () => { throw new Error('no quorum to ask') },
       // The first thing that it does to start sshd.
       secret: async () => { throw new Error('sshd starts') }
