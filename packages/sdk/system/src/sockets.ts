@@ -1,5 +1,5 @@
 /** The sockets of this machine, from the tables of proc_net(5). */
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
+import { closeSync, existsSync, opendirSync, openSync, readFileSync, readlinkSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { SocketAddress } from 'node:net'
 import { endianness } from 'node:os'
@@ -22,15 +22,42 @@ const CONNECTED = /^ *\d+: \S+ \S+ (?!0A)\w\w /m
 export const canonicalAddress = (address: string): string => address.includes(':')
   ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
 
-/** @param pid - a process whose network namespace is meant */
-export function readListeners (protocol: Protocol, pid: number | 'self' = 'self'): readonly Listener[] {
+/**
+ * @param pid - a process whose network namespace is meant
+ * @param bytesMax - for TCP, as in `readHead`
+ */
+export function readListeners (
+  protocol: Protocol, pid: number | 'self' = 'self', bytesMax: number = Infinity
+): readonly Listener[] {
   const tables = [protocol, `${protocol}6`].map(name => `/proc/${pid}/net/${name}`).filter(existsSync)
   const lines = protocol === 'udp'
     ? tables.flatMap(path => [...readFileSync(path, 'latin1').matchAll(BOUND)])
-    : tables.flatMap(path => [...readHead(path).matchAll(LISTENING)])
+    : tables.flatMap(path => [...readHead(path, bytesMax).matchAll(LISTENING)])
   return lines.map(([, host = '', port = '', inode = '']) =>
     ({ host: decodeAddress(host), port: Number.parseInt(port, 16), inode }))
 }
+
+/** What the first descriptors of a process lead to. The folder is read piece by piece, as it may have millions. */
+export function openFilesOf (pid: number, countMax: number): readonly string[] {
+  const folder = unlessGone(() => opendirSync(`/proc/${pid}/fd`))
+  if (folder === undefined) return []
+  const files: string[] = []
+  while (files.length < countMax) {
+    const name = unlessGone(() => folder.readSync()?.name)
+    if (name === undefined) break
+    files.push(unlessGone(() => readlinkSync(`${folder.path}/${name}`)) ?? '')
+  }
+  folder.closeSync()
+  return files
+}
+
+/** A process may end, or close a file, at any time. */
+export function unlessGone<Result> (read: () => Result): Result | undefined {
+  try { return read() } catch { return undefined }
+}
+
+/** A server opens its listeners early, so they are among its first descriptors. */
+const FIRST_FILES = 1_024
 
 /** The programs that listen on a port, as `NAME (pid N)`. It reads the files of all processes, so call it rarely. */
 export function programsAt (port: number, protocols: readonly Protocol[]): readonly string[] {
@@ -38,7 +65,7 @@ export function programsAt (port: number, protocols: readonly Protocol[]): reado
     .filter(one => one.port === port).map(({ inode }) => `socket:[${inode}]`))
   return (sockets.size === 0 ? [] : processIds()).flatMap(pid => {
     try {
-      const hasOne = readdirSync(`/proc/${pid}/fd`).some(file => sockets.has(readlinkSync(`/proc/${pid}/fd/${file}`)))
+      const hasOne = openFilesOf(pid, FIRST_FILES).some(file => sockets.has(file))
       return hasOne ? `${readFileSync(`/proc/${pid}/comm`, 'utf8').trim()} (pid ${pid})` : []
     } catch { return [] } // It has ended, or belongs to another account.
   })
@@ -61,18 +88,20 @@ export async function countConnections (endpoints: readonly Endpoint[]): Promise
 
 /**
  * Read a table only up to its first connection. Listeners come first, and a hundred thousand connections may follow.
+ *
+ * @throws if that part is longer than `bytesMax`
  */
-function readHead (path: string): string {
+export function readHead (path: string, bytesMax: number): string {
   const file = openSync(path, 'r')
   const buffer = Buffer.alloc(4_096)
   let text = ''
   try {
-    while (!CONNECTED.test(text)) {
-      const length = readSync(file, buffer)
-      if (length === 0) break
-      text += buffer.toString('latin1', 0, length)
+    while (text.length <= bytesMax) {
+      const piece = buffer.toString('latin1', 0, readSync(file, buffer))
+      text += piece
+      if (piece === '' || CONNECTED.test(piece)) return text
     }
-    return text
+    throw new Error(`${path} has more than ${bytesMax} bytes`)
   } finally { closeSync(file) }
 }
 

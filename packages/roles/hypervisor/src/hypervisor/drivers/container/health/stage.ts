@@ -1,14 +1,18 @@
 /** Finds out how far a starting container is, from its sockets and processes. See proc_net(5). */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
 import { commandLineOf, type Endpoint, processIds } from '@hivemind/system'
-import { readListeners } from '@hivemind/system/sockets'
+import { openFilesOf, readHead, readListeners, unlessGone } from '@hivemind/system/sockets'
 import { parseSockets } from '../../../networks/node-ports.ts'
 import { childrenOf } from '../exec/exec.ts'
 import type { Stage } from './rules.ts'
 
 const SHELL = /^(a|ba|da)?sh$/
 const INIT = /^(docker-init|dumb-init|tini(-static)?|catatonit)$/
+
+/** A scan blocks the role, and a container can open millions of files and sockets. */
+const FILES_MAX = 10_000
+const TABLE_BYTES_MAX = 2 ** 20
 
 /** The tables of sockets: the column and value that mark a listener, and the column with its inode. */
 const TCP = { files: ['tcp', 'tcp6'], column: 3, listening: '0A', inode: 9 }
@@ -21,13 +25,8 @@ interface Listener {
   readonly publicPort: number | undefined
 }
 
-/** A process may end, or close a file, at any time. */
-function unlessGone<Result> (read: () => Result): Result | undefined {
-  try { return read() } catch { return undefined }
-}
-
 const listenersOf = (pid: number): readonly Listener[] => [TCP, UNIX].flatMap(table => table.files
-  .flatMap(file => unlessGone(() => readFileSync(`/proc/${pid}/net/${file}`, 'latin1').split('\n')) ?? [])
+  .flatMap(file => unlessGone(() => readHead(`/proc/${pid}/net/${file}`, TABLE_BYTES_MAX).split('\n')) ?? [])
   .flatMap(line => {
     const columns = line.trim().split(/ +/)
     if (columns[table.column] !== table.listening) return []
@@ -37,10 +36,14 @@ const listenersOf = (pid: number): readonly Listener[] => [TCP, UNIX].flatMap(ta
 const targetOf = (link: string): string | undefined => unlessGone(() => readlinkSync(link))
 
 /** What the processes of a container have open. Its network namespace may also have the sockets of others. */
-function openFiles (main: number): ReadonlySet<string | undefined> {
+function openFiles (main: number): { readonly files: ReadonlySet<string>, readonly isComplete: boolean } {
   const namespace = targetOf(`/proc/${main}/ns/pid`)
-  return new Set(processIds().filter(pid => targetOf(`/proc/${pid}/ns/pid`) === namespace).flatMap(pid =>
-    unlessGone(() => readdirSync(`/proc/${pid}/fd`))?.map(number => targetOf(`/proc/${pid}/fd/${number}`)) ?? []))
+  const files: string[] = []
+  for (const pid of processIds()) {
+    if (targetOf(`/proc/${pid}/ns/pid`) === namespace) files.push(...openFilesOf(pid, FILES_MAX + 1 - files.length))
+    if (files.length > FILES_MAX) break
+  }
+  return { files: new Set(files), isComplete: files.length <= FILES_MAX }
 }
 
 /** Whether the entry point's script still runs. Such a script ends by replacing itself with the real server. */
@@ -57,7 +60,8 @@ export function stageOf (pid: number, ports: readonly number[]): Stage {
   const listeners = ports.length === 0 ? [] : listenersOf(pid)
   if (listeners.some(({ publicPort = 0 }) => ports.includes(publicPort))) return 'serving'
   if (listeners.length === 0 || !runsScript(pid)) return 'unknown'
-  const files = openFiles(pid)
+  const { files, isComplete } = openFiles(pid)
+  if (!isComplete) return 'unknown'
   const own = listeners.filter(({ name }) => files.has(name))
   return own.length > 0 && own.every(({ publicPort }) => publicPort === undefined) ? 'initializing' : 'unknown'
 }
@@ -66,15 +70,16 @@ export function stageOf (pid: number, ports: readonly number[]): Stage {
 export function takesConnections (pid: number): boolean {
   const listeners = listenersOf(pid).filter(({ publicPort }) => publicPort !== undefined)
   if (listeners.length === 0) return false
-  const files = openFiles(pid)
+  const { files } = openFiles(pid)
   return listeners.some(({ name }) => files.has(name))
 }
 
-/** Where the container with this main process listens for TCP, in a steady order. */
+/** Where the container with this main process listens for TCP, in a steady order. Empty if it has too many files. */
 export function endpointsOf (pid: number): readonly Endpoint[] {
-  const listeners = unlessGone(() => readListeners('tcp', pid)) ?? []
+  const listeners = unlessGone(() => readListeners('tcp', pid, TABLE_BYTES_MAX)) ?? []
   if (listeners.length === 0) return []
-  const files = openFiles(pid)
+  const { files, isComplete } = openFiles(pid)
+  if (!isComplete) return []
   const own = listeners.filter(({ inode }) => files.has(`socket:[${inode}]`))
   return [...new Map(own.map(({ host, port }) => [`${host} ${port}`, { host, port }])).values()]
     .sort((one, other) => one.port - other.port || one.host.localeCompare(other.host))
