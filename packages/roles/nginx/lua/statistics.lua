@@ -13,6 +13,8 @@ local shared = ngx.shared.hive_statistics
 --- A client that leaves after so long without an answer has given up. One that leaves sooner has changed its mind.
 -- A timeout of one second is common, and part of it is over when the request arrives.
 local CLIENT_LEFT, PATIENCE_MS = 499, 900
+--- A client that gives up before this time may only have met a slow page.
+local SLOW_PAGE_MS = 4000
 
 --- Upper ends of the classes of times, in milliseconds: each is 1.5 times the one before.
 local CLASSES = {}
@@ -42,6 +44,7 @@ function M.count(route, status, ms, now)
     cells.set(count.status, status, now)
   elseif status == CLIENT_LEFT and ms >= PATIENCE_MS then
     cells.add(count.abandoned, 1, now)
+    if ms < SLOW_PAGE_MS then cells.add(count.impatient, 1, now) end
   end
   cells.add(count.ms, ms, now)
   cells.add(count[CLASS_OF[ms] or class_of(ms)], 1, now)
@@ -80,14 +83,16 @@ function M.of(route)
   return found
 end
 
---- Answers the PUT of names of routes with `{ requests, errors, abandoned, status }`: the last status of an error.
+--- Answers the PUT of names of routes with `{ requests, errors, abandoned, impatient, status }`.
+-- The status is that of the last error.
 function M.errors()
   ngx.req.read_body()
   local routes = {}
   for _, name in ipairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do
     local function get(what) return shared:get(name .. what) or 0 end
     routes[name] = {
-      errors = get('|errors'), abandoned = get('|abandoned'), requests = get('|requests'), status = get('|status')
+      errors = get('|errors'), abandoned = get('|abandoned'), requests = get('|requests'), status = get('|status'),
+      impatient = get('|impatient')
     }
   end
   ngx.say(cjson.encode(routes))

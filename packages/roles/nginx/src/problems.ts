@@ -22,6 +22,8 @@ export interface Errors {
   readonly status: number
   /** Requests whose clients gave up waiting. */
   readonly abandoned?: number
+  /** Those of them that waited for less than four seconds. */
+  readonly impatient?: number
 }
 
 /** A route that nginx serves. */
@@ -63,6 +65,8 @@ const LOOP_DETECTED = 508
 const SHARES = { warning: 0.1, critical: 0.5 } as const
 /** Clients also abandon long polls, so abandoned requests count only if nearly no request is answered. */
 const UNANSWERED_SHARE = 0.9
+/** A few impatient clients also leave a page that is only slow, so short waits need this number. */
+const SHORT_WAITS_MIN = 15
 
 export const proxyProblems = (
   { routes, invalid, https, buckets, address, auth, exaggerating }: ProxyStatus
@@ -224,8 +228,9 @@ const logAdvice = (application: string | undefined): string =>
 function serverErrors (route: RouteStatus): Finding {
   const { errors: counted, application } = route
   if (counted === null) return null
-  const { requests, errors, status, abandoned = 0 } = counted
-  if (abandoned >= ERRORS_MIN && abandoned > errors && abandoned + errors >= requests * UNANSWERED_SHARE) {
+  const { requests, errors, status, abandoned = 0, impatient = 0 } = counted
+  const areEnough = abandoned - impatient >= ERRORS_MIN || abandoned >= SHORT_WAITS_MIN
+  if (areEnough && abandoned > errors && abandoned + errors >= requests * UNANSWERED_SHARE) {
     return {
       type: 'server-errors', severity: 'critical', cause: 'its instances do not answer, and clients give up waiting',
       remedy: `${logAdvice(application)}. ${HANG_ADVICE}`

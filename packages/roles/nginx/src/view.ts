@@ -225,15 +225,17 @@ const firstAdmitted = (
 
 /**
  * The agents whose instances may be kept while they are away. A drained node is expected to go with its applications.
+ * A node that is shut out must not see requests any more.
  */
 function selectAgents (state: RoleState): View['agents'] {
   const { members, feeds, self } = state
   const leaving = leavingNodes(state)
   const boots = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(({ origin, boot }) => [origin, boot]))
-  return Object.fromEntries(members.flatMap(({ id, name, reachable, isDraining, publishes, addresses }) => {
+  return Object.fromEntries(members.flatMap(({ id, name, reachable, isDraining, isShutOut, publishes, addresses }) => {
     const isReachable = reachable || id === self.id
     const isGone = leaving.has(name) || (isDraining === true && !isReachable) || publishes?.includes(SERVICES) === false
-    return isGone ? [] : [[name, { isReachable, boot: boots.get(id) ?? 0, addresses: addressesOf({ addresses }) }]]
+    if (isGone || isShutOut === true) return []
+    return [[name, { isReachable, boot: boots.get(id) ?? 0, addresses: addressesOf({ addresses }) }]]
   }))
 }
 

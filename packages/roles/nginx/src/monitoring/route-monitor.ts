@@ -97,9 +97,10 @@ export class ErrorWindow {
     const [first, last] = [readings[0], readings.at(-1)]
     if (first === undefined || last === undefined || first === last) return null
     const abandoned = (last.abandoned ?? 0) - (first.abandoned ?? 0)
+    const impatient = (last.impatient ?? 0) - (first.impatient ?? 0)
     return {
       requests: last.requests - first.requests, errors: last.errors - first.errors, status: last.status,
-      ...abandoned > 0 && { abandoned }
+      ...abandoned > 0 && { abandoned }, ...impatient > 0 && { impatient }
     }
   }
 

@@ -4,7 +4,9 @@
  */
 import { existsSync, rmSync, statSync } from 'node:fs'
 import type { ProcessControl, ProcessStatus } from '@hivemind/role'
-import { backoffMs, childrenOf, commandLineOf, isStopped, replacedFilesOf, sendSignal } from '@hivemind/system'
+import {
+  backoffMs, childrenOf, commandLineOf, isStopped, readIfAny, replacedFilesOf, sendSignal
+} from '@hivemind/system'
 import { announceReload } from '../control/config-loader.ts'
 import { FILES } from '../files.ts'
 import type { Settings } from '../nginx/config-text.ts'
@@ -110,8 +112,9 @@ function masterOf ({ state, pid }: ProcessStatus): number | null {
   return state === 'ONLINE' && pid !== null && commandLineOf(pid)[0]?.startsWith('nginx: master') === true ? pid : null
 }
 
-/** nginx makes these files only when it starts. */
-const missingFiles = (): readonly string[] => [FILES.control, FILES.relay, FILES.pid].filter(path => !existsSync(path))
+/** nginx makes these files only when it starts. One that an earlier release has configured may have no relay. */
+export const missingFiles = (): readonly string[] => [FILES.control, FILES.relay, FILES.pid]
+  .filter(path => !existsSync(path) && (path !== FILES.relay || readIfAny(FILES.config)?.includes(`unix:${path};`)))
 
 /** A text that changes whenever one of the master's files is replaced; empty if none was. */
 const stampOf = (master: number): string =>

@@ -62,6 +62,7 @@ const STORIES: Readonly<Record<string, readonly Step[]>> = {
   'an instance stays while its agent restarts': [
     [1, { a: AWAY }, 'a'], [100, { a: STARTING }, 'a'], [110, { a: UNCHECKED }, 'a'], [111, { a: { boot: 2 } }, 'a']
   ],
+  'an instance goes when its node is shut out': [[1, { a: AWAY }, 'a'], [2, { a: { ...AWAY, isShutOut: true } }, '']],
   'an instance without an agent goes after 15 minutes': [
     [1, { a: AWAY }, 'a'], [900, { a: AWAY }, 'a'], [901, { a: AWAY }, '']
   ],

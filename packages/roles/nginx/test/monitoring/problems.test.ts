@@ -17,6 +17,8 @@ const WELL: RouteStatus = {
 const refused = instance('connect ECONNREFUSED 10.0.0.5:8000')
 const errors = (errors: number, requests: number) => ({ errors: { errors, requests, status: 502 } })
 const timeouts = (abandoned: number, errors = 0) => ({ errors: { requests: 20, errors, abandoned, status: 504 } })
+const allLeft = (requests: number, impatient: number) =>
+  ({ errors: { requests, errors: 0, abandoned: requests, impatient, status: 0 } })
 const HELD = {
   route: route('shop.test', '/', 'service:shop', { hold: true, groups: [{ name: 'v1', weight: 1, instances: [] }] }),
   instances: []
@@ -52,6 +54,9 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
   ['a tenth of errors', errors(10, 100), /^warning server-errors: .*502/],
   ['clients that give up', { errors: { requests: 20, errors: 0, abandoned: 19, status: 0 } }, /^critical .*give up/],
   ['clients that leave long polls', { errors: { requests: 20, errors: 0, abandoned: 12, status: 0 } }, /^$/],
+  ['a few short waits', allLeft(3, 3), /^$/],
+  ['a few long waits', allLeft(3, 0), /^critical .*give up/],
+  ['many short waits', allLeft(15, 15), /^critical .*give up/],
   ['a hold that clients do not outlast', { ...HELD, ...timeouts(20) }, /^critical no-instance/],
   ['timeouts of nginx and of clients', timeouts(8, 8), /^critical server-errors/],
   ['timeouts behind a firewall', { instances: [instance(), instance('no answer')], ...timeouts(12) }, /^critical conn/],
