@@ -104,8 +104,9 @@ t.test('a member with ufw admits the new node, and its port must be open afterwa
   t.match(linkRefusals(nodes, inventory, false), [/^node a: 10.0.0.1:7400 cannot be reached from b/])
 })
 
-t.test('a closed port of hypervisors is refused', async t => {
+t.test('a closed port of hypervisors is a warning, and no refusal', async t => {
   const links = [{ from: 'b', to: 'a', address: '10.0.0.1', state: 'open', closed: ['UDP 7457'] } as const]
-  t.same(plan({ named: [empty('a'), empty('b')], links }).refusals.map(text => text.split(';')[0]),
-    ['a: UDP 7457 at 10.0.0.1, which applications need, cannot be reached from b'])
+  const { refusals, warnings } = plan({ named: [empty('a'), empty('b')], links })
+  t.strictSame([refusals, warnings.map(text => text.split(';')[0])],
+    [[], ['applications will not work on a: UDP 7457 at 10.0.0.1 cannot be reached from b']])
 })

@@ -5,11 +5,11 @@ import { isUp, listMembers } from '../cluster.ts'
 import { INSTALL_PACKAGE, receivePackage } from '../debian-package.ts'
 import { failure } from '../errors.ts'
 import { type Machine, onEach, type Tools } from '../machine/machine.ts'
-import { AGENT_PORT } from '../machine/reachability.ts'
+import { AGENT_PORT, type Link } from '../machine/reachability.ts'
 import { quoted } from '../machine/ssh.ts'
 import { DATA_DIR, STATE_DIR } from '../machine/survey.ts'
 import { ADMIT_APPLICATIONS, API_PORT, admitMembers } from './firewall.ts'
-import { linkRefusals, type NodePlan } from './plan.ts'
+import { linkRefusals, type NodePlan, portWarnings } from './plan.ts'
 import { TOKEN_DAYS } from './plan-text.ts'
 import { probeCluster, type Setup } from './prepare.ts'
 
@@ -38,7 +38,7 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   const { reporter } = tools
   reporter.step('preparing the package')
   const content = nodes.some(({ needsHivemind }) => needsHivemind) ? await inventory.source?.load() : undefined
-  await openFirewalls(setup, tools)
+  const links = await openFirewalls(setup, tools)
   await installAll(nodes, content, tools)
   for (const node of nodes.filter(({ action }) => action === 'create')) {
     reporter.step(`${node.name}: creating the cluster`)
@@ -64,11 +64,15 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   keeper.nodes(cluster, Object.fromEntries((await listMembers(gateway)).flatMap(({ id, name }) =>
     nodes.filter(node => node.name === name).map(({ machine }) => [id, machine.destination]))))
   if (request.needsContext) await addContext(setup, keeper, tools)
+  for (const warning of portWarnings(nodes, links, false)) reporter.hint(`warning: ${warning}`)
   return cluster
 }
 
-async function openFirewalls ({ inventory, plan: { firewalls, nodes } }: Setup, { reporter }: Tools): Promise<void> {
-  if (firewalls.length === 0) return
+/** @returns the links between the machines afterwards */
+async function openFirewalls (
+  { inventory, plan: { firewalls, nodes } }: Setup, { reporter }: Tools
+): Promise<readonly Link[]> {
+  if (firewalls.length === 0) return inventory.links
   reporter.step('opening ports in ufw')
   await onEach(firewalls, async ({ machine, peers }) => {
     const steps = [...admitMembers(peers), ...inventory.named.includes(machine) ? ADMIT_APPLICATIONS : []]
@@ -79,6 +83,7 @@ async function openFirewalls ({ inventory, plan: { firewalls, nodes } }: Setup, 
   const closed = linkRefusals(nodes, { ...inventory, links }, false)
   if (closed.length > 0) throw failure(`rules were added to ufw, and nothing was installed: ${closed.join('; ')}`)
   reporter.done('opened the ports in ufw')
+  return links
 }
 
 async function installAll (

@@ -20,7 +20,8 @@ export function setupPlanText (setup: Setup): string {
     needsContext && `Add the context ${name} here. This opens port ${API_PORT} (HTTPS) of ${gateway.destination} to ` +
       `everybody, and stores an admin's token, valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
     ...plan.notes.map(note => `note: ${note}`),
-    ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`)
+    ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`),
+    ...plan.warnings.map(warning => `\nwarning: ${warning}`)
   ].filter(line => line !== false).join('\n')
 }
 

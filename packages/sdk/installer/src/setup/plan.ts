@@ -56,6 +56,7 @@ export interface NodePlan<One extends Surveyed = Surveyed> {
 export interface SetupPlan<One extends Surveyed = Surveyed> {
   /** The reasons against the setup. If there is any, no machine is changed. */
   readonly refusals: readonly string[]
+  readonly warnings: readonly string[]
   readonly notes: readonly string[]
   readonly nodes: ReadonlyArray<NodePlan<One>>
   /** Names of members that become voters. */
@@ -99,6 +100,7 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
       ...linkRefusals(nodes, inventory, true),
       ...releaseRefusals(nodes, inventory)
     ],
+    warnings: portWarnings(nodes, links, true),
     notes: nodes.filter(({ action }) => action !== 'keep').flatMap(notesOf),
     nodes: isFilled ? nodes : nodes.map(node => node.action === 'join' ? { ...node, isVoter: false } : node),
     promotions,
@@ -158,18 +160,27 @@ export function linkRefusals (
   return targets.flatMap(({ machine, label, where, tried }) => {
     const cutOff = [...Map.groupBy(tried, ({ from }) => from)]
       .filter(([, attempts]) => attempts.every(({ state }) => state !== 'open')).map(([from]) => from)
-    if (excusesUfw && machine?.survey.hasUfw === true) return []
-    const refusal = (what: string, senders: readonly string[]): string =>
-      `${label}: ${what} cannot be reached from ${senders.join(', ')}; open it in the firewall of the machine or ` +
-      'of its provider'
-    const ports = tried.flatMap(({ from, address, closed = [] }) =>
-      closed.map(port => ({ from, what: `${port} at ${address}, which applications need,` })))
-    return [
-      ...cutOff.length === 0 ? [] : [refusal(where, cutOff)],
-      ...[...Map.groupBy(ports, ({ what }) => what)].map(([what, all]) => refusal(what, all.map(({ from }) => from)))
-    ]
+    if (cutOff.length === 0 || (excusesUfw && machine?.survey.hasUfw === true)) return []
+    return `${label}: ${closedText(where, cutOff)}`
   })
 }
+
+/**
+ * The closed ports of hypervisors. They are no refusal, because an admin decides only later which nodes run guests.
+ *
+ * @param excusesUfw - as for `linkRefusals`
+ */
+export const portWarnings = (nodes: readonly NodePlan[], links: readonly Link[], excusesUfw: boolean): string[] =>
+  nodes.flatMap(({ name, address, machine: { destination, survey } }) => {
+    if (excusesUfw && survey.hasUfw) return []
+    const ports = links.filter(link => link.to === destination && link.address === address)
+      .flatMap(({ from, closed = [] }) => closed.map(port => ({ from, port })))
+    return [...Map.groupBy(ports, ({ port }) => port)].map(([port, all]) =>
+      `applications will not work on ${name}: ${closedText(`${port} at ${address}`, all.map(({ from }) => from))}`)
+  })
+
+const closedText = (what: string, senders: readonly string[]): string =>
+  `${what} cannot be reached from ${senders.join(', ')}; open it in the firewall of the machine or of its provider`
 
 function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
   const { machine, machine: { survey: { agent, identity } } } = node
