@@ -279,7 +279,7 @@ const MEMBERS: readonly Mutant[] = [
   {
     id: 'kernel-counts-a-failure-anew', rows: ['M4'], file: 'membership/failure-age.ts',
     bug: 'the time for which a member was unreachable starts again whenever another one joins, fails or leaves',
-    text: '    if (!isUnreachable(control, id)) knownFailures',
+    text: '    if (!isUnreachable(control, id) || isShutOut(control, id)) knownFailures',
     becomes: '    if (control.members.size > 0) knownFailures'
   },
   {

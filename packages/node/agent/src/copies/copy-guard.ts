@@ -5,10 +5,11 @@
  * over a new connection, whose handshake makes the answer fresh and authentic. It does so in two cases:
  *
  * - `starting`: a process asks before it starts (start-check.ts). It must have signed with the member's key.
- * - `rival`: a process advertises new addresses, and may not have asked before. Any member may tell that to
+ * - `rival`: a process advertises new addresses, and may not have asked before. Any admitted member may tell that to
  *   the earlier process, which takes a boot number above the copy's if a voter does.
  */
 import { HivemindError, type NodeId } from '@hivemind/base'
+import { isShutOut } from '@hivemind/control'
 import {
   type AdvertisedAddresses, addressesOf, clusterStatus, type Input, isDegraded, type Kernel, type SignedAddresses, stamp
 } from '@hivemind/kernel'
@@ -135,7 +136,8 @@ export class CopyGuard {
   #answerRival (from: NodeId, rival: SignedAddresses): IdentityReply | null {
     const { kernel, kernel: { self, control: { members, voters } }, directory, feed } = this.#options
     const { member, boot } = rival.advertised
-    if (kernel.phase !== 'member' || member !== self || !members.has(from) || !this.#isUndecided(rival)) return null
+    if (!members.has(from) || isShutOut(kernel.control, from)) return null
+    if (kernel.phase !== 'member' || member !== self || !this.#isUndecided(rival)) return null
     // The leader needs no other voter, and may have none.
     if (boot > kernel.boot && (voters.includes(from) || clusterStatus(kernel).leader?.id === self)) {
       directory.skipBoots(boot)

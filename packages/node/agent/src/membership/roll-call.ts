@@ -9,7 +9,8 @@ import type { Kernel } from '@hivemind/kernel'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 
 const CALL = 'roll-call'
-const ANSWER_MS = 3_000
+/** Longer than a dial may take (5 s), and short enough to write the entry within the timeout of a command (10 s). */
+const ANSWER_MS = 7_000
 /** A call also fails at once if its connection is being replaced, or has too many other calls. */
 const RETRY_MS = 250
 
@@ -19,13 +20,23 @@ export function connectRollCall (
 ): () => Promise<readonly NodeId[]> {
   calls.handle(CALL, async function * () { yield true })
 
+  const isKnownAbsent = (id: NodeId): boolean => isUnreachable(kernel.control, id) || isShutOut(kernel.control, id)
+
   async function isPresent (id: NodeId): Promise<boolean> {
-    const signal = AbortSignal.timeout(ANSWER_MS)
-    while (!signal.aborted && !isUnreachable(kernel.control, id) && !isShutOut(kernel.control, id)) {
-      if (await calls.ask(id, CALL, null, signal).then(() => true, () => false)) return true
-      await delay(RETRY_MS)
-    }
-    return false
+    if (isKnownAbsent(id)) return false
+    const ended = new AbortController()
+    const deadlineMs = performance.now() + ANSWER_MS
+    // The log may declare the failure while a call still waits.
+    const timer = setInterval(() => {
+      if (isKnownAbsent(id) || performance.now() >= deadlineMs) ended.abort()
+    }, RETRY_MS)
+    try {
+      while (!ended.signal.aborted) {
+        if (await calls.ask(id, CALL, null, ended.signal).then(() => true, () => false)) return true
+        await delay(RETRY_MS)
+      }
+      return false
+    } finally { clearInterval(timer) }
   }
 
   return async () => {

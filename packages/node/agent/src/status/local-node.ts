@@ -93,7 +93,7 @@ export interface LocalNode {
   control (): Applied
   /** Why the leader would refuse a draft in this state; null when it would not. */
   precheck (draft: Draft): ErrorDetails | null
-  /** Call every member, and find those that do not answer within three seconds. */
+  /** Call every member, and find those that do not answer within seven seconds. */
   absentMembers (): Promise<readonly NodeId[]>
   /** Status of a role on this node; null when it does not run here. */
   roleStatus (name: string): LocalRoleStatus | null

@@ -62,7 +62,7 @@ export const epochBump = defineCommand({
   about: 'Increase the epoch, and optionally shut out the nodes that are absent now.',
   details: 'Nodes that are online continue without interruption. Without --require-approval, nobody is kept out: an ' +
     'absent voter catches up, and another node archives its log and joins again by itself, or stops with ' +
-    'HIVE_EPOCH_STALE if members.stale is stop. With it, a node that does not answer within three seconds gets no ' +
+    'HIVE_EPOCH_STALE if members.stale is stop. With it, a node that does not answer within seven seconds gets no ' +
     'log, feed or secret until hivemind join-request approve NAME, and then returns with its data. No token replaces ' +
     'that approval, and no later bump lifts it. A stolen machine still has what is on its disk, so a theft needs ' +
     'hivemind node remove, hivemind secret rotate, and new values for the secrets.',
