@@ -28,6 +28,7 @@ export type { ProcessInput } from './manifest/process-template.ts'
 export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './monitoring/metrics.ts'
 export type { Problem, Severity } from './monitoring/problems.ts'
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
+export { steadyNow } from './protocol/agent-clock.ts'
 export { type MissingFacts, missing } from './state/missing-facts.ts'
 export {
   addressesOf,

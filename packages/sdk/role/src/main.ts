@@ -3,6 +3,7 @@
  *
  * It exits when the agent is gone, sends an invalid message, or when the role has an uncaught error.
  */
+
 import { flushCompileCache } from 'node:module'
 import { Socket } from 'node:net'
 import type { ErrorDetails, } from '@hivemind/base'
@@ -10,6 +11,7 @@ import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
 import { refusalError } from './errors.ts'
 import { missingPackages, needsOf, type SystemPackages } from './manifest/node-needs.ts'
+import { followAgentClock } from './protocol/agent-clock.ts'
 import {
   AGENT_LINE_MAX, type FromAgent, type FromRole, type Origin, PROTOCOL, readFromAgent
 } from './protocol/messages.ts'
@@ -72,6 +74,7 @@ class RoleMain {
       case 'rows': return this.#runner?.apply(message)
       case 'now': return this.#runner?.update(message)
       case 'again': return this.#runner?.again()
+      case 'clock': return followAgentClock(message.offsetMs)
       case 'lease': return this.#lease.renew(message.untilMs)
       case 'revoke': return void this.#revoke(message)
       case 'answer': return this.#answer(message)

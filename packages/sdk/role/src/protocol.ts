@@ -22,6 +22,7 @@ export { DEFAULT_LIMITS, type ProcessLimits, processLimits } from './manifest/pr
 export { type Metric, parseMetrics, type RoleMetrics } from './monitoring/metrics.ts'
 export { oneLine, parseNodeProblems, parseProblems } from './monitoring/problems.ts'
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
+export { clockOffsetOf } from './protocol/agent-clock.ts'
 export { bootMs } from './protocol/boot-clock.ts'
 export * from './protocol/messages.ts'
 export { NdjsonStream } from './protocol/ndjson.ts'

@@ -222,9 +222,9 @@ export class Roles {
   #directory (role: string): string { return roleDirectory(this.#node, role) }
 
   #supervisorOptions (role: string) {
-    const { self, log, audit, request, topics, broadcasts, quietMs } = this.#node
+    const { self, log, audit, request, topics, broadcasts, now, quietMs } = this.#node
     return {
-      self, log, audit, request, topics, broadcasts, quietMs, answer: this.#requests.answer,
+      self, log, audit, request, topics, broadcasts, now, quietMs, answer: this.#requests.answer,
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
       main: this.#main, directory: this.#directory(role),

@@ -102,7 +102,7 @@ const askTerms = origin.extend({
 export type AskTerms = z.output<typeof askTerms>
 
 export const fromAgent = z.discriminatedUnion('type', [
-  /** The first message: which role to load. No state follows when only the manifest is needed. */
+  /** Which role to load. No state follows when only the manifest is needed. */
   z.object({
     type: z.literal('begin'), path: text, self, config,
     /** Absent when only the manifest is needed. */
@@ -147,6 +147,8 @@ export const fromAgent = z.discriminatedUnion('type', [
   /** A request to the role, which answers with `answered`. */
   askTerms.extend({ type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown() }),
   z.object({ type: z.literal('ping'), id: index }),
+  /** The agent's time (agent-clock.ts). It comes before `begin`, and whenever it has stepped or drifted. */
+  z.object({ type: z.literal('clock'), offsetMs: z.number() }),
   /** Run an action, and answer `acted`. Only sent while the role works, for actions of its manifest. */
   origin.extend({ type: z.literal('act'), id: index, task: id, attempt: index.min(1), action: id, input: config }),
   /** Cancel an action. Its `acted` still follows. */

@@ -1,10 +1,15 @@
 /** Remembers when schedules with `catchUp` ran last, so that a missed run can be made up for. */
+
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Context } from '../context/context.ts'
 import { LAST_RUN_KIND } from '../definition/timed-work.ts'
 import type { Manifest } from '../manifest/manifest.ts'
+import { steadyNow } from '../protocol/agent-clock.ts'
 import type { ResourceRow } from '../state/state.ts'
+
+/** When the clock is set back by less, times that come again are skipped, as cron(8) does. */
+export const REPEATED_MS = 3 * 3_600_000
 
 export interface LastRuns {
   /** The time after which the schedule is due next; now when it is new. */
@@ -21,13 +26,15 @@ const sharedRuns = (role: string): LastRuns => ({
   async read (schedule, { resources }) {
     const name = `${role}.${schedule}`
     const row = await resources.find(LAST_RUN_KIND, name) ??
-      await resources.create(LAST_RUN_KIND, name, { definition: { lastRun: timeText(Date.now()) } })
+      await resources.create(LAST_RUN_KIND, name, { definition: { lastRun: timeText(steadyNow()) } })
     return lastRunOf(row)
   },
   async write (schedule, atMs, { resources }) {
     const row = await resources.find(LAST_RUN_KIND, `${role}.${schedule}`)
     if (row !== null) await resources.change(row, present =>
-      lastRunOf(present) < atMs ? { definition: { lastRun: timeText(atMs) } } : null)
+      lastRunOf(present) < atMs || lastRunOf(present) > atMs + REPEATED_MS
+        ? { definition: { lastRun: timeText(atMs) } }
+        : null)
   }
 })
 
@@ -35,7 +42,7 @@ const timeText = (ms: number): string => new Date(ms).toISOString()
 
 const lastRunOf = ({ definition }: ResourceRow): number => {
   const ms = Date.parse(String(definition['lastRun']))
-  return Number.isNaN(ms) ? Date.now() : ms
+  return Number.isNaN(ms) ? steadyNow() : ms
 }
 
 class LocalRuns implements LastRuns {
@@ -46,7 +53,7 @@ class LocalRuns implements LastRuns {
   async read (schedule: string): Promise<number> {
     const known = this.#load()[schedule]
     if (known !== undefined) return known
-    const now = Date.now()
+    const now = steadyNow()
     await this.write(schedule, now)
     return now
   }

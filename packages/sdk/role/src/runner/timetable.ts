@@ -1,18 +1,19 @@
 /** The timers of a role: its intervals (`every`), its `schedules`, and the alarm that `context.again` sets. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Context } from '../context/context.ts'
 import { keyOf, type TimedWork } from '../definition/timed-work.ts'
 import { roleError } from '../errors.ts'
+import { steadyNow } from '../protocol/agent-clock.ts'
 import { sourceLocation } from '../source-location.ts'
 import type { RunnerEvent, RunnerHost } from './host.ts'
-import type { LastRuns } from './last-runs.ts'
+import { type LastRuns, REPEATED_MS } from './last-runs.ts'
 
 /** A timer waits at most that long, so that it follows when the clock is set. */
 const TIMER_MS_MAX = 60_000
 /** A run that is later than that was missed: the machine slept, or the clock was set. */
 const LATE_MS = 60_000
-/** When the clock is set back by less, times that come again are skipped, as cron(8) does. */
-const REPEATED_MS = 3 * 3_600_000
+const DRIFT_MS_MAX = 1_000
 const RETRY_MS = 10_000
 
 export class Timetable {
@@ -94,16 +95,16 @@ class Timer {
     const { parseSchedule } = await import('../cron/schedule.ts')
     const schedule = parseSchedule(cron, timeZone)
     const name = keyOf(this.#work.name)
-    let after = catchUp ? await lastRuns.read(name, context()) : Date.now()
+    let after = catchUp ? await lastRuns.read(name, context()) : steadyNow()
     while (!signal.aborted) {
-      const now = Date.now()
+      const now = steadyNow()
       if (after - now > REPEATED_MS) after = now
       const dueMs = schedule.nextRun(after) ?? Infinity
       if (dueMs > now) await this.#pause(Math.min(dueMs - now, TIMER_MS_MAX))
       else if (!catchUp && now - dueMs > LATE_MS) after = now
       else {
         await this.#runOnce()
-        after = catchUp ? now : Date.now()
+        after = catchUp ? now : steadyNow()
         if (catchUp && !signal.aborted) await lastRuns.write(name, now, context())
       }
     }
@@ -145,7 +146,7 @@ class Timer {
   }
 }
 
-/** Calls a function at a time of the clock. */
+/** Calls a function at a time of the clock. If that is set back, it calls early, since the time may stem from it. */
 export class Alarm {
   readonly #ring: () => void
   #timer: NodeJS.Timeout | null = null
@@ -171,11 +172,13 @@ export class Alarm {
 
   #wait (): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
-    const leftMs = this.#atMs - Date.now()
+    const waitMs = Math.max(0, Math.min(this.#atMs - Date.now(), TIMER_MS_MAX))
+    const expectedAt = Date.now() + waitMs
     this.#timer = setTimeout(() => {
-      if (Date.now() < this.#atMs) return this.#wait()
+      const isSetBack = Date.now() < expectedAt - DRIFT_MS_MAX
+      if (Date.now() < this.#atMs && !isSetBack) return this.#wait()
       this.clear()
       this.#ring()
-    }, Math.max(0, Math.min(leftMs, TIMER_MS_MAX)))
+    }, waitMs)
   }
 }

@@ -13,7 +13,7 @@ import type { Duplex, Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { MALLOC_SETTINGS } from '@hivemind/base'
 import {
-  type Activity, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
+  type Activity, clockOffsetOf, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
   type ReleaseReason, ROLE_LINE_MAX, readFromRole
 } from '@hivemind/role/protocol'
 import { hasOthersInGroup } from '@hivemind/system'
@@ -34,6 +34,8 @@ export interface RoleProcessOptions {
   readonly account: Account | null
   readonly limits?: ProcessLimits
   readonly log: Pick<Logger, 'info' | 'warn'>
+  /** The agent's wall clock. Without it, the role has only the system's. */
+  readonly now?: () => number
   readonly received: (message: FromRole) => void
   /** Called when a process that lagged has read all its messages. */
   readonly drained?: () => void
@@ -50,6 +52,7 @@ export const ROLE_TIMES = {
 
 /** Of the heap, the part for new objects. Each megabyte of it costs two to three in every role, for little speed. */
 const SEMI_SPACE_MB = 1
+const CLOCK_DRIFT_MS_MAX = 100
 const MIB = 1024 * 1024
 /** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
 const MESSAGES_PER_SECOND = 2_000
@@ -76,6 +79,7 @@ export class RoleProcess {
   /** How long the agent's event loop had been busy at the last message. */
   #agentBusyMs = performance.eventLoopUtilization().active
   #nextPing = 0
+  #clockOffsetMs = Infinity
   #killReason: string | null = null
   #exited = false
   #reconcilingMs = 0
@@ -130,6 +134,7 @@ export class RoleProcess {
     this.#child.on('error', error => this.#exit(`it could not be started: ${error.message}`))
     this.#child.on('exit', (code, signal) => void this.#handleExit(code, signal))
     this.#timer = setInterval(() => this.#checkHealth(), ROLE_TIMES.pingMs).unref()
+    this.#sendClock()
   }
 
   get pid (): number { return this.#child.pid ?? 0 }
@@ -244,6 +249,15 @@ export class RoleProcess {
     const hang = this.#hangs.check(this.#time.ms, threadStateOf(this.pid))
     if (hang !== null) return this.kill(hang)
     this.send({ type: 'ping', id: ++this.#nextPing })
+    this.#sendClock()
+  }
+
+  #sendClock (): void {
+    if (this.#options.now === undefined) return
+    const offsetMs = clockOffsetOf(this.#options.now())
+    if (Math.abs(offsetMs - this.#clockOffsetMs) <= CLOCK_DRIFT_MS_MAX) return
+    this.#clockOffsetMs = offsetMs
+    this.send({ type: 'clock', offsetMs })
   }
 
   #exit (reason: string): void {

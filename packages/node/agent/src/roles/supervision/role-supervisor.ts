@@ -306,7 +306,7 @@ export class RoleSupervisor {
 
   #start (): void {
     if (this.#restarts.isWaiting || this.#onStopped !== null) return
-    const { main, directory, log, self } = this.#options
+    const { main, directory, log, self, now } = this.#options
     const { role, control: { cluster } } = this.#desired
     const launch = this.#launch.take(role)
     if (launch === undefined) return
@@ -316,7 +316,7 @@ export class RoleSupervisor {
     let started: RoleProcess
     try {
       started = new RoleProcess({
-        role: role.id, main, directory, account: launch.account, log, limits: this.#limits.present,
+        role: role.id, main, directory, account: launch.account, log, now, limits: this.#limits.present,
         drained: () => { if (this.#process === started) this.#reconcile() },
         received: message => { if (this.#process === started) this.#receive(message) },
         exited: reason => { if (this.#process === started) this.#handleExit(reason) }

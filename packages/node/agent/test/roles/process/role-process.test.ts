@@ -24,3 +24,18 @@ t.test('a role survives a step of the clock, and a pause of the agent', async t 
   role.kill('the test is over')
   await exited.promise
 })
+
+t.test('a role that starts under a wrong clock has the time of its agent', async t => {
+  const directory = t.testdir({
+    'index.mjs': "import { steadyNow } from '@hivemind/role'\nthrow new Error(new Date(steadyNow()).toISOString())"
+  })
+  const { promise, resolve } = Promise.withResolvers<unknown>()
+  const main = fileURLToPath(import.meta.resolve('@hivemind/role/bundled'))
+  const role = new RoleProcess({
+    role: 'clock', main, directory, account: null, log: { info () {}, warn () {} } as never,
+    now: () => Date.UTC(2001, 1, 3), received: resolve, exited: resolve
+  })
+  t.teardown(() => role.kill('the test is over'))
+  role.send({ type: 'begin', path: directory, self: { id: 'a', name: 'a' }, config: {} })
+  t.match(await promise, { refusal: { message: /2001-02-03T/ } })
+})

@@ -132,3 +132,13 @@ t.test('a change to a fact wakes the role, unless it ignores that field of that 
   t.ok(await wakes('traffic', { requests: 2, state: 'down' }))
   t.ok(await wakes('other', { requests: 2, state: 'up' }))
 })
+
+t.test('a role wakes when the clock is set back', async t => {
+  let now = 3_600_000
+  t.capture(Date, 'now', () => now)
+  const sleep = declared()
+  await sleep.offer(consent(86_400_000), () => {})
+  t.notOk(sleep.mustWake)
+  now = 0
+  t.ok(sleep.mustWake)
+})

@@ -87,7 +87,7 @@ function checkKnown ({ node }: Call<'prometheus-nodes'> | Call<'prometheus-servi
   if (phase !== 'member' || degraded || leader === null)
     throw notKnown('this agent has no contact to a quorum, so its targets may be out of date')
   if (!node.monitor.knowsAll) throw notKnown('only a voter knows the targets of all nodes')
-  if (Date.now() - node.agentStatus().startedAt < FACTS_KNOWN_MS)
+  if (Math.abs(Date.now() - node.agentStatus().startedAt) < FACTS_KNOWN_MS)
     throw notKnown('this agent has just started, and does not know the targets of all nodes yet')
 }
 
