@@ -21,6 +21,8 @@ import { until } from '../support/until.ts'
 /** The clock moves only when a test moves it. */
 let now = Date.now()
 Date.now = () => now
+const [startedAt, elapsedMs] = [now, performance.now.bind(performance)]
+performance.now = () => elapsedMs() + now - startedAt
 let lastIndex = 100
 
 const row = (kind: string, name: string, parent: string, definition: ResourceRow['definition']): ResourceRow =>

@@ -1,6 +1,6 @@
 /** The asks behind `backup enable`, `backup list` and `app backup`, and the warnings of `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { BackupEntry, BackupProgress } from '@hivemind/contracts'
+import { type BackupEntry, type BackupProgress, newestBackupFirst } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, incomplete, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
@@ -40,7 +40,7 @@ function entryOf ({ name, subject, at, parts, isAdminOnly }: Backup): BackupEntr
 
 function list (view: BackupView, name: string | undefined): BackupEntry[] {
   const subjects = name === undefined ? Object.values(view.subjects) : [subjectNamed(view, name)]
-  return subjects.flatMap(subject => subject?.backups ?? []).sort((one, other) => other.at - one.at).map(entryOf)
+  return subjects.flatMap(subject => subject?.backups ?? []).sort(newestBackupFirst).map(entryOf)
 }
 
 /** Wait for the worker of a subject. After a new holder or a new subject, that takes up to a second. */
@@ -69,8 +69,9 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
     const { name, backups, sources, jobs } = subject
     const needsData = name === CLUSTER || sources.length > 0
     const needsImages = unsavedImages(subject).length > 0 && workingHosts(subject, context.view).length > 0
+    const earliestAt = Math.min(requestedAt, worker.requestedAt) // The clock may have been set back.
     const backup = backups.find(one =>
-      needsData ? hasData(one) && one.at >= requestedAt && !known.has(one.name) : !hasData(one))
+      needsData ? hasData(one) && one.at >= earliestAt && !known.has(one.name) : !hasData(one))
     if (backup !== undefined && !needsImages) return backup
     if (!needsData && !needsImages) throw new Error(`${name} has no volume with a backup schedule, and no image to save`)
     if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; order it again`)

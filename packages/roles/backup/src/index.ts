@@ -2,7 +2,7 @@
  * The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/how-to/backups.md.
  */
 import { BACKUP_JOB, BACKUP_RECORD, BACKUP_ROLE, logSchemas, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
-import { defineRole } from '@hivemind/role'
+import { defineRole, steadyNow } from '@hivemind/role'
 import { asksOf } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
@@ -14,7 +14,7 @@ import { READ_KINDS, READ_TOPICS, REPOSITORY, selectView } from './view.ts'
 export const kinds = [BACKUP_JOB, BACKUP_RECORD, REPOSITORY]
 const names = kinds.map(({ name }) => name)
 
-const holder = new Holder(resticStore(process.cwd()), Date.now)
+const holder = new Holder(resticStore(process.cwd()), steadyNow)
 
 export const role = defineRole({
   name: BACKUP_ROLE,

@@ -20,7 +20,7 @@ const PERIODS: ReadonlyArray<readonly [keyof Config, (at: number) => number | st
 
 export function expiredBackups (subject: Subject, config: Config): Backup[] {
   const { backups, images, restoring } = subject
-  const [last] = backups.toSorted((one, other) => other.changedIndex - one.changedIndex)
+  const [last] = backups
   // Backups under an earlier recovery key leave the list. They stay in a repository that the cluster cannot open.
   const isOfOldKey = ({ parts }: Backup): boolean =>
     subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name

@@ -2,7 +2,7 @@
  * Decides what a subject needs next, such as ordering a backup, recording it, or pruning. `worker.ts` performs the
  * steps. A *run* is the set of jobs, one for each node, that together make one backup. Pure.
  */
-import type { BackupJob, BackupPart } from '@hivemind/contracts'
+import { type BackupJob, type BackupPart, isMisdated } from '@hivemind/contracts'
 import type { Config } from './config.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Backup, type BackupView, CLUSTER, type Job, newestWith, type Subject } from './view.ts'
@@ -87,9 +87,9 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   if (failure !== undefined) return yield { ...end, failure }
   const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
   if (done.length < jobs.length) return
-  if (isFetch) return yield end
-  // The reported time is clamped, because a node's wrong clock must not decide which backups expire.
-  const at = Math.max(run.orderedAt, Math.min(state.now, ...done.map(fact => fact.at)))
+  if (isFetch || isMisdated(run.orderedAt, state.now)) return yield end
+  // An impossible time gives way to that of the order. A later one would promise writes that the backup lacks.
+  const at = Math.max(run.orderedAt, Math.min(...done.map(fact => fact.at > state.now ? 0 : fact.at)))
   yield { type: 'record', activity, run: jobs, at, parts: done.flatMap(({ parts }) => parts) }
 }
 
@@ -112,7 +112,7 @@ function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): strin
 
 /** When a part was last backed up. A time in the future comes from a wrong clock, and must not delay the schedule. */
 export const newestAt = (subject: Subject, part: string, now: number): number | undefined =>
-  subject.backups.find(({ at, parts }) => at <= now + MINUTE_MS && parts.some(({ name }) => name === part))?.at
+  subject.backups.find(({ at, parts }) => !isMisdated(at, now) && parts.some(({ name }) => name === part))?.at
 
 function isDue ({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
   const last = newestAt(subject, part, now)
@@ -129,7 +129,7 @@ function isClusterDue (state: SubjectState): boolean {
 }
 
 function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, view, now }: SubjectState): boolean {
-  if (jobs.length + restoring.length > 0 || now - (repository?.prunedAt ?? now) < DAY_MS) return false
+  if (jobs.length + restoring.length > 0 || Math.abs(now - (repository?.prunedAt ?? now)) < DAY_MS) return false
   // Wait until the cluster's own backup lists all records. A restored cluster could otherwise miss its newest one.
   const known = savedIndex(view)
   return name === CLUSTER || backups.every(({ changedIndex }) => changedIndex <= known)
@@ -137,7 +137,7 @@ function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, 
 
 /** Pause briefly when a prune is due. Backups that take longer than their interval would otherwise starve it. */
 const makesWayForPrune = ({ subject: { repository }, now, recordedAt }: SubjectState): boolean =>
-  now - (repository?.prunedAt ?? now) >= DAY_MS && now - recordedAt < 2 * COALESCE_MS
+  Math.abs(now - (repository?.prunedAt ?? now)) >= DAY_MS && now - recordedAt < 2 * COALESCE_MS
 
 export const isSourceDue = (state: SubjectState): boolean =>
   state.subject.sources.some(({ name, intervalMs }) => isDue(state, name, intervalMs))

@@ -21,6 +21,7 @@ import {
   GUEST_KINDS,
   GUEST_TOPICS,
   needsAdmin,
+  newestBackupFirst,
   PROTECTED_VOLUMES,
   publishersOf,
   readFacts,
@@ -131,7 +132,7 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   const mounted = addApplications(resources, subject)
   addGuests(resources, mounted, subject)
   const records = readRows(BACKUP_RECORD, resources).map(({ row, definition }) => ({ ...definition, ...logged(row) }))
-  for (const backup of records.sort((one, other) => other.at - one.at)) subject(backup.subject).backups.push(backup)
+  for (const backup of records.sort(newestBackupFirst)) subject(backup.subject).backups.push(backup)
   for (const { row, definition } of readRows(REPOSITORY, resources))
     subject(definition.subject).repository = { ...definition, ...logged(row) }
   for (const { row, definition } of readRows(BACKUP_JOB, resources)) {

@@ -58,12 +58,15 @@ export class Worker {
   running: { readonly step: Step, readonly stop: AbortController, readonly ended: Promise<void> } | null = null
   /** Since when the subject has had its present sources. */
   since: number
+  /** When somebody asked for a backup that is still owed; 0 if none is. */
+  requestedAt = 0
   #sources = ''
   readonly #notBefore = new Map<Activity, number>()
   #progress = new Map<string, { readonly doneBytes: number, readonly at: number }>()
   /** The snapshots whose records this worker has removed. */
   readonly #expired = new Set<string>()
-  #requestedAt = 0
+  #observedAt = 0
+  #absentNodes: readonly string[] = []
   #recordedAt = 0
   #fetches = 0
   /** Whether the repository is known to exist, and to have no stale lock. */
@@ -84,9 +87,9 @@ export class Worker {
    * @returns the time of the request; an older backup does not satisfy it
    */
   request (): number {
-    for (const activity of ['backup', 'save-images'] as const) this.#notBefore.delete(activity)
-    this.#requestedAt = this.#session.now()
-    return this.#requestedAt
+    this.#endBackoff()
+    this.requestedAt = this.#session.now()
+    return this.requestedAt
   }
 
   /** @returns undefined while it is busy, or has nothing to do */
@@ -100,7 +103,7 @@ export class Worker {
     this.#recoveryKey = recoveryKey
     const state: SubjectState = {
       subject, view, config, now, mayWrite: mayWrite(this.#session), granted: digestOf(grantOf(target, this.#name)),
-      clusterFolder: clusterFolder(recoveryKey), requestedAt: this.#requestedAt, recordedAt: this.#recordedAt,
+      clusterFolder: clusterFolder(recoveryKey), requestedAt: this.requestedAt, recordedAt: this.#recordedAt,
       since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
     }
     const steps = [...stepsFor(state)]
@@ -118,8 +121,26 @@ export class Worker {
     return steps.find(({ activity }) => now >= (this.#notBefore.get(activity) ?? 0))
   }
 
+  #endBackoff (): void {
+    for (const activity of ['backup', 'save-images'] as const) this.#notBefore.delete(activity)
+  }
+
+  /** The clock was set back, so the remembered times may lie in the future. */
+  #restartTimers (now: number): void {
+    this.#notBefore.clear()
+    this.#progress.clear()
+    this.#recordedAt = 0
+    this.since = Math.min(this.since, now)
+    this.requestedAt = Math.min(this.requestedAt, now)
+  }
+
   #observe (now: number): void {
     const { jobs, sources, restoring } = this.subject
+    if (now < Math.max(this.#observedAt, this.requestedAt)) this.#restartTimers(now)
+    this.#observedAt = now
+    const absent = sources.map(({ node }) => node).filter(id => !this.#session.context.view.nodes[id]?.reachable)
+    if (this.#absentNodes.some(id => !absent.includes(id))) this.#endBackoff()
+    this.#absentNodes = absent
     this.#progress = new Map(jobs.map(({ id, fact }) => {
       const doneBytes = fact?.state === 'running' ? fact.doneBytes : 0
       const before = this.#progress.get(id)
@@ -240,7 +261,7 @@ export class Worker {
     await resources.create(BACKUP_RECORD.name, name, { definition }, { reason: 'the repository has it' })
     this.failures.delete(activity)
     this.#recordedAt = now()
-    if (activity === 'backup' && content.at >= this.#requestedAt) this.#requestedAt = 0
+    if (activity === 'backup' && content.at >= this.requestedAt) this.requestedAt = 0
   }
 
   async #end (jobs: readonly Job[], failure?: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** What the holder does over days, in the model. */
-import { VOLUME_DRIVER } from '@hivemind/contracts'
+import { chooseBackup, VOLUME_DRIVER } from '@hivemind/contracts'
 import { ResticError } from '@hivemind/system/restic'
 import t from 'tap'
 import { config } from '../src/config.ts'
@@ -197,4 +197,29 @@ t.test('the default retention keeps a day of hourly backups, and daily, weekly a
   const expired = new Set(expiredBackups({ ...emptySubject(SHOP), backups }, config.parse({})))
   const days = backups.filter(one => !expired.has(one)).map(({ at }) => new Date(at).toISOString().slice(5, 10))
   t.equal(days.join(' '), `${'06-12 '.repeat(24)}06-11 06-10 06-09 06-08 06-07 06-06 06-02 05-31 05-26 04-30 03-31 02-28 01-31`)
+})
+
+t.test('a backup from a clock a year ahead promises no later writes, and does not stay the newest', async t => {
+  const world = await backedUp()
+  const chosenAt = (rows = world.rows): number => chooseBackup(
+    { subject: SHOP, names: ['shop_a'], at: undefined, atMs: Number.NaN, now: world.now }, [...rows.values()]).at
+  const [earlier, firstAt] = [new Map(world.rows), chosenAt()]
+  world.now += 365 * DAY_MS
+  await world.run(10)
+  world.holder.workers.get(SHOP)?.request()
+  world.now -= 365 * DAY_MS
+  t.equal(chosenAt(new Map([...earlier, ...world.rows])), firstAt)
+  const correctedAt = world.now
+  await world.run(20)
+  t.same([chosenAt() - correctedAt, world.recorded.length, world.problems], [2 * MINUTE_MS, 3, []])
+})
+
+t.test('a failed backup is made as soon as its node is back', async t => {
+  const world = await backedUp()
+  world.moods['a'] = 'down'
+  await world.run(18, 5 * MINUTE_MS)
+  t.same(world.problems, [`backup-failed ${SHOP}`])
+  world.moods['a'] = 'works'
+  await world.run(4, 1_000)
+  t.same(world.problems, [])
 })

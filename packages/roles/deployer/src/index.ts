@@ -3,7 +3,7 @@
  * docs/how-to/applications.md.
  */
 import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, JOBS, REPLICA_SECRET_FIELD, ROUTE_GROUPS } from '@hivemind/contracts'
-import { defineRole } from '@hivemind/role'
+import { defineRole, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { jobAsks, jobCommands } from './commands/jobs.ts'
 import { orderAsks } from './commands/orders.ts'
@@ -54,7 +54,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
   commands: { ...queryCommands, ...programCommands, ...jobCommands }
 })
 
-export const role = deployerRole(new OrderQueue(Date.now))
+export const role = deployerRole(new OrderQueue(steadyNow))
 
 /** For the catalogue: applications are reported as unattended while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }

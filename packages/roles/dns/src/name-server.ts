@@ -7,7 +7,7 @@
 import { randomInt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { NAME_SERVERS, publishFacts } from '@hivemind/contracts'
-import type { Context } from '@hivemind/role'
+import { type Context, steadyNow } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
 import { nodeAddressTest, rangesOf } from './addresses.ts'
 import { ChallengeReports } from './challenges/reports.ts'
@@ -146,7 +146,7 @@ export class NameServer {
     const now = Date.now()
     const { degraded } = this.directory
     const { zones, versions } = this.directory.commit(zone =>
-      Math.max(Math.floor(now / 1_000), (this.#serials.get(nameText(zone)) ?? 0) + 1), forceNewSerials)
+      Math.max(Math.floor(steadyNow() / 1_000), (this.#serials.get(nameText(zone)) ?? 0) + 1), forceNewSerials)
     const status: StatusChange = {
       versions, degradedSince: degraded ? this.status.degradedSince ?? now : null,
       changedAt: zones.length > 0 ? now : this.status.changedAt

@@ -1,6 +1,6 @@
 /** `hivemind app jobs`, `runs`, `trigger` and `cancel`, and the ask behind `app run`. */
 import { applicationName } from '@hivemind/contracts'
-import { type Ask, type CommandInput, defineAsk, type RoleState } from '@hivemind/role'
+import { type Ask, type CommandInput, defineAsk, type RoleState, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import type { OrderContext } from '../orders/order.ts'
 import type { OrderQueue } from '../orders/queue.ts'
@@ -29,7 +29,7 @@ const runsInput = appInput.extend({ service: service.optional().describe('Only t
 function listRuns ({ name, service }: z.output<typeof runsInput>, { view }: OrderContext) {
   const snapshot = new Snapshot(view)
   const application = findApplication(name, snapshot.applications)
-  const runs = runStatuses(name, snapshot, Date.now()).filter(run => run.service === (service ?? run.service))
+  const runs = runStatuses(name, snapshot, steadyNow()).filter(run => run.service === (service ?? run.service))
   if (service !== undefined && runs.length === 0)
     findService(service, servicesOf(application, application.app.serving), name)
   return runs.slice(0, RUNS_SHOWN)
@@ -37,7 +37,7 @@ function listRuns ({ name, service }: z.output<typeof runsInput>, { view }: Orde
 
 function listJobs ({ name }: z.output<typeof appInput>, { view }: OrderContext) {
   const snapshot = new Snapshot(view)
-  return jobStatuses(findApplication(name, snapshot.applications), snapshot, Date.now())
+  return jobStatuses(findApplication(name, snapshot.applications), snapshot, steadyNow())
 }
 
 export function jobAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {

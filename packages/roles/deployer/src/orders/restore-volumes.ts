@@ -65,7 +65,7 @@ export class AppVolumes {
     const [named, emptied] = [this.#find(volumes), this.#find(empty)]
     const wanted = (named.length > 0 ? named : this.names).filter(name => !emptied.includes(name))
     const names = wanted.map(name => volumeName(this.#app, name))
-    const query = { subject: `app/${this.#app}`, names, at, atMs: parseMoment(at ?? '', now) }
+    const query = { subject: `app/${this.#app}`, names, at, atMs: parseMoment(at ?? '', now), now }
     const backup =
       wanted.length === 0 && emptied.length > 0 ? undefined : chooseBackup(query, this.#cluster.view.resources)
     const restored = wanted.filter(name => partIn(backup, volumeName(this.#app, name)) !== undefined)

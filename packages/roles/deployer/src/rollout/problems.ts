@@ -118,12 +118,16 @@ function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Pr
 
 /** A replica keeps failing its health check. A single restart may be an accident, and is not reported. */
 function replicaRestarts (
-  { service: { name, replicas } }: ServicePlan, { name: app }: RolloutState
+  { service: { name, replicas } }: ServicePlan, { name: app, clock }: RolloutState
 ): readonly Problem[] {
-  const [worst] = replicas.filter(replica => replica.isLive && healingRestartsOf(replica) > 1)
+  const restarted = replicas.filter(replica => replica.isLive && healingRestartsOf(replica) > 1)
     .sort((one, other) => healingRestartsOf(other) - healingRestartsOf(one))
-  return worst === undefined ? [] : [{
-    type: 'replica-restarts', object: `app/${app}/${name}`, severity: 'warning',
+  const [worst] = restarted
+  if (worst === undefined) return []
+  const isOver = restarted.every(({ health }) => health === 'healthy') &&
+    clock.hasLasted(`recovered ${app} ${name}`, LIMITS_MS.recovered)
+  return [{
+    type: 'replica-restarts', object: `app/${app}/${name}`, severity: isOver ? 'info' : 'warning',
     cause: `${worst.row.name} was restarted ${healingRestartsOf(worst)} times, because it kept failing its health check`,
     remedy: `Read its output (hivemind app logs ${app} ${name}), and correct the service or its health check.`
   }]

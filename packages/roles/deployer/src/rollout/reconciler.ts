@@ -3,7 +3,7 @@
  * This is the only file of `rollout/` that has I/O.
  */
 import { randomBytes } from 'node:crypto'
-import type { Context, Problem, RoleFact } from '@hivemind/role'
+import { type Context, type Problem, type RoleFact, steadyNow } from '@hivemind/role'
 import { Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 import { Clock } from './model/clock.ts'
@@ -27,7 +27,7 @@ export class Reconciler {
   #problems: readonly Problem[] = []
   #isSettled = false
 
-  constructor (monotonicMs = (): number => performance.now(), wallMs = Date.now) {
+  constructor (monotonicMs = (): number => performance.now(), wallMs = steadyNow) {
     this.#monotonicMs = monotonicMs
     this.#wallMs = wallMs
   }

@@ -188,3 +188,13 @@ t.test('a replica knows the services that it waits for after a reboot, also thos
   t.match(model.replicas.find(({ name }) => name.startsWith('shop.web'))?.definition['replica'],
     { after: [{ service: 'cache', mustBeHealthy: false }, { service: 'db', mustBeHealthy: true }] })
 })
+
+t.test('restarts are no longer a warning after a healthy minute', async t => {
+  const model = await serving({ web: { ...WEB, replicas: 1 } })
+  await hang(model, first(model))
+  await hang(model, first(model))
+  for (const expected of ['warning', 'info']) {
+    await model.wait(40_000)
+    t.same(model.problems.map(({ severity }) => severity), [expected])
+  }
+})

@@ -1,7 +1,9 @@
 /** How scheduled jobs run, through rollouts and faults. Times are those of the model, whose clock begins in 1970. */
+
 import t from 'tap'
 import { RUN, type Run } from '../../src/kinds.ts'
 import { RUNS_KEPT } from '../../src/rollout/runs/history.ts'
+import { coveredUntil } from '../../src/rollout/runs/schedules.ts'
 import type { Draft } from '../model/client.ts'
 import { Model } from '../model/model.ts'
 import { rollOut, serving, startsOf, version } from '../model/shop.ts'
@@ -123,4 +125,10 @@ t.test('each scheduled time runs exactly once while holders and leaders are kill
     t.same([statesOf(model), startsOf(model).length, model.violations],
       [[1, 2, 3, 4, 5].map(minute => `${minute} succeeded`), 5, []], `seed ${seed}`)
   }
+})
+
+t.test('times that a clock far ahead has left do not stop a schedule', async t => {
+  const [now, wrong] = [Date.UTC(2030, 0), Date.UTC(2031, 0)]
+  const found = [[0, now + 5], [0, now - 5, wrong], [wrong]].map(times => coveredUntil(times, now) - now)
+  t.same(found, [5, -5, -60_000])
 })

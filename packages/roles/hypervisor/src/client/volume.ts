@@ -8,7 +8,7 @@ import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemin
 import { confirm } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { askHolder, withRetries } from '@hivemind/command/roles'
-import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
+import { isMisdated, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
 
 const ROLE = 'placement'
 const ASK = 'volume-promote'
@@ -25,7 +25,7 @@ function planText (plan: PromotionPlan): string {
   const loss = losesAfter === null
     ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
     : `What was written after ${new Date(losesAfter).toISOString()} ` +
-      `(${formatDuration(Math.max(0, Date.now() - losesAfter))} ago) is lost. The old copy is kept on ${from || 'its node'}.`
+      `(${ageText(losesAfter)}) is lost. The old copy is kept on ${from || 'its node'}.`
   return [
     `The standby on ${to} takes the place of ${namesIn(plan)}.`, loss,
     ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]
@@ -112,3 +112,7 @@ export const volumePromote = defineCommand({
     return end.phase === 'done' ? EXIT.ok : EXIT.partial
   }
 })
+
+const ageText = (at: number): string => isMisdated(at, Date.now())
+  ? 'or earlier: that is in the future, so a clock is wrong'
+  : `${formatDuration(Math.max(0, Date.now() - at))} ago`

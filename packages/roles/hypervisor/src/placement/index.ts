@@ -4,7 +4,7 @@
  */
 import { POWER_SECRETS } from '@hivemind/clouds'
 import { BACKUP_RECORD, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
-import { defineRole } from '@hivemind/role'
+import { defineRole, steadyNow } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
 import { IMAGE, IMAGE_KIND, imageSchema } from '../shared/image.ts'
@@ -88,9 +88,9 @@ export const role = defineRole({
   track: trackPlacement,
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
   reconcile: async (view, context) => await placement.reconcile(view, context),
-  metrics: ({ view }) => placementMetrics(view, standbyAges(view, Date.now())),
+  metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),
   problems: async context => [
-    ...placementProblems(context.view, Date.now(), await readListed(context)), ...placement.fencing.problems(context)
+    ...placementProblems(context.view, steadyNow(), await readListed(context)), ...placement.fencing.problems(context)
   ],
   every: { fences: { ms: 10_000, run: async context => await placement.fencing.check(context) } },
   sleep: placement.sleep,

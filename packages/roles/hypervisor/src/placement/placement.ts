@@ -5,7 +5,7 @@
  * standbys, and one revision for each guest. Every change names the version that it is based on. The log refuses an
  * outdated change, and the next pass decides again.
  */
-import type { ResourceRow, RoleFact, Sleep, WriteOptions } from '@hivemind/role'
+import { type ResourceRow, type RoleFact, type Sleep, steadyNow, type WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
 import { hasNode, isStandby, type Vm } from '../shared/vm.ts'
@@ -57,7 +57,8 @@ export class Placement {
     await adopt(view, context)
     await this.fencing.update(context)
     await replace(view, context)
-    await writeStep(this.#standbys.step(view, Date.now(), context.again), context)
+    const now = steadyNow()
+    await writeStep(this.#standbys.step(view, now, at => context.again(Date.now() + at - now)), context)
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
@@ -108,7 +109,7 @@ async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext
 async function replace (view: PlacementView, context: PlacementContext): Promise<void> {
   if (setsIn(view).some(({ phase, promotion }) => phase === 'switching' || promotion !== undefined))
     context.again(Date.now() + SWITCH_POLL_MS)
-  await writeStep(stepReplacements(view, Date.now(), scorers.present), context)
+  await writeStep(stepReplacements(view, steadyNow(), scorers.present), context)
 }
 
 async function writeStep (writes: readonly Write[], context: PlacementContext): Promise<void> {

@@ -6,8 +6,8 @@ import type { Problem } from '@hivemind/role'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { hasNode, type Vm } from '../shared/vm.ts'
 import { keptProblems } from './cluster/kept-disks.ts'
-import { currentFact } from './cluster/nodes.ts'
-import { DISKS_LOST, WAITS_TO_LEAVE } from './guests/revisions.ts'
+import { currentFact, isDeparting } from './cluster/nodes.ts'
+import { DISKS_LOST, NOT_MOVED, WAITS_TO_LEAVE } from './guests/revisions.ts'
 import { guestState } from './guests/state.ts'
 import { discardObstacle, type Listed } from './kept/discard-advice.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
@@ -67,8 +67,11 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   // A volume never runs, so its wanted state says nothing.
   const found = vm.type === 'volume' ? `is on ${node}`
     : isSettled ? `is ${state} on ${node}` : `should be ${wanted}, and is ${state}`
+  // A move that was given up has done no harm, unless the guest has to leave.
+  const isPast = isSettled && why.startsWith(NOT_MOVED) && host?.reachable === true && !isDeparting(host)
   return {
-    ...about, type: 'not-as-ordered', cause: `${titleOf(vm)} ${found}${why && `: ${why}`}`,
+    ...about, ...isPast && { severity: 'info' },
+    type: 'not-as-ordered', cause: `${titleOf(vm)} ${found}${why && `: ${why}`}`,
     dependsOn: isAbsent ? [`node/${node}`] : []
   }
 }

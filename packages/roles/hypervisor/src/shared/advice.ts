@@ -34,3 +34,6 @@ export function restoreAdvice ({ volumeName, backup, tags: { [APPLICATION_TAG]: 
   const command = app === undefined ? `hivemind volume restore ${own}` : `hivemind app restore ${app} --volume ${own}`
   return backup === undefined ? `begin again without its data: ${command} --empty ${own}` : `restore it: ${command}`
 }
+
+/** Stands in for a standby's time that lies in the future, which would say that nothing is lost. */
+export const MISDATED_TRANSFER = 'the last transfer (a wrong clock hides its time)'

@@ -42,7 +42,7 @@ t.test('a move that has failed is forgotten on request', async t => {
 
 t.test('a move that has failed is forgotten after ten minutes', async t => {
   let nowMs = 1_000
-  t.capture(Date, 'now', () => nowMs)
+  for (const clock of [Date, performance]) t.capture(clock, 'now', () => nowMs)
   const [moves, wakes] = [new FailedMoves(), [] as number[]]
   const revise = (move: number) =>
     moves.allow({ ...newVm('web'), move, problem: 'it did not move: no space' }, null, at => wakes.push(at))

@@ -1,5 +1,7 @@
 /** The problems of guests, as tables. */
+
 import t from 'tap'
+import { mustWait } from '../../src/hypervisor/drivers/container/restart.ts'
 import { Restarts } from '../../src/hypervisor/guests/guest-actions.ts'
 import { GuestReport, NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
 import type { Listed } from '../../src/placement/kept/discard-advice.ts'
@@ -33,6 +35,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<Vm>, Partial<GuestFact>, Pa
   ['one that fits nowhere', { parent: '', memoryMiB: 1e6 }, {}, {}, /^critical no-node: .*no node can run it/],
   ['one that never starts', {}, { state: 'starting' }, {}, /^critical not-as-ordered: .*running, and is starting$/],
   ['one on a lost node', {}, {}, { reachable: false }, /^critical not-as-ordered: .*a is unreachable$/],
+  ['one whose move was given up', { problem: 'it did not move: b is unreachable' }, {}, {}, /^info not-as-ordered/],
   ['one that cannot leave', {}, {}, { isDraining: true }, /^warning not-as-ordered: .*cannot leave a/]
 ]
 for (const [what, vm, fact, over, expected] of CASES) {
@@ -71,7 +74,11 @@ t.test('a guest that keeps crashing has a problem until it is stable, or gets an
   t.same(found, [false, false, true])
   t.match(restarts.problemOf(VM, 120_000, { run: 1, code: 3, outcome: 'failed' }), /keeps crashing.*exit code 3$/)
   t.equal(restarts.problemOf({ ...VM, run: 2 }, 120_000), '')
-  t.equal(restarts.problemOf(VM, 720_000), '')
+  t.same([239_000, 240_000].map(atMs => restarts.problemOf(VM, atMs) !== ''), [true, false])
+})
+
+t.test('a container does not wait for a time that a wrong clock has left', async t => {
+  t.same([0, 60_000, 3_600_000].map(leftMs => mustWait(NOW + leftMs, NOW)), [false, true, false])
 })
 
 t.test('a report of progress does not count as a failure', async t => {

@@ -21,6 +21,7 @@ export interface GuestRow {
   readonly parent: string
   readonly tags: Readonly<Record<string, string>>
   readonly definition: Definition
+  readonly changedIndex?: number | undefined
 }
 
 const fields = z.record(z.string(), z.unknown())

@@ -4,7 +4,9 @@
  */
 import * as z from 'zod'
 import { readRows } from '../kind.ts'
-import { BACKUP_RECORD, type BackupPart, type BackupRecord, PROTECTED_VOLUMES } from '../storage/backup.ts'
+import {
+  BACKUP_RECORD, type BackupPart, type BackupRecord, isMisdated, newestBackupFirst, PROTECTED_VOLUMES
+} from '../storage/backup.ts'
 import { type GuestRow, type ReplacementDraft, replacedIn } from './replacement.ts'
 import { volumeDefinition } from './replica.ts'
 
@@ -42,25 +44,29 @@ export interface BackupQuery {
   readonly at: string | undefined
   /** That time in milliseconds since 1970; NaN if it is none. */
   readonly atMs: number
+  readonly now: number
 }
 
 /**
- * The newest backup up to a time that has one of the names.
+ * The newest backup up to a time that has one of the names. Its time tells users from when their writes are lost. So if
+ * that is in the future, it gets the time of the backup before it, up to which it certainly has the data.
  *
  * @throws when there is none
  */
-export function chooseBackup ({ subject, names, at, atMs }: BackupQuery, rows: readonly GuestRow[]): Backup {
+export function chooseBackup ({ subject, names, at, atMs, now }: BackupQuery, rows: readonly GuestRow[]): Backup {
   const all = readRows(BACKUP_RECORD, rows.filter(({ definition }) => definition['subject'] === subject))
-    .map(({ row, definition }): Backup => ({ ...definition, name: row.name }))
+    .map(({ row, definition }) => ({ ...definition, name: row.name, changedIndex: row.changedIndex ?? 0 }))
     .filter(backup => names.some(name => partIn(backup, name) !== undefined))
-    .sort((one, other) => other.at - one.at)
+    .sort(newestBackupFirst)
+  const dated = (backup: typeof all[number]): Backup =>
+    ({ ...backup, at: all.slice(all.indexOf(backup)).find(one => !isMisdated(one.at, now))?.at ?? backup.at })
   const named = all.find(({ name }) => name === at)
-  if (named !== undefined) return named
+  if (named !== undefined) return dated(named)
   const limit = at === undefined ? Number.POSITIVE_INFINITY : atMs
   if (Number.isNaN(limit))
     throw new Error(`"${at}" is no backup of ${subject}; expected a time such as "2 hours ago" or 2027-03-01T14:00`)
   const found = all.find(backup => backup.at <= limit)
-  if (found !== undefined) return found
+  if (found !== undefined) return dated(found)
   const sought = `${names.slice(0, 8).join(' or ') || subject}${at === undefined ? '' : ` from before ${at}`}`
   throw new Error(`there is no backup of ${sought}; hivemind backup list shows all`)
 }

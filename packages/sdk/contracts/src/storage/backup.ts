@@ -118,3 +118,14 @@ export type BackupProgress = { readonly text: string } | { readonly backup: Back
  */
 export const restoredFrom = z.object({ subject: backupSubject, snapshot: sha256, at: time })
 export type RestoredFrom = z.output<typeof restoredFrom>
+
+interface Recorded { readonly at: number, readonly changedIndex: number }
+
+/** Records are never changed, so the log has their true order, whatever clock has dated them. */
+export const newestBackupFirst = (one: Recorded, other: Recorded): number =>
+  other.changedIndex - one.changedIndex || other.at - one.at
+
+const CLOCK_SKEW_MS_MAX = 60_000
+
+/** Whether a time of the past lies in the future, which shows that a clock was wrong, or is. */
+export const isMisdated = (at: number, now: number): boolean => at > now + CLOCK_SKEW_MS_MAX

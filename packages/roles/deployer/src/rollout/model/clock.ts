@@ -98,6 +98,8 @@ export const LIMITS_MS = {
   temporary: 600_000,
   /** How long a replica must stay healthy until its restarts are forgotten. */
   cured: 600_000,
+  /** The same until they are no longer a warning. */
+  recovered: 60_000,
   /** The backoff before the same replica is restarted again. It doubles with each restart. */
   relapse: { first: 10_000, most: 300_000 },
   /** The backoff before another replica is restarted. It doubles with each replica whose restart has not helped. */

@@ -16,7 +16,7 @@ import type { RolloutState } from '../model/rollout-state.ts'
 import { retire } from '../services/lifecycle.ts'
 import { expiredRuns, isJobRun, isScheduled, jobProblems, nextRunNumber } from './history.ts'
 import { guestOf, planRun, type RunInputs, type RunPlan } from './run.ts'
-import { activeSchedule, dueTimes, nextTime } from './schedules.ts'
+import { activeSchedule, coveredUntil, dueTimes, nextTime } from './schedules.ts'
 
 export interface RunsPlan extends Planned {
   /** The plan of each open run. */
@@ -63,7 +63,7 @@ function recordDueRun ({ service, schedule, runs }: ScheduledJob, { rollout, rel
   const { name: app, application, clock } = rollout
   const { now } = clock
   const since = ownValue(application?.app.scheduledSince ?? {}, service) ?? now
-  const after = Math.max(since, runs.find(isScheduled)?.at ?? 0)
+  const after = coveredUntil([since, ...runs.filter(isScheduled).map(({ at }) => at)], now)
   if (!clock.hasReached(nextTime(schedule, after))) return null
   const times = dueTimes(schedule, after, now)
   const [first = now, lastMissed] = [times[0], times.at(-2)]

@@ -62,3 +62,14 @@ export function jobRefusals (services: ReadonlyArray<Pick<ServiceVersion, 'name'
     } catch (error) { return [`service ${name}: the schedule ${(error as Error).message}`] }
   })
 }
+
+/** When the clock is set back by less, times that come again are skipped, as cron(8) does. */
+const REPEATED_MS = 3 * 3_600_000
+/** Without a usable time, a schedule begins so long ago, because a pass never comes exactly when a run is due. */
+const LOOK_BACK_MS = 60_000
+
+/** @param times - of the schedule's start and its runs. Those that a wrong clock has left must not stop the job. */
+export function coveredUntil (times: readonly number[], now: number): number {
+  const usable = times.filter(at => at <= now + REPEATED_MS)
+  return usable.length === 0 ? now - LOOK_BACK_MS : Math.max(...usable)
+}

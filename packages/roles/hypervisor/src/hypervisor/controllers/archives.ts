@@ -19,6 +19,7 @@ import { notArchive, packArchive, unpackArchive } from '../archives/archive-file
 import { copyContainer, makeImage } from '../archives/containers.ts'
 import { checkDisks, copyMachine } from '../archives/machines.ts'
 import { archivesIn, importOf } from '../archives/restore.ts'
+import { earliestNow } from '../clock.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { usersOf, withWorkersIdle } from '../guests/local-volumes.ts'
@@ -198,7 +199,7 @@ export class Archives {
       if (users.some(({ id, installed }) => installed && this.#node.worker(id)?.fact?.install !== 1)) continue
       // Volumes are defined before their container.
       const isDone = users.some(vm => isGuest(vm))
-      if (isDone || Date.now() - statSync(path).mtimeMs > UNCLAIMED_MS) await rm(path, { recursive: true })
+      if (isDone || earliestNow() - statSync(path).mtimeMs > UNCLAIMED_MS) await rm(path, { recursive: true })
     }
   }
 

@@ -203,13 +203,17 @@ export class GuestActions {
 const STABLE_MS = 600_000
 /** One restart may be an accident. */
 const RESTARTS_MIN = 2
+/** The crashes are over when a guest has run for this long, and for twice the time between its last two starts. */
+const RECOVERED_MS = 60_000
 
 export class Restarts {
   #last = { run: 0, atMs: 0, restarts: 0 }
+  #recoveryMs = 0
 
   /** Record a start. A second start for the same order means that the guest has ended in between. */
   started ({ run }: Pick<Vm, 'run'>, atMs: number): void {
     const isAgain = run === this.#last.run && atMs - this.#last.atMs < STABLE_MS
+    this.#recoveryMs = Math.min(STABLE_MS, Math.max(RECOVERED_MS, 2 * (atMs - this.#last.atMs)))
     this.#last = { run, atMs, restarts: isAgain ? this.#last.restarts + 1 : 0 }
   }
 
@@ -222,7 +226,7 @@ export class Restarts {
    */
   problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number, exit?: ExitFact): string {
     const { run: last, atMs, restarts } = this.#last
-    const isPresent = run === last && wanted === 'running' && moveTo === '' && nowMs - atMs < STABLE_MS
+    const isPresent = run === last && wanted === 'running' && moveTo === '' && nowMs - atMs < this.#recoveryMs
     if (!isPresent || restarts < RESTARTS_MIN) return ''
     const how = exit === undefined || exit.outcome === 'interrupted' ? '' : `: ${describeExit(exit)}`
     return `it keeps crashing, and is started again each time${how}`

@@ -2,7 +2,9 @@
  * The facts that a node publishes about one guest: its state, its problem, the progress of its move, and whether its
  * disks are kept.
  */
+
 import { isDeepStrictEqual } from 'node:util'
+import { steadyNow } from '@hivemind/role'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import type { KeptFact } from '../../shared/kept.ts'
 import { isMoving, type Vm } from '../../shared/vm.ts'
@@ -46,7 +48,7 @@ export class GuestReport {
   /** Publish a fact, with `since` set to the time at which the guest entered its state. */
   publish (fact: GuestFact | null): void {
     const before = this.#fact
-    const since = fact !== null && before?.state === fact.state ? before.since : Date.now()
+    const since = fact !== null && before?.state === fact.state ? before.since : steadyNow()
     this.#fact = fact === null ? null : { ...fact, since }
     if (!isDeepStrictEqual(this.#fact, before)) this.#node.changed()
   }
@@ -68,7 +70,7 @@ export class GuestReport {
   /** Like `fail`. A guest whose state was never found out is reported as `unknown`, because it may well be running. */
   failUnknown (problem: string, takesTime = false): void {
     if (takesTime) this.#progress = problem
-    this.#fact ??= { ...NO_FACT, state: 'unknown', since: Date.now() }
+    this.#fact ??= { ...NO_FACT, state: 'unknown', since: steadyNow() }
     this.fail(problem)
   }
 

@@ -74,5 +74,5 @@ export function noticeIncidents (place: Place): Pick<GuestFact, 'allRestarts' | 
 /** @returns all kills of a replica, or 0 unless the last one is recent */
 export function countRecentKills (directory: string): number {
   const { kills, killedAt } = read(directory)
-  return Date.now() - killedAt < REPORTED_MS ? kills : 0
+  return Math.abs(Date.now() - killedAt) < REPORTED_MS ? kills : 0
 }

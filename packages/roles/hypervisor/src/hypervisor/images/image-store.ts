@@ -5,6 +5,7 @@
  * A disk holds only its differences from an image. Before an image is deleted, the disks themselves are searched for
  * its hash, so that no mistake elsewhere can delete the image below a disk.
  */
+
 import {
   closeSync, existsSync, mkdirSync, openSync, readdirSync, readSync, rmSync, statSync, utimesSync
 } from 'node:fs'
@@ -13,6 +14,7 @@ import { join } from 'node:path'
 import type { TokenScope } from '@hivemind/role'
 import { PartialFile } from '@hivemind/system/transfer'
 import { coversImage, type Image, layerId, receiptOf } from '../../shared/image.ts'
+import { earliestNow } from '../clock.ts'
 import type { ImageFile } from '../driver.ts'
 import { checkSpace, keepFile } from '../os/files.ts'
 import type { ImageRequest } from '../transfer/peer-transfer.ts'
@@ -172,7 +174,7 @@ export class ImageStore {
   clean (): void {
     for (const name of readdirSync(this.#directory)) {
       const path = join(this.#directory, name)
-      const isOld = (): boolean => Date.now() - statSync(path).mtimeMs > PART_MS
+      const isOld = (): boolean => earliestNow() - statSync(path).mtimeMs > PART_MS
       if (name.startsWith(WORK) || name.includes(`${UNPACKED}.new-`) || (PART.test(name) && isOld()))
         rmSync(path, { recursive: true, force: true })
     }
@@ -190,7 +192,7 @@ export class ImageStore {
     // Somebody may have deleted a file to make room.
     const neededMs = (name: string): number => statSync(join(directory, name), { throwIfNoEntry: false })?.mtimeMs ?? 0
     return {
-      self: self(), others: others(), wanted: new Set(images().map(({ sha256 }) => sha256)), nowMs: Date.now(),
+      self: self(), others: others(), wanted: new Set(images().map(({ sha256 }) => sha256)), nowMs: earliestNow(),
       present: new Map(this.hashes.map(sha256 => [sha256, neededMs(sha256)]))
     }
   }

@@ -2,10 +2,12 @@
  * The layers of images on the disk of this node, once for all images: tar archives with their SHA-256 as names, and
  * beside them the directories into which the driver unpacks them.
  */
+
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, renameSync, statSync, utimesSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { earliestNow } from '../clock.ts'
 import type { ImageLayer } from '../driver.ts'
 import { checkSpace, keepFile, removeTree } from '../os/files.ts'
 import type { ImageRequest } from '../transfer/peer-transfer.ts'
@@ -87,7 +89,7 @@ export class LayerStore {
     const unused = readdirSync(directory).filter(name => !used.has(name.replace(/\..*/, ''))).flatMap(name => {
       const [path, to] = [join(directory, name), join(directory, `unused-${randomUUID()}`)]
       const found = statSync(path, { throwIfNoEntry: false })
-      if (found === undefined || (found.isFile() && Date.now() - found.mtimeMs < UNUSED_MS)) return []
+      if (found === undefined || (found.isFile() && earliestNow() - found.mtimeMs < UNUSED_MS)) return []
       renameSync(path, to)
       return [to]
     })

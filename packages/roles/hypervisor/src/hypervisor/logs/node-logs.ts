@@ -1,10 +1,12 @@
 /** The logs of all replicas that this node has or had: finds them, merges their lines, and deletes old ones. */
+
 import { existsSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CaughtUp, LogLine, LogRequest } from '@hivemind/contracts'
 import { logTime, mergeByTime } from '@hivemind/system'
 import PQueue from 'p-queue'
+import { earliestNow } from '../clock.ts'
 import { firstTimeOf, LogReader, type TimedLine, type Window } from './reader.ts'
 import { beyondNodeLimits, nodeBytesMax } from './retention.ts'
 import { listIfExists, listSegments, type Owner, readOwner, type Segment } from './segments.ts'
@@ -116,7 +118,7 @@ export class NodeLogs {
     }
   }
 
-  async prune (now = Date.now()): Promise<void> {
+  async prune (now = earliestNow()): Promise<void> {
     const logs = await this.#list()
     if (logs.length === 0) return
     const { blocks, bsize } = statfsSync(this.#pathOf())

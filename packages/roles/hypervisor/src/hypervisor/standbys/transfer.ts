@@ -1,9 +1,11 @@
 /** One transfer for the standbys of a group. All of them get their new copies, or none does. */
+
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { ProgramError } from '@hivemind/system'
+import { earliestNow } from '../clock.ts'
 import type { GuestPlace } from '../driver.ts'
 import { UnpackError } from '../os/tar.ts'
 import { ChangedDiskError } from '../os/untrusted-paths.ts'
@@ -71,7 +73,7 @@ export class Transfer {
 
   async #receive (): Promise<Renames> {
     const { ask, signal } = this.#order
-    const at = Date.now()
+    const at = earliestNow()
     await this.#request('take')
     const renames: Renames = []
     for (const { place, file, asked } of this.#targets) {

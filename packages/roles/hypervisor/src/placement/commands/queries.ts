@@ -1,5 +1,5 @@
 /** Commands that show guests, and explain where they can run. */
-import { defineAsk, parseSelector, selects } from '@hivemind/role'
+import { defineAsk, parseSelector, selects, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import type { GuestFact } from '../../shared/facts.ts'
 import { accelerationOf } from '../../shared/processors.ts'
@@ -24,7 +24,7 @@ const addressesOf = ({ networks }: Vm): string =>
 
 function describeGuest (vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
-  const cause = problem === '' && isHolder ? problemOf(vm, view, Date.now())?.cause ?? '' : problem
+  const cause = problem === '' && isHolder ? problemOf(vm, view, steadyNow())?.cause ?? '' : problem
   return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
 }
 

@@ -1,5 +1,5 @@
 /** Carries out what `policy.ts` decides: switches lost nodes off, promotes their standbys, and reports what fails. */
-import type { Problem, ResourceRow } from '@hivemind/role'
+import { type Problem, type ResourceRow, steadyNow } from '@hivemind/role'
 import { FENCE_KIND, type Fence } from '../../shared/fence.ts'
 import { promotionOrder } from '../standbys/promotion.ts'
 import type { Host, PlacementContext, PlacementView } from '../view.ts'
@@ -26,7 +26,7 @@ interface Loss {
 interface Check { readonly untilMs: number, readonly error: string | null }
 
 const planFor = ({ id }: Host, { view, config }: PlacementContext): FailoverPlan =>
-  planFailover(id, view, config.fence, Date.now())
+  planFailover(id, view, config.fence, steadyNow())
 
 export class Fencing {
   /** Both are by the ID of the node. */
@@ -47,8 +47,8 @@ export class Fencing {
       .filter(({ host }) => planFor(host, context).switchesOff)
       .sort((one, other) => one.loss.dueMs - other.loss.dueMs)
     if (next !== undefined) {
-      if (Date.now() >= next.loss.dueMs && !this.#isSwitching) void this.#attempt(next.host, next.loss, context)
-      else context.again(Math.max(next.loss.dueMs, Date.now() + POLL_MS))
+      if (performance.now() >= next.loss.dueMs && !this.#isSwitching) void this.#attempt(next.host, next.loss, context)
+      else context.again(Date.now() + Math.max(next.loss.dueMs - performance.now(), POLL_MS))
     }
     for (const host of lost) await promote(host, context)
   }
@@ -58,14 +58,14 @@ export class Fencing {
     const failedIndex = view.members.get(id)?.failedIndex
     const known = this.#losses.get(id)
     if (known !== undefined && known.failedIndex === failedIndex) return known
-    const loss = { failedIndex, dueMs: Date.now() + config.fence.seconds * 1_000, error: null }
+    const loss = { failedIndex, dueMs: performance.now() + config.fence.seconds * 1_000, error: null }
     this.#losses.set(id, loss)
     return loss
   }
 
   async #attempt (host: Host, loss: Loss, context: PlacementContext): Promise<void> {
     this.#isSwitching = true
-    loss.dueMs = Date.now() + RETRY_MS
+    loss.dueMs = performance.now() + RETRY_MS
     try {
       await switchOff(host, loss, context)
     } catch (error) {
@@ -80,13 +80,13 @@ export class Fencing {
   async check (context: PlacementContext): Promise<void> {
     const hosts = guardedHosts(context.view, context.config.fence).filter(({ reachable }) => reachable)
     for (const id of this.#checks.keys()) if (!hosts.some(host => host.id === id)) this.#checks.delete(id)
-    for (const host of hosts.filter(({ id }) => Date.now() >= (this.#checks.get(id)?.untilMs ?? 0))) {
+    for (const host of hosts.filter(({ id }) => performance.now() >= (this.#checks.get(id)?.untilMs ?? 0))) {
       const error = await findSwitch(host, context).then(
         ({ wasOff }) => wasOff ? 'its machine is off while the node runs, so the ID of the machine is wrong' : null,
         ({ message }: Error) => message
       )
       if (context.signal.aborted) return
-      this.#checks.set(host.id, { error, untilMs: Date.now() + CHECK_MS[error === null ? 'passed' : 'failed'] })
+      this.#checks.set(host.id, { error, untilMs: performance.now() + CHECK_MS[error === null ? 'passed' : 'failed'] })
     }
   }
 
@@ -126,7 +126,7 @@ async function promote (host: Host, context: PlacementContext): Promise<void> {
     if (promotion === undefined) return
     const reason = `${host.name} is verified to be off, so its standby on ${promotion.host.name} is promoted`
     const cause = view.rows.get(host.fence?.id ?? '')?.changedIndex
-    await context.propose(promotionOrder(promotion, view, Date.now()), { cause, reason })
+    await context.propose(promotionOrder(promotion, view, steadyNow()), { cause, reason })
     context.log('info', reason)
   } catch (error) {
     context.log('warn', `a standby of ${host.name} is not promoted yet: ${(error as Error).message}`)

@@ -20,10 +20,10 @@ export class FailedMoves {
   allow (vm: Vm, revision: Revision | null, again: (atMs: number) => void): Revision | null {
     if (revision === null) return this.#forget(vm, again)
     if (revision.change.moveTo === undefined || revision.change.moveTo === '') return revision
-    const nowMs = Date.now()
-    const nextMs = vm.problem === '' ? 0 : (this.#triedMs.get(vm.id) ?? 0) + RETRY_MS
+    const nowMs = performance.now()
+    const nextMs = vm.problem === '' ? 0 : (this.#triedMs.get(vm.id) ?? -Infinity) + RETRY_MS
     if (nowMs < nextMs) {
-      again(nextMs)
+      again(Date.now() + nextMs - nowMs)
       return null
     }
     this.#triedMs.set(vm.id, nowMs)
@@ -36,10 +36,11 @@ export class FailedMoves {
       return null
     }
     const known = this.#failed.get(id)
-    const { atMs } = known?.move === move ? known : { atMs: Date.now() }
+    const { atMs } = known?.move === move ? known : { atMs: performance.now() }
     this.#failed.set(id, { move, atMs })
-    if (Date.now() >= atMs + FORGET_MS) return { change: { problem: '' }, reason: 'its failed move is forgotten' }
-    again(atMs + FORGET_MS)
+    const leftMs = atMs + FORGET_MS - performance.now()
+    if (leftMs <= 0) return { change: { problem: '' }, reason: 'its failed move is forgotten' }
+    again(Date.now() + leftMs)
     return null
   }
 }

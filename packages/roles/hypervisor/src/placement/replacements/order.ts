@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type ReplacementDraft, replacementRows, restoreStatus, restoreText, stallWatch } from '@hivemind/contracts'
-import { incomplete } from '@hivemind/role'
+import { incomplete, steadyNow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
 import { currentFact } from '../cluster/nodes.ts'
 import { mountedBy } from '../cluster/replacement-sets.ts'
@@ -31,7 +31,7 @@ export async function * orderReplacements (
   const drafts = [...given, ...containers]
   const names = new Set(drafts.map(({ name }) => name))
   const retired = readyReplicas(names, context)
-  const rows = replacementRows(drafts, set, Date.now(), [...context.view.rows.values()])
+  const rows = replacementRows(drafts, set, steadyNow(), [...context.view.rows.values()])
   for (const body of rows) await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
   if (context.dryRun) return
   await context.refresh()

@@ -5,7 +5,7 @@
  * and a last transfer follows. Until that has arrived, the switch is tentative, and any obstacle cancels it, so that
  * the containers start again where they were. A switchover never becomes a failover.
  */
-import { type Replacement, type Replaces, replacementRows } from '@hivemind/contracts'
+import { isMisdated, type Replacement, type Replaces, replacementRows } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { hasNode, isMoving, isStandby, type Standby, type Vm } from '../../shared/vm.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
@@ -65,11 +65,12 @@ export class PromotionStep {
     const participants = this.#participantsOrCancel()
     if (participants === undefined) return
     const { group, site } = participants
+    const { since = 0, tentativeUntil = 0 } = this.#head.replaces.head ?? {}
     // A container that somebody has started in between makes another transfer necessary.
     const handover = `${this.#set.id}/${group.guests.reduce((sum, { run }) => sum + run, 0)}`
     if (busy === undefined && this.#transfer(site, handover, 'the containers have stopped')) {
       this.#advance({ since: this.#now }, 'it has all data of its volume')
-    } else if (this.#now > (this.#head.replaces.head?.tentativeUntil ?? 0)) {
+    } else if (this.#now > tentativeUntil || isMisdated(since, this.#now)) {
       const failure = transferFailure(site, this.#view) || 'the last transfer has not ended in time'
       this.#cancel(busy === undefined ? failure : `${busy.name} has not stopped`)
     }

@@ -146,7 +146,7 @@ class ReplacementStep {
   switchOver (set: RowSet, head: Member): void {
     const old = [...this.#view.vms.values()].filter(({ name }) => set.names.has(name))
     const guests = new Set([...usersOf(set.names, this.#view), ...old.filter(isGuest)])
-    const isLate = this.#now > (head.replaces.head?.since ?? 0) + SHUTDOWN_MS
+    const isLate = Math.abs(this.#now - (head.replaces.head?.since ?? 0)) > SHUTDOWN_MS
     const [busy] = [...guests].filter(vm => !this.#stop(vm, set, isLate))
     const others = set.members.filter(member => member !== head)
     const promotion = set.promotion && new PromotionStep(set, head, this.#view, this.#now, this.writes)

@@ -1,7 +1,7 @@
 /** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
-import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
+import { APPLICATION_TAG, BEHIND_INTERVALS, isMisdated } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { restoreAdvice } from '../../shared/advice.ts'
+import { MISDATED_TRANSFER, restoreAdvice } from '../../shared/advice.ts'
 import { isVolume, type Vm, type Volume } from '../../shared/vm.ts'
 import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
@@ -78,12 +78,12 @@ export const standbyProblems = (view: PlacementView, now: number): readonly Prob
     const [{ name, volumeName } = group.volumes[0]] = group.followed
     const findings = isReachable(group.node, view)
       ? [...standbyFindings(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
-      : [lostNodeFinding(volumeName, group, view)]
+      : [lostNodeFinding(volumeName, group, view, now)]
     return findings.map((finding): Problem => ({ object: `vm/${name}`, severity: 'warning', ...finding }))
   })
 
 /** The problem of a group whose node is unreachable or has left, with the best way to get the data back. */
-function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView): Finding {
+function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView, now: number): Finding {
   const promotion = promotionOf(group, view, false)
   const node = view.hosts.get(group.node)?.name
   const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== name)
@@ -97,10 +97,10 @@ function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView
     const standby = absent === undefined ? '' : ` bring back ${absent}, which has its standby, or`
     return { ...about, cause: `${found}, and ${promotion}`, remedy: `${first}${standby} ${restoreAdvice(volume)}` }
   }
+  const time = isMisdated(promotion.receivedAt, now) ? MISDATED_TRANSFER : timeText(promotion.receivedAt)
   return {
     ...about, cause: `${found}; its standby is on ${promotion.host.name}`,
-    remedy: `${first} lose what was written after ${timeText(promotion.receivedAt)}: ` +
-      `hivemind volume promote ${name}`
+    remedy: `${first} lose what was written after ${time}: hivemind volume promote ${name}`
   }
 }
 
@@ -160,6 +160,6 @@ function obstacles (name: string, group: StandbyGroup, view: PlacementView): rea
 }
 
 export const failedPromotion = (name: string, why: string): Finding => ({
-  type: 'promotion-failed', cause: `the volume ${name} has lost nothing, but ${why}`,
+  type: 'promotion-failed', severity: 'info', cause: `the volume ${name} has lost nothing, but ${why}`,
   remedy: `A drain moves the volume instead. Otherwise try again: hivemind volume promote ${name}`
 })

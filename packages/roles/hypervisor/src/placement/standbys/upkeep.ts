@@ -44,7 +44,7 @@ export class StandbyUpkeep {
     this.#sinceMs = new Map()
     const step = new UpkeepStep(view, now, (condition, id) => {
       const key = `${condition} ${id}`
-      const sinceMs = before.get(key) ?? now
+      const sinceMs = Math.min(before.get(key) ?? now, now)
       const dueMs = sinceMs + GRACE_MS[condition]
       this.#sinceMs.set(key, sinceMs)
       if (now < dueMs) again(dueMs)

@@ -26,7 +26,7 @@ import { findProblem } from './node-check.ts'
 import { endLine, keepOutput, limitOutput, outputFiles } from './output.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 import { endPause } from './pause.ts'
-import { exitFactOf, isFinished, planRestart } from './restart.ts'
+import { exitFactOf, isFinished, mustWait, planRestart } from './restart.ts'
 import {
   type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, writeRun
 } from './run-record.ts'
@@ -79,7 +79,7 @@ async function start (guest: Guest): Promise<void> {
   const { name, run } = guest.vm
   const [last, exit] = [readRun(guest), readExit(guest)]
   const { failures, atMs, problem } = planRestart(run, last, exit)
-  if (Date.now() < atMs) throw new Error(problem)
+  if (mustWait(atMs, Date.now())) throw new Error(problem)
   if (problem !== '') guest.log('warn', `${name}: ${problem}`)
   forgetExit(guest) // This comes first, so that the old exit code cannot count for the new start.
   const record = {

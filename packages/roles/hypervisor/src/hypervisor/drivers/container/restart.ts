@@ -43,3 +43,6 @@ export function planRestart (run: number, last: RunRecord | null, exit: Exit | n
     problem: `${describeExit(exitFactOf(last, exit))}, and is started again after ${pauseMs / 1_000} s`
   }
 }
+
+/** A time beyond the longest pause comes from a clock that has been set back since. */
+export const mustWait = (atMs: number, now: number): boolean => now < atMs && atMs - now <= PAUSE_MS.most + 1

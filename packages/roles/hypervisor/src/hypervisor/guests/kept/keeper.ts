@@ -5,13 +5,15 @@
  * are *kept*: they and the guest's process stay as they are, until an operator adopts or discards them, or until they
  * expire after `vm undefine`.
  */
+
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ResourceRow } from '@hivemind/role'
+import { type ResourceRow, steadyNow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { earliestNow } from '../../clock.ts'
 import type { GuestPlace } from '../../driver.ts'
 import { neededNames } from '../../view.ts'
 import type { GuestActions } from '../guest-actions.ts'
@@ -179,12 +181,12 @@ export class Keeper {
     const isRemoved = known !== null && hasRemovalMark(known) &&
       known.binding.log.startsWith(logName(log, disks.isShared))
     if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
-      file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
+      file.write({ ...known, removal: { at: steadyNow(), until: steadyNow() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
     }
     const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
     const kept = await this.#publishKept(found, why, null)
-    if (neverExpires(kept) || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
+    if (neverExpires(kept) || earliestNow() < kept.deleteAt || isInUse(kept)) return 'rest'
     // A deletion cannot be undone, so read the latest log first: the guest may just have been adopted.
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'

@@ -1,6 +1,6 @@
 /** The asks behind `hivemind volume promote`, which runs in the client because it shows the loss before it asks. */
 import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
-import { defineAsk } from '@hivemind/role'
+import { defineAsk, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import type { Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
@@ -36,7 +36,7 @@ async function promote (
   const mode = force || isAway ? 'failover' : 'switchover'
   if (mode === 'switchover') expectNoPendingJob(volume, view)
   else if (lossless) throw refusal('its last changes would be lost')
-  await context.propose(promotionOrder(promotion, view, Date.now(), mode), { reason: `a ${mode} was ordered` })
+  await context.propose(promotionOrder(promotion, view, steadyNow(), mode), { reason: `a ${mode} was ordered` })
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
     from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,

@@ -3,7 +3,7 @@ import {
   APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, partIn,
   type ReplacementDraft, restoredFields, restoreOptions, undoDraft, volumeLike
 } from '@hivemind/contracts'
-import { defineAsk, notFound } from '@hivemind/role'
+import { defineAsk, notFound, steadyNow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import * as z from 'zod'
 import { exposureFields } from '../../../shared/exposure.ts'
@@ -49,7 +49,8 @@ function expectFree (name: string, { view }: PlacementAskContext): void {
 interface Source { readonly backup: Backup, readonly part: BackupPart, readonly message: string }
 
 function sourceOf (type: 'volume' | 'vm', name: string, at: string | undefined, context: PlacementAskContext): Source {
-  const query = { subject: `${type}/${name}`, names: [name], at, atMs: parseMoment(at ?? '', Date.now()) }
+  const now = steadyNow()
+  const query = { subject: `${type}/${name}`, names: [name], at, atMs: parseMoment(at ?? '', now), now }
   const backup = chooseBackup(query, [...context.view.rows.values()])
   if (backup.isAdminOnly && !context.caller.isAdmin) throw refusal(`only an admin may restore this backup of ${name}`)
   const part = partIn(backup, name) as BackupPart

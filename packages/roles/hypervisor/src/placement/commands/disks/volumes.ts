@@ -1,6 +1,6 @@
 /** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
 import { APPLICATION_TAG } from '@hivemind/contracts'
-import { defineAsk, didYouMean, notFound, type ResourceRow } from '@hivemind/role'
+import { defineAsk, didYouMean, notFound, type ResourceRow, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { isProtected, isStandby, isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
@@ -61,7 +61,7 @@ function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = lastFact(volume, view)?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
-  const standby = standbyStatus(volume, view, Date.now())
+  const standby = standbyStatus(volume, view, steadyNow())
   const application = volume.tags[APPLICATION_TAG]
   return {
     name: volume.volumeName, state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
@@ -69,7 +69,7 @@ function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
     ...application !== undefined && { application }, ...volume.backup !== undefined && { backup: volume.backup },
-    ...standby !== undefined && { standby, copy: standbyText(standby, Date.now()) }
+    ...standby !== undefined && { standby, copy: standbyText(standby, steadyNow()) }
   }
 }
 
