@@ -3,7 +3,7 @@
  * suspensions, and saves their usage in the log. `suspension.ts` and `usage-log.ts` make the decisions.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { RoleFact } from '@hivemind/role'
+import { type RoleFact, steadyNow } from '@hivemind/role'
 import { quotaOf } from '../shared/admission.ts'
 import { ALLOWANCES, shareOf } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes } from '../shared/quota.ts'
@@ -34,7 +34,7 @@ export async function checkReported (context: AccountsContext): Promise<void> {
   const { usage, allowances, rows } = context.view
   const users = usage.takeReported()
   if (users.length > 0) await checkUsers(users, context)
-  const now = Date.now()
+  const now = steadyNow()
   for (const user of users) {
     const [quota, version] = [quotaOf(user.quota), rows.get(user.id)?.version]
     if (quota === null || quota === 'invalid' || version === undefined) continue
@@ -54,7 +54,7 @@ async function checkUsers (users: readonly User[], context: AccountsContext, are
   const found: User[] = []
   for (const [index, user] of users.entries()) {
     if (index % CHECKED_AT_ONCE === CHECKED_AT_ONCE - 1) await nextTurn()
-    if (suspensionChange(user, usageFor(user, view), isComplete, Date.now()) !== null) found.push(user)
+    if (suspensionChange(user, usageFor(user, view), isComplete, steadyNow()) !== null) found.push(user)
   }
   const left = found.values()
   await Promise.all(Array.from({ length: WRITES_MAX }, async () => {
@@ -77,8 +77,8 @@ async function updateSuspension (
   const { resources, view } = context
   const { id } = known
   const fieldsFor = (user: User): ReturnType<typeof suspensionChange> =>
-    suspensionChange(user, usageFor(user, view), isComplete, Date.now(), period =>
-      view.usage.reportersOf(user, period, Date.now()))
+    suspensionChange(user, usageFor(user, view), isComplete, steadyNow(), period =>
+      view.usage.reportersOf(user, period, steadyNow()))
   const expected = fieldsFor(known)
   if (expected === null) return
   const explanation = {
@@ -99,7 +99,7 @@ async function updateSuspension (
 /** Save the usage that the proxies have reported in the log, so that it outlives them. */
 export async function saveUsage (context: AccountsContext): Promise<void> {
   let failure: unknown = null
-  for (const facts of context.view.usage.unsaved(Date.now())) {
+  for (const facts of context.view.usage.unsaved(steadyNow())) {
     await writeAll(facts, context, 'the proxies have counted it').catch((error: unknown) => { failure ??= error })
     await nextTurn()
   }
@@ -113,13 +113,13 @@ export async function resetUsage (
 ): Promise<void> {
   if (!context.dryRun)
     await writeAll(
-      names.flatMap(name => context.view.usage.reset(name, Date.now())),
+      names.flatMap(name => context.view.usage.reset(name, steadyNow())),
       context
     )
 }
 
 export async function compactUsage (context: AccountsContext): Promise<void> {
-  const { sums, removals } = context.view.usage.compaction(Date.now())
+  const { sums, removals } = context.view.usage.compaction(steadyNow())
   for (const facts of [sums, removals]) await writeAll(facts, context, 'old counts are summed up')
 }
 

@@ -5,7 +5,7 @@
  * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */
 import { logSchemas, USER } from '@hivemind/contracts'
-import { defineRole } from '@hivemind/role'
+import { defineRole, steadyNow } from '@hivemind/role'
 import { OWN_PERIODS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
@@ -39,11 +39,11 @@ export const role = defineRole({
     reported: { ms: 200, run: checkReported },
     usage: { ms: 5_000, run: checkAll },
     saved: { ms: 5_000, run: saveUsage },
-    compaction: { ms: 600_000, run: compactUsage }
+    compaction: { ms: 60_000, run: compactUsage }
   },
   schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },
   problems: ({ view }) => usageProblems(view.usage.reportHealth()),
-  metrics: ({ view }) => userMetrics(view.users, Date.now()),
+  metrics: ({ view }) => userMetrics(view.users, steadyNow()),
   asks: userAsks,
   commands: userCommands
 })

@@ -31,8 +31,8 @@ export class ReportLimit {
    */
   admits (node: string, bytes: number, savedAt: number | null, now: number): boolean {
     const known = this.#usedUntil.get(node)
-    // An idle node accumulates no more credit than one burst.
-    const from = known === undefined ? Math.min(savedAt ?? now, now) - BURST_MS
+    // An idle node accumulates no more credit than one burst. A time in the future shows that the clock was set back.
+    const from = known === undefined || known > now ? Math.min(savedAt ?? now, now) - BURST_MS
       : this.#held.has(node) ? known : Math.max(known, now - BURST_MS)
     const until = from + bytes / this.#bytesPerMs
     const isAdmitted = until <= now

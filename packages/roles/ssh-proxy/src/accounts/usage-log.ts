@@ -72,7 +72,7 @@ export function planSave (
   { id: node, state, usage }: CountingNode, saved: readonly SavedUsage[], now: number, periods?: OwnPeriods
 ): readonly RoleFact[] {
   const last = Math.max(...saved.map(({ at }) => at), -Infinity)
-  if (state !== 'gone' && now - last < SAVE_MS[state] * saved.length) return []
+  if (state !== 'gone' && Math.abs(now - last) < SAVE_MS[state] * saved.length) return []
   const recent = new Map([...usage()].filter(([name, { days }]) => isRecent(days, now, periods?.get(name))))
   // Users never change their resource, so that nobody is missing if only some of the writes succeed.
   const parts = saved.map(one => ({ before: one as SavedUsage | null, names: [...one.users.keys()] }))

@@ -2,7 +2,7 @@
 import { USER } from '@hivemind/contracts'
 import {
   type Context, type FeedRow, type MemberRow, type MissingFacts, missing, type ResourceRow, type RoleFact,
-  type StateChanges, type StateTracker
+  type StateChanges, type StateTracker, steadyNow
 } from '@hivemind/role'
 import * as z from 'zod'
 import { upgradeProblem } from '../compat.ts'
@@ -168,7 +168,7 @@ class UsageTable implements LiveUsage {
     const before = last?.facts ??
       Object.fromEntries(saved.flatMap(({ users }) => [...users].map(([name, usage]) => [usageFact(name), usage])))
     const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
-    const now = Date.now()
+    const now = steadyNow()
     if (!this.#limit.admits(origin, growthOf(before, row.facts, now, this.#periods), savedAt, now)) return
     this.#last.set(origin, row)
     for (const [name, fact] of Object.entries(row.facts)) if (fact !== before[name]) this.#reported.add(name)
@@ -212,7 +212,7 @@ class UsageTable implements LiveUsage {
   }
 
   readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes =>
-    usageSince(addUp(...this.#knownAbout(name)), this.#resets.get(name)?.days, Date.now(), this.#periods.get(name))
+    usageSince(addUp(...this.#knownAbout(name)), this.#resets.get(name)?.days, steadyNow(), this.#periods.get(name))
 
   readonly reset = (name: string, now: number): readonly RoleFact[] =>
     planReset(name, usageByNode(...this.#knownAbout(name)), this.#resets.get(name), now, this.#periods.get(name))

@@ -36,7 +36,7 @@ export class AllowanceQueue {
   offer (allowance: Allowance, now: number): void {
     const { id, version, bytes } = allowance
     const last = this.#sent.get(id)
-    const holds = last?.version === version && bytes >= last.bytes * 0.75 && now - last.at < REPEAT_MS
+    const holds = last?.version === version && bytes >= last.bytes * 0.75 && Math.abs(now - last.at) < REPEAT_MS
     if (!holds) this.#waiting.set(id, allowance)
   }
 
@@ -44,7 +44,7 @@ export class AllowanceQueue {
   take (now: number): readonly Allowance[] {
     if (this.#waiting.size === 0 || Math.abs(now - this.#sentAt) < PAUSE_MS) return []
     this.#sentAt = now
-    for (const [id, { at }] of this.#sent) if (now - at >= REPEAT_MS) this.#sent.delete(id)
+    for (const [id, { at }] of this.#sent) if (Math.abs(now - at) >= REPEAT_MS) this.#sent.delete(id)
     const taken = [...this.#waiting.values()].slice(0, USERS_MAX)
     for (const allowance of taken) {
       this.#waiting.delete(allowance.id)

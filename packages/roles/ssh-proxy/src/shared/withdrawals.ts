@@ -46,7 +46,8 @@ export class Withdrawals {
     now: number
   ): readonly User[] {
     for (const [id, { version, at }] of this.#heard)
-      if ((rows.get(id)?.version ?? Infinity) >= version || (!degraded && now - at > HINT_MS)) this.#heard.delete(id)
+      if ((rows.get(id)?.version ?? Infinity) >= version || (!degraded && Math.abs(now - at) > HINT_MS))
+        this.#heard.delete(id)
     if (this.#heard.size === 0) return users
     return users.map(user => this.#heard.has(user.id) ? { ...user, enabled: false, reason: 'a moment ago' } : user)
   }

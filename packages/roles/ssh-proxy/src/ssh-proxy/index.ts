@@ -3,7 +3,7 @@
  * to permitted targets. See docs/how-to/ssh-proxy.md.
  */
 import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
-import { defineRole, SERVICES } from '@hivemind/role'
+import { defineRole, SERVICES, steadyNow } from '@hivemind/role'
 import { SelfCheck } from '@hivemind/system'
 import { upgradeProblem } from '../compat.ts'
 import { userProblem } from '../shared/access.ts'
@@ -65,7 +65,7 @@ export const role = defineRole({
     sessions: { ms: 250, run: async context => await proxy.publishSessions(context) },
     connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
     probe: { ms: SelfCheck.EVERY_MS, run: async () => await proxy.probe() },
-    forwards: { ms: 60_000, run: ({ config }) => { expireForwards(config.forwardLogDays, Date.now()) } },
+    forwards: { ms: 60_000, run: ({ config }) => { expireForwards(config.forwardLogDays, steadyNow()) } },
     usage: { ms: 250, run: async context => await proxy.publishUsage(context) }
   },
   problems: context => proxy.problems(context),

@@ -16,6 +16,7 @@ export interface ProxyHealth {
   readonly guard: string
   /** Whether no proxy of the cluster has room for a new client. */
   readonly areAllFull: boolean
+  readonly isDraining?: boolean
   /** Whether there are users, and the settings have no target for anybody. */
   readonly lacksTargets: boolean
   /** Targets whose range contains closed addresses. */
@@ -30,6 +31,7 @@ export function proxyProblems ({
   hostKey,
   guard,
   areAllFull,
+  isDraining = false,
   lacksTargets,
   partlyClosed
 }: ProxyHealth): readonly Problem[] {
@@ -84,7 +86,9 @@ export function proxyProblems ({
     problems.push({
       type: 'no-room', object: 'role/ssh-proxy', severity: 'warning',
       cause: 'no proxy has room for new clients: each is full or drained',
-      remedy: 'Add a proxy (hivemind node add NODE --role ssh-proxy), or raise the setting "capacity" or "bandwidth".'
+      remedy: isDraining
+        ? `Add a proxy (hivemind node add NODE --role ssh-proxy), or end the drain: hivemind node drain ${node} --undo`
+        : 'Add a proxy (hivemind node add NODE --role ssh-proxy), or raise the setting "capacity" or "bandwidth".'
     })
   }
   return problems

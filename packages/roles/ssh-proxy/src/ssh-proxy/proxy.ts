@@ -134,7 +134,7 @@ export class SshProxy {
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
       ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0,
       probe: this.#check.failure, lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
-      partlyClosed: partlyClosed(allTargets(config), view.adminNetworks)
+      partlyClosed: partlyClosed(allTargets(config), view.adminNetworks), isDraining: view.isDraining
     })
   }
 

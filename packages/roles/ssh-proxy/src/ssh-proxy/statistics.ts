@@ -1,6 +1,6 @@
 /** Publishes the load of this node, which decides whether DNS offers it, and the traffic of its users for quotas. */
 import { CONNECTIONS, publishFacts } from '@hivemind/contracts'
-import type { Context } from '@hivemind/role'
+import { type Context, steadyNow } from '@hivemind/role'
 import { totalOf, USAGE, usageFacts } from '../shared/accounting.ts'
 import { ownPeriodsOf } from '../shared/admission.ts'
 import { Allowances } from '../shared/allowances.ts'
@@ -106,7 +106,7 @@ export class Statistics {
     if (performance.now() - this.#countedMs < USAGE_MS && !await this.#isAllowanceUsed(context)) return
     this.#countedMs = performance.now()
     const { view, publish, log } = context
-    const now = Date.now()
+    const now = steadyNow()
     const ledger = await this.#accounting.count(new Set(view.users.map(({ name }) => name)), now, log)
     this.#addTotal(totalOf(ledger.users))
     const facts = usageFacts(ledger, now, ownPeriodsOf(view.users))

@@ -1,9 +1,11 @@
 /** When a proxy reports usage and its status, with a clock that stands still. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Context } from '@hivemind/role'
 import t from 'tap'
+import { ReportLimit } from '../../src/accounts/report-limit.ts'
 import { makeSessionDirectory, sessionFile } from '../../src/ssh-proxy/accounting/journal.ts'
 import { type Config, config } from '../../src/ssh-proxy/config.ts'
 import { FILES } from '../../src/ssh-proxy/sessions.ts'
@@ -53,4 +55,10 @@ t.test('the status follows the users, also while the sessions stay the same', as
   const statistics = new Statistics()
   for (const users of ['no users', 'no users', '9 users']) await statistics.publishSessions(context, users)
   t.same(reports, ['0 of 50 sessions, no users', '0 of 50 sessions, 9 users'])
+})
+
+t.test('a clock that is set back holds no honest report back', async t => {
+  const limit = new ReportLimit(1)
+  t.same([2031, 2030, 2030].map(year => limit.admits('a', 1_000, null, Date.UTC(year, 0))), [true, true, true])
+  t.notOk(limit.admits('a', 1e9, null, Date.UTC(2030, 0)))
 })

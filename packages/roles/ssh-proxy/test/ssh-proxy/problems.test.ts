@@ -30,3 +30,11 @@ for (const [what, over, expected] of CASES) {
     t.match(found.map(({ type, object, cause }) => `${type} ${object}: ${cause}`).join('\n'), expected)
   })
 }
+
+t.test('the last proxy advises to end its drain', async t => {
+  const [problem] = proxyProblems({
+    node: 'a', isWaiting: false, failure: '', hostKey: '', guard: '', lacksTargets: false, partlyClosed: [],
+    probe: '', areAllFull: true, isDraining: true
+  })
+  t.match(problem?.remedy, /hivemind node drain a --undo$/)
+})

@@ -3,7 +3,7 @@
  * proxies cannot write users, and answer the other commands (`ssh-proxy/commands.ts`).
  */
 import { USER, type UserDefinition } from '@hivemind/contracts'
-import { type Ask, type CommandInput, defineAsk, notFound } from '@hivemind/role'
+import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
 import { formatDecimalSize } from '@hivemind/system'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
@@ -41,7 +41,7 @@ export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   name: z.string().max(63).optional().describe('Name of the user; by default all who have a quota or moved anything.')
 }), ({ name }, { view }) => {
   const users = view.users.toSorted((one, other) => one.name < other.name ? -1 : 1)
-  const now = Date.now()
+  const now = steadyNow()
   if (name === undefined) return users.map(user => ({ ...usageRow(user, view, now), days: undefined }))
     .filter(({ quota, bytes }) => quota !== '' || bytes > 0)
   const user = users.find(user => user.name === name)
@@ -70,7 +70,7 @@ async function findUser (name: string, { resources }: AccountsContext) {
 /** Describe a user without targets. Those are settings of the proxies, and this role only knows who has any. */
 function answerFor (user: User, context: AccountsContext) {
   const { users, usage } = context.view
-  const { targets: _targets, ...answer } = describeUser(user, users, usage.targets(), Date.now())
+  const { targets: _targets, ...answer } = describeUser(user, users, usage.targets(), steadyNow())
   return answer
 }
 
@@ -138,7 +138,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     z.strictObject({ name, expires: expires.optional() }),
     async ({ name, expires }, context) => {
       const answer = await editUser(name, context, user => {
-        if (expires === undefined && user.enabled && isSuspended(user, Date.now()))
+        if (expires === undefined && user.enabled && isSuspended(user, steadyNow()))
           throw new Error(
             `${name} is enabled, but suspended: ${user.suspended}; ` +
               'change the limit with "hivemind user quota", or with --expires'
