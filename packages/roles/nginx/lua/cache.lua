@@ -39,8 +39,13 @@ local function url_name(route, id)
   }, '\n')
 end
 
+--- Whether the clock was set back since an answer came, so that its age is unknown. Workers read it at different times.
+local function is_misdated(entry)
+  return entry.received > ngx.now() + WAIT_SECONDS
+end
+
 local function is_stale(entry)
-  return entry.received ~= nil and ngx.now() >= entry.received + entry.fresh
+  return entry.received ~= nil and (ngx.now() >= entry.received + entry.fresh or is_misdated(entry))
 end
 
 --- Whether nginx may take an answer for fresh. It counts whole seconds.
@@ -51,7 +56,7 @@ end
 --- Whether nginx could use an answer that it must not.
 local function needs_renewal(entry)
   if not is_stale(entry) then return false end
-  return entry.is_strict or (entry.fresh < entry.held and is_held(entry))
+  return entry.is_strict or is_misdated(entry) or (entry.fresh < entry.held and is_held(entry))
 end
 
 --- One request renews an answer, and the others wait. If it fails, the next one tries.

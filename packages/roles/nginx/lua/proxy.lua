@@ -128,11 +128,17 @@ function M.end_attempt(request)
   finish_attempt(request, answers.final(request.plan.grpc))
 end
 
+--- Shared memory expires by the system clock, which may be set back. So the mark of a failure also has its end.
+local function is_avoided(id, now)
+  local mark = failed:get(id)
+  return mark == true or (mark ~= nil and now < mark)
+end
+
 local function without_failed(available, now)
   if not cells.get(any_failed, now) then return available end
   local others = {}
   for _, instance in ipairs(available) do
-    if not failed:get(instance.id) then others[#others + 1] = instance end
+    if not is_avoided(instance.id, now) then others[#others + 1] = instance end
   end
   return #others > 0 and others or available
 end
@@ -166,7 +172,7 @@ local function next_instance(request, available, status, now)
   if request.tried == NOTHING_TRIED then request.tried = {} end
   request.tried[previous.id] = true
   if status ~= ngx.HTTP_SERVICE_UNAVAILABLE then -- Otherwise it has answered, and may do so for other routes.
-    failed:set(previous.id, true, FAILED_SECONDS)
+    failed:set(previous.id, now + FAILED_SECONDS, FAILED_SECONDS)
     cells.set(any_failed, 1, now)
   end
   finish_attempt(request, status)

@@ -158,7 +158,7 @@ export class InstanceTests {
   #isDue ({ key, route }: Test): boolean {
     const result = this.#results.get(key)
     const retryMs = result?.ms === null && admitsByName(route) ? AWAITED_RETRY_MS : RETRY_MS
-    return result === undefined || Date.now() - result.at >= (result.problem === '' ? REPEAT_MS : retryMs)
+    return result === undefined || Math.abs(Date.now() - result.at) >= (result.problem === '' ? REPEAT_MS : retryMs)
   }
 
   /** @returns whether the instance has passed for the first time */

@@ -56,7 +56,8 @@ export class RouteMonitor {
       const { status = 0, ejections = 0 } = this.#ejections.get(route.name)?.[one.id] ?? {}
       return ejections > 1 ? [{ ...one, status }] : []
     })
-    return { route, instances, untested, ejected, errors: this.#errors.of(route.name) }
+    const errors = this.#errors.hasRecovered(route.name) ? null : this.#errors.of(route.name)
+    return { route, instances, untested, ejected, errors }
   }
 
   async #readEjections (routes: readonly Route[]): Promise<void> {
@@ -102,6 +103,17 @@ export class ErrorWindow {
       requests: last.requests - first.requests, errors: last.errors - first.errors, status: last.status,
       ...abandoned > 0 && { abandoned }, ...impatient > 0 && { impatient }
     }
+  }
+
+  /**
+   * Whether the failures were a single burst, after which requests have succeeded. A quiet route has them in its window
+   * for minutes, and their problem must not begin after their end. Failures that come and go have not ended.
+   */
+  hasRecovered (route: string): boolean {
+    const totals = (this.#readings.get(route) ?? []).map(({ errors, abandoned = 0 }) => errors + abandoned)
+    const failed = totals.slice(1).map((total, index) => total !== totals[index])
+    const bursts = failed.filter((hasFailed, index) => hasFailed && !failed[index - 1]).length
+    return bursts === 1 && failed.at(-1) === false
   }
 
   /** Forget errors that have a known cause, such as maintenance, so that they are not reported after it has ended. */

@@ -135,3 +135,13 @@ t.test('a new process does not take address=0.0.0.0 for a floating address that 
   t.equal(problemWith('0.0.0.0'), '')
   t.match(problemWith('203.0.113.9'), /no floating address any more/)
 })
+
+t.test('a burst of errors ends with the first good requests, but errors that return do not', async t => {
+  const window = new ErrorWindow()
+  const readings = [[0, 0], [4, 4], [6, 6], [6, 6], [7, 6], [7, 6], [8, 7], [9, 7]] as const
+  const found = readings.map(([requests, errors], at) => {
+    window.add({ shop: { requests, errors, status: 500 } }, at * 5_000)
+    return window.hasRecovered('shop')
+  })
+  t.same(found, [false, false, false, false, true, true, false, false])
+})
