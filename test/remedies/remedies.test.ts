@@ -19,6 +19,7 @@ import { enterOwnNetwork } from '../support/host-network.ts'
 import { AGENT, LOST_VOTER, SPLIT_CLUSTER } from './agent-cases.ts'
 import { type Case, commandsOf, type Raised } from './case.ts'
 import { GUESTS } from './guest-cases.ts'
+import { HOST } from './host-cases.ts'
 import { Links } from './links.ts'
 import { DEAD_NODE, NO_QUORUM, REMOVED_NODE, UNSERVED } from './loss-cases.ts'
 import { OPERATION } from './operation-cases.ts'
@@ -28,7 +29,7 @@ import { TRAFFIC } from './traffic-cases.ts'
 const skip = appsUnavailable() || unavailable('sshd', 'ssh-keygen', 'openssl', 'restic', 'btrfs') || NO_BROWSER
 if (skip === false) enterOwnNetwork()
 
-const RUNNING = [...TRAFFIC, ...GUESTS, ...AGENT, ...OPERATION, ...LOST_VOTER]
+const RUNNING = [...TRAFFIC, ...GUESTS, ...AGENT, ...HOST, ...OPERATION, ...LOST_VOTER]
 const ALL = [...RUNNING, ...DEAD_NODE, ...REMOVED_NODE, ...UNSERVED, ...SPLIT_CLUSTER, ...NO_QUORUM]
 /** With a problem, these print their findings and exit with another code than 0. */
 const DIAGNOSING = /^(role doctor|dns check|status|cp peers)\b/

@@ -14,7 +14,7 @@ export {
 } from './probe.ts'
 export {
   childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
-  type ProcessIdentity, type ProcessStat, processIds, sendSignal, statOf, usageOf
+  type ProcessIdentity, type ProcessStat, processIds, readEnvironment, sendSignal, statOf, usageOf
 } from './processes.ts'
 export {
   findProgram, MonitorProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync

@@ -29,6 +29,7 @@ import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.t
 import { evidenceFindings } from './evidence/evidence-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
+import { HostWatch } from './host/host-watch.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
@@ -81,6 +82,7 @@ export class Monitor {
   readonly #ofCluster = new Debounce(0)
   readonly #evidence: OwnEvidence
   readonly #dropped: DroppedEntries
+  readonly #host: HostWatch
   readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #muteIndex = new MuteIndex()
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
@@ -98,6 +100,7 @@ export class Monitor {
       ...options, listed: () => [...this.#own, ...this.#checkCluster()],
       findings: async () => [...await options.roleReports()?.findings() ?? [], ...this.#clusterFindings()]
     })
+    this.#host = new HostWatch(options)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     options.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
     options.calls.handle('metrics', async function * () {
@@ -253,11 +256,12 @@ export class Monitor {
       this.#options
     try {
       this.#checkCluster()
-      const diskFull = wal.full()?.message ?? await diskShortage(dataDirectory)
+      // The host watch reports a directory that cannot be read.
+      const diskFull = wal.full()?.message ?? await diskShortage(dataDirectory).catch(() => null)
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
         ...cutOffFindings(kernel), ...splitFindings(kernel), ...rollbackFindings(kernel.name, rollback()),
-        ...copyFindings(kernel.control, refusedCopies(), performance.now()),
+        ...copyFindings(kernel.control, refusedCopies(), performance.now()), ...this.#host.findings(),
         ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]

@@ -7,7 +7,7 @@ import { readStatus } from '../processes/process-status.ts'
 import type { Finding } from './finding.ts'
 
 /** Where the HTTPS port listens, and why it is closed; `problem` is empty while it is open. */
-export interface HttpsState { readonly listen: string, readonly problem: string }
+export interface HttpsState { readonly listen: string, readonly certificate: string, readonly problem: string }
 
 export function nodeFindings (node: string, diskFull: string | null, https: HttpsState | null): readonly Finding[] {
   const about = { role: '', object: `node/${node}` }

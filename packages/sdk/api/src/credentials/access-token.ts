@@ -9,6 +9,11 @@ import { proofHash, tokenProof } from './join-token.ts'
 
 const TOKEN = /^hm([al])_([a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?)_([A-Za-z0-9_-]{43})$/
 
+/** A token or certificate that expires within this time is a problem, and `hivemind setup` renews its own token. */
+export const EXPIRY_WARNING_MS = 14 * 86_400_000
+/** The names of the tokens that `hivemind setup` makes begin with this. */
+export const SETUP_TOKEN_PREFIX = 'setup-'
+
 /** @param name - lower-case letters, digits, dots and dashes */
 export const newAccessToken = (name: string): NewSecret => newSecret('hma', name)
 

@@ -1,0 +1,76 @@
+/**
+ * Compares the system clock with those of the voters, as in Cristian's algorithm (1989). Every member may send the call
+ * `time`. A clock drifts slowly, so it is compared seldom, but at once when it has stepped.
+ */
+import type { NodeId } from '@hivemind/base'
+import { isUnreachable } from '@hivemind/control'
+import type { AgentContext } from '../../runtime/runtime.ts'
+import type { Finding } from '../finding.ts'
+
+const CALL = 'time'
+/** `setup` allows the same difference. */
+const OFFSET_MS_MAX = 30_000
+const STEP_MS = 5_000
+const ANSWER_MS = 2_000
+const INTERVAL_MS = { right: 600_000, doubtful: 60_000 } as const
+/** A second voter shows whether the clock of the first one is the wrong one. */
+const VOTERS_ASKED = 2
+
+export interface ClockOffset { readonly voter: string, readonly aheadMs: number }
+
+/** Pure. @param offsets - from the voters that disagree with this node; none if any voter agrees */
+export function clockFindings (node: string, offsets: readonly ClockOffset[]): readonly Finding[] {
+  const texts = offsets.map(({ voter, aheadMs }) =>
+    `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} ${voter}`)
+  return offsets.length === 0 ? [] : [{
+    role: '', type: 'clock-differs', object: `node/${node}`, severity: 'warning',
+    cause: `the clock of ${node} is ${texts.join(' and ')}`,
+    remedy: `Synchronise the clocks of ${node} and of the voters: timedatectl set-ntp true`
+  }]
+}
+
+export class ClockCheck {
+  readonly #context: Pick<AgentContext, 'kernel' | 'calls'>
+  #offsets: readonly ClockOffset[] = []
+  #dueMs = 0
+  /** The system time minus the monotonic time at the last comparison. A step of the clock changes it. */
+  #originMs = 0
+
+  constructor (context: Pick<AgentContext, 'kernel' | 'calls'>) {
+    this.#context = context
+    context.calls.handle(CALL, async function * () { yield Date.now() })
+  }
+
+  async findings (): Promise<readonly Finding[]> {
+    const originMs = Date.now() - performance.now()
+    if (performance.now() >= this.#dueMs || Math.abs(originMs - this.#originMs) > STEP_MS) {
+      const offsets = await this.#compare().catch(() => null)
+      this.#originMs = originMs
+      this.#offsets = offsets ?? this.#offsets
+      this.#dueMs = performance.now() + INTERVAL_MS[offsets?.length === 0 ? 'right' : 'doubtful']
+    }
+    return clockFindings(this.#context.kernel.name, this.#offsets)
+  }
+
+  /** Voters with an open connection come first. @throws if one does not answer */
+  async #compare (): Promise<readonly ClockOffset[]> {
+    const { control, self, open } = this.#context.kernel
+    const voters = control.voters.filter(id => id !== self && !isUnreachable(control, id))
+      .sort((one, other) => Number(open.has(other)) - Number(open.has(one)))
+    const allowedMs = this.#offsets.length === 0 ? OFFSET_MS_MAX : OFFSET_MS_MAX / 2
+    const offsets: ClockOffset[] = []
+    for (const id of voters.slice(0, VOTERS_ASKED)) {
+      const aheadMs = await this.#aheadOf(id)
+      if (!(Math.abs(aheadMs) > allowedMs)) return []
+      offsets.push({ voter: control.members.get(id)?.name ?? id, aheadMs })
+    }
+    return offsets
+  }
+
+  /** The smallest difference that fits the answer, so that a slow answer cannot look like a wrong clock. */
+  async #aheadOf (voter: NodeId): Promise<number> {
+    const askedAt = Date.now()
+    const theirs = Number(await this.#context.calls.ask(voter, CALL, null, AbortSignal.timeout(ANSWER_MS)))
+    return Math.min(Date.now(), Math.max(askedAt, theirs)) - theirs
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * Checks that the data directory is still in its place. An agent keeps its files open, so it would work on after they
+ * were deleted, and lose everything at its next start.
+ */
+import { constants, statSync } from 'node:fs'
+import { access, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Finding } from '../finding.ts'
+
+/** No agent starts as the same member without these. */
+const NEEDED = ['agent.json', 'identity.key', 'wal']
+
+export class DataDirectoryCheck {
+  readonly #path: string
+  readonly #original: { readonly dev: number, readonly ino: number }
+
+  constructor (path: string) {
+    this.#path = path
+    this.#original = statSync(path)
+  }
+
+  async findings (node: string): Promise<readonly Finding[]> {
+    const fault = await this.#fault()
+    return fault === null ? [] : [{
+      role: '', type: 'data-directory-fails', object: `node/${node}`, severity: 'critical',
+      cause: `the data directory of ${node} cannot be used: ${fault}`,
+      remedy: `Put it back or mount it for writing before the agent of ${node} restarts, and look for disk errors in ` +
+        'dmesg. If its files are lost, replace the node'
+    }]
+  }
+
+  async #fault (): Promise<string | null> {
+    try {
+      const { dev, ino } = await stat(this.#path)
+      if (dev !== this.#original.dev || ino !== this.#original.ino) return `${this.#path} was replaced or unmounted`
+      await access(this.#path, constants.W_OK)
+      for (const name of NEEDED) await access(join(this.#path, name))
+      return null
+    } catch (error) {
+      const { code, path, message } = error as NodeJS.ErrnoException
+      return code === 'ENOENT' ? `${path} is gone` : code === 'EROFS' ? `${path} is read-only` : message
+    }
+  }
+}

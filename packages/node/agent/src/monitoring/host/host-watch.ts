@@ -1,0 +1,72 @@
+/**
+ * The checks of what changes slowly: supplies, the data directory, the clock, expiry and outdated programs. They run
+ * beside the monitor and less often, and the monitor takes their latest findings.
+ */
+import type { HistorySource } from '../../history/history.ts'
+import type { AgentContext } from '../../runtime/runtime.ts'
+import type { Finding } from '../finding.ts'
+import { ClockCheck } from './clock.ts'
+import { DataDirectoryCheck } from './data-directory.ts'
+import { certificateFindings, TokenCheck } from './expiry.ts'
+import { ProgramCheck } from './outdated-programs.ts'
+import { lowSupplies, readSupplies, type Supply, supplyFindings } from './supplies.ts'
+
+/** Every third check of the monitor, whose timer is not exact. */
+const READING_MS = 14_500
+
+interface HostWatchOptions extends AgentContext {
+  readonly https: () => { readonly certificate: string } | null
+  readonly history: () => HistorySource
+}
+
+type Check = () => Promise<readonly Finding[]>
+
+/** A peak that only one reading has seen is no problem. */
+const ifRepeated = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.map(finding => ({ ...finding, afterMs: READING_MS }))
+
+export class HostWatch {
+  readonly #log: AgentContext['log']
+  readonly #checks: readonly Check[]
+  readonly #latest = new Map<Check, readonly Finding[]>()
+  #low: readonly Supply[] = []
+  #dueMs = 0
+
+  constructor (options: HostWatchOptions) {
+    const { kernel, runtime, dataDirectory, https, history, log } = options
+    const directory = new DataDirectoryCheck(dataDirectory)
+    const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
+    this.#log = log
+    this.#checks = [
+      async () => await directory.findings(kernel.name),
+      async () => {
+        this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)
+        return ifRepeated(supplyFindings(kernel.name, this.#low))
+      },
+      async () => certificateFindings(kernel.name, https()?.certificate ?? '', runtime.wallClock.now()),
+      async () => kernel.control.voters.includes(kernel.self)
+        ? await tokens.findings(kernel.control, history(), runtime.wallClock.now())
+        : [],
+      async () => ifRepeated(await clock.findings()),
+      async () => await programs.findings(kernel.name, kernel.control)
+    ]
+  }
+
+  /** The findings of the latest reading. This begins the next one if it is due. */
+  findings (): readonly Finding[] {
+    if (performance.now() >= this.#dueMs) void this.#read()
+    return [...this.#latest.values()].flat()
+  }
+
+  /** A check that fails keeps its findings, because a failure does not mean that they are solved. */
+  async #read (): Promise<void> {
+    const beganMs = performance.now()
+    this.#dueMs = Infinity
+    for (const check of this.#checks) {
+      try {
+        this.#latest.set(check, await check())
+      } catch (error) { this.#log.warn({ error: String(error) }, 'cannot check this host; trying again later') }
+    }
+    this.#dueMs = beganMs + READING_MS
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Finds the processes of this node that still run a program or library which a package has replaced.
+ *
+ * Daemons leave their parents and outlive the agent. So a process counts as ours if its home or its working directory
+ * is that of a role or of a managed process.
+ */
+import { existsSync } from 'node:fs'
+import { readlink, realpath, stat } from 'node:fs/promises'
+import { basename, relative } from 'node:path'
+import type { Control } from '@hivemind/control'
+import {
+  commandLineOf, identityOf, isAlive, type ProcessIdentity, processIds, readEnvironment, replacedFilesOf, statOf
+} from '@hivemind/system'
+import { HOME_VARIABLE } from '../../processes/saved-state.ts'
+import type { Finding } from '../finding.ts'
+
+/** A search reads all of `/proc`, so it is rare unless this file shows that packages have changed. */
+const PACKAGE_DATABASE = '/var/lib/dpkg/status'
+const SEARCH_MS = 600_000
+/** Time for the package manager to finish, and for roles that renew their programs by themselves. */
+const SETTLE_MS = 25_000
+const NAMES_SHOWN = 4
+
+/** What has to restart. A `helper` is any other program of a role, and has no command of its own. */
+interface Owner { readonly kind: 'agent' | 'role' | 'process' | 'guest' | 'helper', readonly name: string }
+export interface Outdated extends Owner { readonly files: readonly string[] }
+
+type Names = Pick<Control, 'resources' | 'roles'>
+
+function listOf (texts: readonly string[]): string {
+  const all = [...new Set(texts)]
+  return (
+    all.slice(0, NAMES_SHOWN).join(', ') + (all.length > NAMES_SHOWN ? `, and ${all.length - NAMES_SHOWN} more` : '')
+  )
+}
+
+/** It is only `info`, because unattended upgrades replace libraries every few weeks. Pure. */
+export function outdatedFindings (node: string, all: readonly Outdated[]): readonly Finding[] {
+  // Roles restart with their agent.
+  const outdated = all.some(({ kind }) => kind === 'agent') ? all.filter(({ kind }) => kind !== 'role') : all
+  const names = outdated.map(({ kind, name }) => kind === 'agent' || kind === 'helper' ? name : `${kind} ${name}`)
+  const files = outdated.flatMap(one => one.files).map(path => basename(path))
+  return outdated.length === 0 ? [] : [{
+    role: '', type: 'programs-outdated', object: `node/${node}`, severity: 'info',
+    cause: `${node} still runs replaced files (${listOf(files)}) in ${listOf(names)}`,
+    remedy: remedyFor(node, outdated)
+  }]
+}
+
+function remedyFor (node: string, outdated: readonly Owner[]): string {
+  const commands = new Set(outdated.map(({ kind, name }) => ({
+    agent: 'systemctl restart hivemind.service',
+    role: `hivemind role restart ${name} --on ${node}`,
+    process: `hivemind process restart ${name}`,
+    guest: `hivemind vm reboot ${name}`,
+    helper: null
+  })[kind]))
+  return commands.has(null) || commands.size > NAMES_SHOWN
+    ? `When it suits you, drain the node (hivemind node drain ${node}), reboot it, and end the drain ` +
+      `(hivemind node drain ${node} --undo)`
+    : `When it suits you, run on ${node}: ${[...commands].join('; ')}`
+}
+
+export class ProgramCheck {
+  readonly #dataDirectory: string
+  #found: ReadonlyArray<Outdated & ProcessIdentity> = []
+  #packagesChangedAt: number | null = null
+  #dueMs = 0
+
+  constructor (dataDirectory: string) { this.#dataDirectory = dataDirectory }
+
+  async findings (node: string, names: Names): Promise<readonly Finding[]> {
+    const changedAt = await stat(PACKAGE_DATABASE).then(({ mtimeMs }) => mtimeMs, () => 0)
+    if (changedAt !== (this.#packagesChangedAt ?? changedAt)) this.#dueMs = performance.now() + SETTLE_MS
+    this.#packagesChangedAt = changedAt
+    if (performance.now() >= this.#dueMs) {
+      this.#dueMs = performance.now() + SEARCH_MS
+      this.#found = await findOutdated(this.#dataDirectory, names)
+    }
+    this.#found = this.#found.filter(isAlive)
+    return outdatedFindings(node, this.#found)
+  }
+}
+
+/** Empty if the process has ended, or belongs to another account. */
+const linkOf = (pid: number, name: string): Promise<string> => readlink(`/proc/${pid}/${name}`).catch(() => '')
+
+/** Some runtimes unpack a library, load it and delete it. A package leaves a new file, or one with a new version. */
+const isFromUpdate = (path: string): boolean => /^\/(usr|lib|opt)/.test(path) || existsSync(path)
+
+export async function findOutdated (dataDirectory: string, names: Names): Promise<Array<Outdated & ProcessIdentity>> {
+  const roots = [dataDirectory, await realpath(dataDirectory).catch(() => dataDirectory)]
+  const namespace = await linkOf(process.pid, 'ns/pid')
+  const found: Array<Outdated & ProcessIdentity> = []
+  for (const pid of processIds()) {
+    if (await linkOf(pid, 'ns/pid') !== namespace) continue // A container runs the files of its image.
+    const owner = await ownerOf(pid, roots, names)
+    if (owner === null) continue
+    const [identity, files] = [identityOf(pid), replacedFilesOf(pid).filter(isFromUpdate)]
+    if (identity !== null && files.length > 0) found.push({ ...owner, ...identity, files })
+  }
+  return found
+}
+
+/** @returns null for a process that is not ours */
+async function ownerOf (pid: number, roots: readonly string[], { resources, roles }: Names): Promise<Owner | null> {
+  if (pid === process.pid) return { kind: 'agent', name: 'the agent' }
+  const program = basename(await linkOf(pid, 'exe'), ' (deleted)')
+  if (program === '') return null
+  const variables = await readEnvironment(pid)
+  const variable = (name: string) => variables.find(one => one.startsWith(`${name}=`))?.slice(name.length + 1)
+  const [folder, id = ''] = [variable(HOME_VARIABLE), variable('HOME'), await linkOf(pid, 'cwd')]
+    .flatMap(path => path?.startsWith('/') === true ? roots.map(root => relative(root, path).split('/')) : [])
+    .find(([first]) => first === 'processes' || first === 'roles') ?? []
+  const managed = folder === 'processes' ? resources.get(id) : undefined
+  if (managed !== undefined) return { kind: 'process', name: managed.name }
+  const [role = ''] = id.split('.')
+  if (!roles.has(role)) return null
+  if (folder === 'roles' && variable('HIVEMIND_ROLE') === role && statOf(pid)?.parent === process.pid)
+    return { kind: 'role', name: role }
+  const [, guest] = program.startsWith('qemu-') && / -name guest=([\w.-]+) /.exec(commandLineOf(pid).join(' ')) || []
+  return guest === undefined ? { kind: 'helper', name: `${program} of role ${role}` } : { kind: 'guest', name: guest }
+}

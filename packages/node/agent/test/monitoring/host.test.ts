@@ -1,0 +1,104 @@
+/** The checks of a host: thresholds with tables, and replaced programs with copies of a real one. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { copyFileSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { ClockCheck } from '../../src/monitoring/host/clock.ts'
+import { DataDirectoryCheck } from '../../src/monitoring/host/data-directory.ts'
+import { accessTokenFindings } from '../../src/monitoring/host/expiry.ts'
+import { findOutdated, outdatedFindings } from '../../src/monitoring/host/outdated-programs.ts'
+import { kernelSupplies, lowSupplies, type Supply } from '../../src/monitoring/host/supplies.ts'
+
+const GIB = 1024 ** 3
+const DAY_MS = 86_400_000
+
+t.test('a disk is low by its share and its size, and recovers only with a margin', async t => {
+  const disk = (left: number, total: number): Supply[] =>
+    [{ kind: 'space', name: '/', left: left * GIB, total: total * GIB }]
+  for (const [left, total, wasLow, isLow] of [
+    [3, 1_000, false, false],
+    [1.9, 1_000, false, true],
+    [0.09, 0.1, false, false],
+    [0.9, 20, false, true],
+    [1.2, 20, false, false],
+    [1.2, 20, true, true],
+    [1.6, 20, true, false],
+    [0, 0, false, false]
+  ] as const)
+    t.equal(lowSupplies(disk(left, total), wasLow ? disk(0, total) : []).length, Number(isLow), `${left}/${total}`)
+})
+
+t.test('each table of the kernel can be low, and one that cannot be read is not', async t => {
+  const files: Record<string, string> = {
+    '/proc/meminfo': 'MemTotal:  2000000 kB\nMemFree:  1 kB\nMemAvailable:  50000 kB\nSwapFree:  0 kB\n',
+    '/proc/loadavg': '0.1 0.1 0.1 2/32000 77\n', '/proc/sys/kernel/pid_max': '32768\n',
+    '/proc/sys/kernel/threads-max': '33000\n', '/proc/self/cgroup': '0::/agent\n',
+    '/sys/fs/cgroup//agent/pids.current': '95\n', '/sys/fs/cgroup//agent/pids.max': '100\n',
+    '/proc/sys/fs/file-nr': '9500\t0\t10000\n', '/proc/sys/fs/file-max': '10000\n',
+    '/proc/sys/net/netfilter/nf_conntrack_count': '65000\n', '/proc/sys/net/netfilter/nf_conntrack_max': '65536\n'
+  }
+  const low = lowSupplies(kernelSupplies(path => files[path] ?? ''), [])
+  t.strictSame(low.map(({ left }) => left), [51_200_000, 768, 1_000, 5, 500, 536])
+  t.strictSame(lowSupplies(kernelSupplies(() => ''), []), [])
+})
+
+t.test('a token warns near its end, unless it was made to be short-lived', async t => {
+  for (const [days, today, usedDay, expected] of [
+    [90, 75, 75, []], [90, 77, 75, ['warning']], [90, 77, 1, ['info']], [90, 96, 89, ['warning']], [90, 98, 89, []],
+    [7, 6.9, 6, []], [12, 1, 1, []], [12, 10, 9, ['warning']]
+  ] as const) {
+    const usedOn = new Date(usedDay * DAY_MS).toISOString().slice(0, 10)
+    const definition = { hash: 'a'.repeat(64), permission: 'admin', owner: '', expiresAt: days * DAY_MS, usedOn }
+    const found = accessTokenFindings({ name: 'ci', createdAt: 0, definition } as never, today * DAY_MS)
+    t.strictSame(found.map(({ severity }) => severity), expected, `day ${today} of ${days}`)
+  }
+})
+
+t.test('a node is not blamed for the clock of one voter', async t => {
+  const countWith = async (ahead: Record<string, number>): Promise<number> => {
+    const control = { voters: Object.keys(ahead), members: new Map(), failures: new Map() }
+    const calls = { handle () {}, ask: async (id: string) => Date.now() + (ahead[id] ?? 0) }
+    return (await new ClockCheck({ kernel: { control, open: new Set() }, calls } as never).findings()).length
+  }
+  t.equal(await countWith({ a: DAY_MS, b: 0 }), 0)
+  t.equal(await countWith({ a: DAY_MS, b: DAY_MS }), 1)
+})
+
+t.test('a data directory fails when it loses a file, or another takes its place', async t => {
+  const path = join(t.testdir({ data: { 'agent.json': '', 'identity.key': '', wal: {} } }), 'data')
+  const check = new DataDirectoryCheck(path)
+  const faults = async () => (await check.findings('a')).map(({ cause }) => cause.split(path)[1])
+  t.strictSame(await faults(), [])
+  rmSync(join(path, 'wal'), { recursive: true })
+  t.strictSame(await faults(), ['/wal is gone'])
+  renameSync(path, `${path}.old`)
+  mkdirSync(path)
+  t.strictSame(await faults(), [' was replaced or unmounted'])
+})
+
+t.test('a replaced program gets the remedy of its owner, and that of a stranger none', async t => {
+  const root = t.testdir({ roles: { hypervisor: { guest: {} } } })
+  const home = join(root, 'roles/hypervisor')
+  const names = { roles: new Map([['hypervisor', {}]]), resources: new Map([['R1', { name: 'web-1' }]]) } as never
+  const commands = async () => outdatedFindings('a', await findOutdated(root, names))
+    .map(({ remedy }) => /hivemind ([^)]+)/.exec(remedy)?.[1])
+  for (const [name, cwd, env, expected] of [
+    ['server', '/', { HIVEMIND_PROCESS_HOME: join(root, 'processes/R1') }, ['process restart web-1']],
+    ['node', home, { HIVEMIND_ROLE: 'hypervisor' }, ['role restart hypervisor --on a']],
+    ['qemu-system', join(home, 'guest'), {}, ['vm reboot db']],
+    ['dnsmasq', '/', { HOME: home }, ['node drain a']],
+    ['stranger', '/', {}, []]
+  ] as const) {
+    const program = join(root, name)
+    copyFileSync('/bin/sh', program)
+    const child = spawn(program, ['-c', 'echo; read line', '-name', 'guest=db', '-S'], { cwd, env })
+    await once(child.stdout, 'data')
+    t.strictSame(await commands(), [])
+    rmSync(program)
+    copyFileSync('/bin/sh', program)
+    t.strictSame(await commands(), expected, name)
+    child.stdin.end()
+    await once(child, 'exit')
+  }
+})

@@ -1,0 +1,61 @@
+/**
+ * Goal: real agents warn of what runs out, expires or is outdated, and a voter lists it. Method: the voter `a` restarts
+ * 80 days later. The member `b` stays in the present, runs a copy of Node, and has its own `/run` and package database.
+ */
+import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { clocksUnavailable, SystemClocks } from '../faults/system-clock.ts'
+import { runSystem, unavailable } from '../support/cleanup.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+
+const skip = unavailable('unshare', 'openssl') || clocksUnavailable()
+
+t.test('the faults of hosts are listed with their causes, and end with their repair', { skip }, async t => {
+  const fleet = new Fleet()
+  t.teardown(() => fleet.stop())
+  const type = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
+  const [node, pem] = [join(fleet.directory, 'node'), join(fleet.directory, 'https.pem')]
+  const { client } = await fleet.init('a')
+  const b = await fleet.join('b', 'a')
+  const problems = async () => (await client.call('problem-list')).items
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -days 90 -subj /CN=a'
+  writeFileSync(pem, runSystem('openssl', ...request.split(' ')))
+  await type(`agent https on --listen 127.0.0.1:0 --certificate ${pem} --key ${pem}`)
+  t.notMatch((await type('agent https --pem')).stdout, /PRIVATE/, 'a key in the same file is not shown')
+  await type('access-token create ci')
+  await type('join-token create --ttl 90d')
+
+  await Promise.all([fleet.kill('a'), fleet.kill('b')])
+  copyFileSync(process.execPath, node)
+  const isolate = 'mount -t tmpfs -o size=1m run /run && mount -t tmpfs dpkg /var/lib/dpkg && shift && exec "$0" "$@"'
+  await fleet.start('a', { prefix: new SystemClocks(fleet.directory).prefix('a', '+80d') })
+  await fleet.start('b', { prefix: ['unshare', '--mount', 'sh', '-c', isolate, node] })
+  const onB = (path: string): string => `/proc/${b.pid}/root${path}`
+  rmSync(node)
+  writeFileSync(node, 'the next release')
+  writeFileSync(onB('/var/lib/dpkg/status'), '')
+  writeFileSync(onB('/run/filler'), Buffer.alloc(1_020_000))
+  renameSync(join(b.dataDir, 'identity.key'), join(b.dataDir, 'moved'))
+
+  const expected = [
+    /^warning b is running out of space for \/run /,
+    /^critical the data directory of b cannot be used: .*identity\.key is gone$/,
+    /^warning the clock of b is \d{7} s behind a$/,
+    /^info b still runs replaced files \(node\) in the agent$/,
+    /^warning the certificate of the HTTPS port of a expires at /,
+    /^info the access token ci expires at /,
+    /^warning the join token \S+ expires at /
+  ]
+  for (const pattern of expected) {
+    t.ok(await until(String(pattern), async () =>
+      (await problems()).some(({ severity, cause }) => pattern.test(`${severity} ${cause}`))), String(pattern))
+  }
+
+  rmSync(onB('/run/filler'))
+  renameSync(join(b.dataDir, 'moved'), join(b.dataDir, 'identity.key'))
+  await type('agent https off')
+  for (const { remedy } of await problems()) for (const line of remedy.match(/\S+ revoke \S+$/) ?? []) await type(line)
+  await until('the repairs', async () => (await problems()).length <= 2)
+  t.strictSame((await problems()).map(one => one.type), ['clock-differs', 'programs-outdated'])
+})

@@ -1,0 +1,26 @@
+/** The problems of hosts and tokens. `test/monitoring/host-checks.test.ts` raises them on real agents. */
+import { clockFindings } from '../../packages/node/agent/src/monitoring/host/clock.ts'
+import { DataDirectoryCheck } from '../../packages/node/agent/src/monitoring/host/data-directory.ts'
+import { accessTokenFindings } from '../../packages/node/agent/src/monitoring/host/expiry.ts'
+import { outdatedFindings } from '../../packages/node/agent/src/monitoring/host/outdated-programs.ts'
+import { supplyFindings } from '../../packages/node/agent/src/monitoring/host/supplies.ts'
+import { casesOf } from './case.ts'
+
+export const HOST = casesOf('agent', [
+  {
+    raises: ['running-out', 'clock-differs', 'data-directory-fails', 'programs-outdated'],
+    compute: async () => [
+      ...supplyFindings('a', [{ kind: 'memory', name: 'memory', left: 0, total: 1e9 }]),
+      ...clockFindings('b', [{ voter: 'a', aheadMs: 60_000 }]),
+      ...await new DataDirectoryCheck('.').findings('a'),
+      ...outdatedFindings('a', [{ kind: 'role', name: 'host', files: ['/usr/lib/libc.so.6'] }])
+    ]
+  },
+  {
+    raises: ['expires-soon'], make: ['access-token create ci'], values: { NAME: 'ci-2', OPTIONS: '--ttl 30d' },
+    async compute ({ hosts: { fleet } }) {
+      const { item } = await fleet.agent('a').client.call('resource-show', { params: { name: 'access-token/ci' } })
+      return accessTokenFindings({ ...item, createdAt: 0 } as never, Number(item.definition['expiresAt']))
+    }
+  }
+])
