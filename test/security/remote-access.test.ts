@@ -42,8 +42,10 @@ interface Door { readonly request: typeof http.request, readonly options: https.
 type Answers = Readonly<Record<string, 'none' | 'forbidden' | 'allowed'>>
 
 /** Written out, so that opening another route to deployers takes a decision here too. */
-const FOR_DEPLOYERS: readonly RouteName[] =
-  ['access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask', 'convergence-wait']
+const FOR_DEPLOYERS: readonly RouteName[] = [
+  'access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask', 'convergence-wait',
+  'https-list'
+]
 
 /** What the contract promises a caller for each route. */
 const expected = (permission: TokenPermission | null): Answers => Object.fromEntries(ROUTES.map(route => {

@@ -14,3 +14,6 @@ export const revisionOn = ({ here }: RoleNode, expected: number): number => here
 /** An agent of 0.1.1 does not say what the caller's token permits. */
 export const omitsTokenPermission = (token: CallerAccess['token']): boolean =>
   token !== null && token.permission === undefined
+
+/** An agent of 0.1.3 does not list the HTTPS ports of the voters. */
+export const lacksVoterPorts = ({ code }: HivemindError): boolean => code === 'HIVE_API_NO_ROUTE'

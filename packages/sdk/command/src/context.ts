@@ -4,7 +4,7 @@ import type { Client, RouteName } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import { CallRecord } from './call-record.ts'
 import type { AnyCommand } from './command.ts'
-import { type Credentials, credentialsFor } from './discovery/credentials.ts'
+import { type Credentials, credentialsFor, destinationOf } from './discovery/credentials.ts'
 import { type AgentLocation, type Environment, findAgent } from './discovery/discovery.ts'
 import { errorOf } from './errors.ts'
 import { type GlobalValues, outputFormat } from './options.ts'
@@ -39,6 +39,8 @@ export interface Program {
   readonly commandsUnder: (word: string, context: Context) => Promise<readonly AnyCommand[]>
 }
 
+type Reach = 'cluster' | 'this-agent'
+
 export interface Context {
   readonly program: Program
   readonly io: CommandIo
@@ -46,8 +48,12 @@ export interface Context {
   readonly location: AgentLocation
   readonly output: Output
   readonly progress: Progress
-  /** Connects on the first call and returns the same client afterwards. */
-  readonly client: () => Promise<Client>
+  /**
+   * Connects on the first call and returns the same client afterwards.
+   *
+   * @param reach - `this-agent` for a command that acts on the agent itself, which no other voter may answer
+   */
+  readonly client: (reach?: Reach) => Promise<Client>
   readonly calls: CallRecord
   /** Called when the command ends. */
   readonly closing: Array<() => unknown>
@@ -64,17 +70,19 @@ export function contextOf (io: CommandIo, globals: GlobalValues, program: Progra
   // Commands that change contexts work even when the chosen one is gone.
   const locate = (): AgentLocation => found ??= findAgent(globals, env)
   const calls = new CallRecord()
-  const open = async (location: AgentLocation): Promise<Client> => {
-    const credentials = credentialsFor(location, env)
-    const connected = await dial(location.addr, globals.timeout, credentials)
+  const open = async (location: AgentLocation, reach: Reach): Promise<Client> => {
+    const { addr, ...credentials } = reach === 'cluster'
+      ? await destinationOf(location, env, globals.timeout, io.stop)
+      : { addr: location.addr, ...credentialsFor(location, env) }
+    const connected = await dial(addr, globals.timeout, credentials)
     closing.push(() => connected.close())
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
     return await calls.watch(withLoadingTime(connected, globals.timeout), await import('@hivemind/api'), showsToken)
   }
-  const connectOnce = async (): Promise<Client> => {
+  const connectOnce = async (reach: Reach = 'cluster'): Promise<Client> => {
     const location = locate()
     if (client === null && location.from === 'lab') progress.hint(`(using the lab agent at ${location.addr})`)
-    client ??= open(location)
+    client ??= open(location, reach)
     return await client
   }
   return {

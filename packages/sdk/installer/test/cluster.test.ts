@@ -43,7 +43,7 @@ function toolsFor (hosts: Hosts): Tools {
 
 const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN) => prepareSetup({
   id: 'run', name: 'ours', destinations, known, packageFile: undefined, checkout: null, packages: [],
-  needsContext: false, silentGateway: undefined, owesKey: false
+  needsContext: false, ownsContext: true, tokenName: 'setup-run', silentGateway: undefined, owesKey: false
 }, toolsFor(hosts))
 
 const upgrade = (destinations: readonly string[], hosts: Hosts) => prepareUpgrade(
@@ -79,4 +79,9 @@ t.test('a member is found under a new destination, also behind NAT', async t => 
     const { plan } = await setup(['moved'], { a, moved })
     t.strictSame(plan.nodes.map(({ name, action }) => [name, action]), [['e', 'keep']])
   }
+})
+
+t.test('the HTTPS port is opened on named voters, and on no plain node', async t => {
+  const { spareGateways } = await setup(['a', 'e'], { a, e })
+  t.strictSame(spareGateways.map(({ destination }) => destination), ['a'])
 })

@@ -3,7 +3,7 @@ import type { RouteName } from '@hivemind/api'
 
 /** The routes that the file of each noun defines. */
 export interface RoutesByNoun {
-  'https': 'https-show' | 'https-set'
+  'https': 'https-show' | 'https-list' | 'https-set'
   'sessions': 'access-show' | 'login' | 'logout'
   'sign-on': 'sign-on-begin' | 'sign-on-finish'
   'agent': 'agent-stop' | 'openapi'

@@ -64,7 +64,7 @@ export async function openApplication (
   const service: Service = {
     node, log, tickMs, logPages: new LogPages(node), readIndex, tokens: new TokenAuthority(node, readIndex),
     changes: new ChangeWatcher(node), reads: new ForwardedReads(node, peers?.calls), delegate: delegation, https,
-    stopping
+    peers, stopping
   }
   const app = application(log, audit)
   logAccess(app, log)

@@ -17,7 +17,7 @@ import type { Application } from './application.ts'
 import type { Transport } from './auth/authentication.ts'
 import { answerDelegated } from './call/delegation.ts'
 import { serveConsole } from './listeners/console-files.ts'
-import { HttpsPort } from './listeners/https-port.ts'
+import { HttpsPort, PORT_CALL } from './listeners/https-port.ts'
 import type { SettingsDirectory } from './listeners/https-settings.ts'
 import { listenTcp, listenUnix } from './listeners/sockets.ts'
 import { requestIdOf } from './routing/access-log.ts'
@@ -62,6 +62,9 @@ export async function startHttp (options: HttpOptions): Promise<HttpServer> {
   const { https } = application
   answerDelegated(options.peers, async (call, from) =>
     await (await application.load()).answerDelegated(call, from))
+  options.peers?.calls.handle(PORT_CALL, async function * () {
+    yield (await import('./handlers/access/https.ts')).ownPort({ node: options.node, https })
+  })
   const unix = application.serve('unix')
   await listenUnix(unix, socketPath)
   const fixed = [unix]

@@ -1,6 +1,8 @@
 /** Saves a new context, for `context add` and `setup`. */
 import { existsSync } from 'node:fs'
+import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
+import { SETUP_TOKEN_PREFIX } from '@hivemind/api'
 import { changeContexts, defaultDataDir, type Environment, readContexts, type SavedContext } from '@hivemind/command'
 
 /**
@@ -16,3 +18,18 @@ export function saveContext (env: Environment, name: string, saved: SavedContext
 
 export const contextUseText = (name: string, isUsed: boolean): string =>
   isUsed ? 'commands use it now' : `use it with --context ${name}, or: hivemind context use ${name}`
+
+/** With two parts of this length, the name of a token stays within its 63 characters. */
+const PART_MAX = 20
+
+/** The name of the token that `setup` makes. It tells an admin and the log whose token it is. */
+export function setupTokenName (id: string, env: Environment, computer = hostname()): string {
+  const parts = [env['SUDO_USER'] || env['USER'] || accountName(), computer.split('.')[0] ?? '']
+    .flatMap(text => text.toLowerCase().slice(0, PART_MAX).match(/[a-z0-9]+/g) ?? [])
+  return SETUP_TOKEN_PREFIX + [...parts, id].join('-')
+}
+
+/** An account in a container may have no name. */
+function accountName (): string {
+  try { return userInfo().username } catch { return '' }
+}

@@ -12,7 +12,7 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
   if (location.context !== undefined && (isUnreachable || isSilent)) {
     const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
       'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +
-      'Other contexts: hivemind context list'
+      'The voters that it knows, and other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable || !isLocal(location)) return error

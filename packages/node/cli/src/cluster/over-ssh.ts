@@ -5,10 +5,11 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { EXPIRY_WARNING_MS, SETUP_TOKEN_PREFIX } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type AgentLocation, type Context, credentialsFor, dial, type Environment, errorOf, findAgent, isLocal, readContexts,
-  readPrivate, throwIfInterrupted, writePrivate
+  type AgentLocation, type Context, credentialsFor, destinationOf, dial, type Environment, errorOf, findAgent, isLocal,
+  readContexts, readPrivate, throwIfInterrupted, writePrivate
 } from '@hivemind/command'
 import { agrees, canAsk } from '@hivemind/command/input'
 import { type KnownCluster, type Reporter, Ssh } from '@hivemind/installer'
@@ -34,6 +35,8 @@ export interface Target {
   /** Null if there is no such cluster yet. */
   readonly known: KnownCluster | null
   readonly needsContext: boolean
+  /** Whether the context is one that `setup` has added, or will add. */
+  readonly ownsContext: boolean
   /** ID of the node to which the context leads, if that context does not answer. */
   readonly silentGateway?: string | undefined
 }
@@ -59,10 +62,12 @@ export async function findTarget (context: Context, given: string | undefined): 
   const agent = given === undefined && hasAgent
     ? location
     : Object.hasOwn(readContexts(env).contexts, name) ? locateContext(env, name) : null
-  if (agent === null) return { name, record, known: null, needsContext: true }
+  if (agent === null) return { name, record, known: null, needsContext: true, ownsContext: true }
   const { cluster, addr, destinations } = record
+  const ownsContext = addr === agent.addr && agent.context !== undefined
   try {
-    return { name, record, known: { ...await askCluster(context, agent), destinations }, needsContext: false }
+    const { tokenEndsSoon, ...known } = await askCluster(context, agent, ownsContext)
+    return { name, record, known: { ...known, destinations }, needsContext: tokenEndsSoon, ownsContext }
   } catch (error) {
     if (!(error instanceof HivemindError) || cluster === undefined || addr !== agent.addr) throw error
     // ssh still works when that agent is down or behind a jump host, and can replace a token that has expired.
@@ -72,6 +77,7 @@ export async function findTarget (context: Context, given: string | undefined): 
       record,
       known: { id: cluster, destinations, members: [] },
       needsContext,
+      ownsContext,
       silentGateway: record.gateway
     }
   }
@@ -80,12 +86,18 @@ export async function findTarget (context: Context, given: string | undefined): 
 export const locateContext = (env: Environment, name: string): AgentLocation =>
   findAgent({ 'data-dir': undefined, addr: undefined, context: name }, env)
 
+/** @param ownsContext - whether `setup` has added the context. It must notice if that one needs a new node or token. */
 export async function askCluster (
-  { io: { env }, globals }: Context, agent: AgentLocation
-): Promise<Omit<KnownCluster, 'destinations'>> {
-  const client = await dial(agent.addr, globals.timeout, credentialsFor(agent, env))
+  { io: { env }, globals: { timeout } }: Context, agent: AgentLocation, ownsContext: boolean
+): Promise<Omit<KnownCluster, 'destinations'> & { readonly tokenEndsSoon: boolean }> {
+  const { addr, ...credentials } =
+    ownsContext ? { addr: agent.addr, ...credentialsFor(agent, env) } : await destinationOf(agent, env, timeout)
+  const client = await dial(addr, timeout, credentials)
   try {
-    return { id: (await client.status()).cluster?.id ?? '', members: await client.members() }
+    const token = ownsContext ? (await client.call('access-show')).item.token : null
+    const tokenEndsSoon = token?.name.startsWith(SETUP_TOKEN_PREFIX) === true &&
+      Date.parse(token.expiresAt) - Date.now() < EXPIRY_WARNING_MS
+    return { id: (await client.status()).cluster?.id ?? '', members: await client.members(), tokenEndsSoon }
   } finally { client.close() }
 }
 

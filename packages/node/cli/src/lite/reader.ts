@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import type { Args, Client, PATHS, Reply } from '@hivemind/api'
 import type { LiteSummary } from '@hivemind/api/health'
 import { HivemindError, LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
-import { type AgentLocation, credentialsFor, type Environment, isLocal } from '@hivemind/command'
+import { type AgentLocation, destinationOf, type Environment, isLocal } from '@hivemind/command'
 
 /** The read-only routes that are used here. */
 const READS = {
@@ -36,8 +36,8 @@ export function readerOf (location: AgentLocation, deadlineMs: number, env: Envi
   const { addr } = location
   let client: Promise<Client> | null = null
   const wholeClient = (): Promise<Client> => {
-    client ??= import('@hivemind/api').then(({ connect }) =>
-      connect({ addr, deadlineMs, ...credentialsFor(location, env) }))
+    client ??= import('@hivemind/api').then(async ({ connect }) =>
+      connect({ deadlineMs, ...await destinationOf(location, env, deadlineMs) }))
     return client
   }
   const liteSocket = liteSocketFor(location, env)
@@ -59,7 +59,7 @@ export function readerOf (location: AgentLocation, deadlineMs: number, env: Envi
       return await call(name, args ?? {}, { deadlineMs: Math.max(1, Math.round(until - performance.now())) })
     },
     async * follow (options) { yield * (await wholeClient()).log.follow(options) },
-    close () { void client?.then(opened => { opened.close() }) }
+    close () { void client?.then(opened => { opened.close() }, () => {}) }
   }
 }
 

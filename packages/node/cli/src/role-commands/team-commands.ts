@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { type AnyCommand, type CommandIo, credentialsFor, dial, findAgent, type GlobalValues } from '@hivemind/command'
+import { type AnyCommand, type CommandIo, destinationOf, dial, findAgent, type GlobalValues } from '@hivemind/command'
 import { lacksRoute } from '../compat.ts'
 import { commandOf } from './commands.ts'
 
@@ -33,8 +33,8 @@ export async function withEnabledRoles<Result> (
 ): Promise<Result | HivemindError> {
   let client: Client | undefined
   try {
-    const found = findAgent(location, io.env)
-    client = await dial(found.addr, CONNECT_MS, credentialsFor(found, io.env))
+    const { addr, ...credentials } = await destinationOf(findAgent(location, io.env), io.env, LIST_MS, io.stop)
+    client = await dial(addr, CONNECT_MS, credentials)
     const { items } = await client.call('role-list', {}, { deadlineMs: LIST_MS })
     const { shipped = [], team = [] } =
       Object.groupBy(items, ({ source }) => shippedRoleAt(source) === undefined ? 'team' : 'shipped')

@@ -127,6 +127,7 @@ export const PATHS = {
   'convergence-wait': get('/v1/convergence'),
   'role-restart': post('/v1/roles/{name}/restart'),
   'role-move': post('/v1/roles/{name}/move'),
+  'https-list': get('/v1/https/voters'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

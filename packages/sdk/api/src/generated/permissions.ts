@@ -83,6 +83,7 @@ export const PERMISSIONS = {
   'sign-on-begin': 'none',
   'sign-on-finish': 'none',
   'https-show': 'viewer',
+  'https-list': 'viewer',
   'https-set': 'admin',
   'epoch-show': 'viewer',
   'epoch-bump': 'admin',
@@ -133,5 +134,6 @@ export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([
   'command-list',
   'access-show',
   'logout',
+  'https-list',
   'convergence-wait',
 ])

@@ -23,6 +23,24 @@ export function credentialsFor ({ addr, context }: AgentLocation, env: Environme
   return { ...token === undefined ? {} : { token }, ...certificate === undefined ? {} : { certificate } }
 }
 
+export interface Destination extends Credentials { readonly addr: string }
+
+/**
+ * Where to connect, and with which credentials. In a context, that is a voter which answers.
+ *
+ * @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_TIMEOUT, HIVE_API_UNTRUSTED if none does
+ */
+export async function destinationOf (
+  location: AgentLocation, env: Environment, deadlineMs: number, signal?: AbortSignal
+): Promise<Destination> {
+  const { addr, context } = location
+  const credentials = credentialsFor(location, env)
+  if (context === undefined || !addr.startsWith('https://')) return { addr, ...credentials }
+  const { chooseGateway } = await import('./failover.ts')
+  const { token = '' } = credentials
+  return { ...await chooseGateway(context, { env, token, deadlineMs, signal }), ...token && { token } }
+}
+
 /** Keep a token for an agent, or forget it with null. @returns whether there was one before */
 export function keepToken ({ addr, context }: AgentLocation, token: string | null, env: Environment): boolean {
   if (context !== undefined) {

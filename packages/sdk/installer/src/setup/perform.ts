@@ -1,5 +1,5 @@
 /** Performs the plan of a setup: firewalls, packages, the first node, the others, and last the context. */
-import { parseHostPort, withPort } from '@hivemind/base'
+import { withPort } from '@hivemind/base'
 import * as z from 'zod'
 import { isUp, listMembers } from '../cluster.ts'
 import { INSTALL_PACKAGE, receivePackage } from '../debian-package.ts'
@@ -8,9 +8,9 @@ import { type Machine, onEach, type Tools } from '../machine/machine.ts'
 import { AGENT_PORT, type Link } from '../machine/reachability.ts'
 import { quoted } from '../machine/ssh.ts'
 import { DATA_DIR, STATE_DIR } from '../machine/survey.ts'
-import { ADMIT_APPLICATIONS, API_PORT, admitMembers } from './firewall.ts'
+import { itemOf, type OpenPort, openHttpsPort, replaceToken, withToken } from './access.ts'
+import { ADMIT_APPLICATIONS, admitMembers } from './firewall.ts'
 import { linkRefusals, type NodePlan, portWarnings } from './plan.ts'
-import { TOKEN_DAYS } from './plan-text.ts'
 import { probeCluster, type Setup } from './prepare.ts'
 
 /** Stores results on the user's computer as soon as they exist, so that an interrupted run does not lose them. */
@@ -21,15 +21,12 @@ export interface SetupKeeper {
     context: { readonly addr: string, readonly certificate?: string, readonly token: string },
     node: string
   ) => void
+  /** Adds voters to the context. */
+  readonly voters: (ports: readonly OpenPort[]) => void
 }
 
-const itemOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.object({ item: z.object(shape) })
 const withKey = itemOf({ recoveryKey: z.string() })
-const withToken = itemOf({ token: z.string() })
-const withCluster = itemOf({ id: z.string(), cluster: z.object({ id: z.string() }) })
-const httpsPort = itemOf({
-  on: z.boolean(), listen: z.string(), url: z.string(), certificate: z.string(), pin: z.string(), problem: z.string()
-})
+const withCluster = itemOf({ cluster: z.object({ id: z.string() }) })
 const PEERS_MAX = 3
 
 /** @returns the ID of the cluster @throws {HivemindError} HIVE_INSTALL_FAILED */
@@ -64,6 +61,7 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   keeper.nodes(cluster, Object.fromEntries((await listMembers(gateway)).flatMap(({ id, name }) =>
     nodes.filter(node => node.name === name).map(({ machine }) => [id, machine.destination]))))
   if (request.needsContext) await addContext(setup, keeper, tools)
+  await addVoters(setup, keeper, tools)
   for (const warning of portWarnings(nodes, links, false)) reporter.hint(`warning: ${warning}`)
   return cluster
 }
@@ -140,22 +138,22 @@ async function joinCluster (node: NodePlan<Machine>, gateway: Machine, where: re
   ], token)
 }
 
-async function addContext ({ gateway, request }: Setup, keeper: SetupKeeper, { ssh, reporter }: Tools): Promise<void> {
-  reporter.step('adding the context')
-  const { item: before } = await gateway.ask(['agent', 'https'], httpsPort)
-  // This computer is known to reach the address of ssh, while that of the cluster may be private.
-  const turnOn = ['agent', 'https', 'on', '--listen', withPort(gateway.survey.sshAddress, API_PORT)]
-  const { listen, url, certificate, pin, problem } = before.on ? before : (await gateway.ask(turnOn, httpsPort)).item
-  if (problem !== '') throw failure(`${gateway.destination}: its HTTPS port is closed: ${problem}`)
-  const { port } = parseHostPort(listen)
-  const name = quoted(`setup-${request.id}`)
-  const { item: { token } } = gateway.read(await gateway.change([
-    ...gateway.survey.hasUfw ? [`open_port ${port}/tcp`] : [],
-    `hivemind access-token revoke ${name} > /dev/null 2>&1 || :`, // An interrupted run may have left it.
-    `hivemind access-token create ${name} --permission admin --ttl ${TOKEN_DAYS}d >&3`
-  ]), withToken)
-  const addr = `https://${withPort(await ssh.hostOf(gateway.destination), port)}`
-  // Without a pin, the certificate is that of an authority, and is valid only for the agent's own URL.
-  const { item: { id } } = await gateway.ask(['status'], withCluster)
-  keeper.context(pin === '' ? { addr: url, token } : { addr, certificate, token }, id)
+async function addContext (setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
+  tools.reporter.step('adding the context')
+  const port = await openHttpsPort(setup.gateway, tools)
+  const { id, url: _url, ...gateway } = port
+  keeper.context({ ...gateway, token: await replaceToken(setup) }, id)
+  keeper.voters([port])
+}
+
+/** The cluster and its context work without these ports, so a failure is only a warning. */
+async function addVoters ({ spareGateways }: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
+  await onEach(spareGateways, async machine => {
+    try {
+      keeper.voters([await openHttpsPort(machine, tools)])
+    } catch (error) {
+      if (tools.ssh.signal.aborted) throw error
+      tools.reporter.hint(`warning: the context cannot use ${machine.destination}: ${(error as Error).message}`)
+    }
+  })
 }

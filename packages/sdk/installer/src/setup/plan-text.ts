@@ -10,6 +10,7 @@ export const TOKEN_DAYS = 90
 export function setupPlanText (setup: Setup): string {
   const { request: { name, needsContext }, inventory: { cluster }, plan, gateway, needsNewKey } = setup
   const firewalls = plan.firewalls.map(({ machine }) => machine.destination).join(', ')
+  const spares = setup.spareGateways.map(({ destination }) => destination).join(', ')
   return [
     cluster === null ? `Create the cluster ${name}:` : `Set up the cluster ${name} (${cluster.id}):`,
     ...plan.nodes.flatMap(node => ['', ...nodeLines(node, setup)]),
@@ -19,6 +20,7 @@ export function setupPlanText (setup: Setup): string {
     needsNewKey && 'Make a new recovery key, because an interrupted run may not have shown the first one.',
     needsContext && `Add the context ${name} here. This opens port ${API_PORT} (HTTPS) of ${gateway.destination} to ` +
       `everybody, and stores an admin's token, valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
+    spares !== '' && `Have port ${API_PORT} (HTTPS) of ${spares} open to everybody, so that the context can use any voter.`,
     ...plan.notes.map(note => `note: ${note}`),
     ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`),
     ...plan.warnings.map(warning => `\nwarning: ${warning}`)

@@ -25,6 +25,10 @@ export interface SetupRequest {
   /** Packages of other roles than those of applications. */
   readonly packages: readonly string[]
   readonly needsContext: boolean
+  /** Whether the context is one that `setup` has added, or will add. */
+  readonly ownsContext: boolean
+  /** The name for the token of a new context. It ends with a dash and `id`. */
+  readonly tokenName: string
   /** ID of the node to which the context leads, if that context does not answer. */
   readonly silentGateway: string | undefined
   /** Whether a run has begun to create the cluster, and has not shown its recovery key. */
@@ -38,6 +42,8 @@ export interface Setup {
   readonly plan: SetupPlan<Machine>
   /** The machine to which the context leads. */
   readonly gateway: Machine
+  /** The named and the promoted voters, which the context uses while its own machine is down. */
+  readonly spareGateways: readonly Machine[]
   readonly needsNewKey: boolean
 }
 
@@ -63,7 +69,12 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const plan = planSetup<Machine>(inventory)
   if (plan.refusals.length > 0) throw refusal(...plan.refusals)
   const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
-  return { request: { ...request, needsContext }, inventory, plan, gateway, needsNewKey }
+  const promoted = cluster?.members.filter(({ name }) => plan.promotions.includes(name))
+    .flatMap(member => machineOf(member, cluster.machines) ?? []) ?? []
+  const voters = new Set([...plan.nodes.filter(node => node.isVoter).map(({ machine }) => machine), ...promoted])
+  if (needsContext) voters.delete(gateway)
+  const spareGateways = request.ownsContext ? [...voters] : []
+  return { request: { ...request, needsContext }, inventory, plan, gateway, spareGateways, needsNewKey }
 }
 
 export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {

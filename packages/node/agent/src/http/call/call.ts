@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { API_VERSION, type Checked, type Meta, type Reply, type RouteName } from '@hivemind/api'
 import { type HivemindError, TIMES } from '@hivemind/base'
+import type { VoterAccess } from '../../calls/peer-calls.ts'
 import type { RoutesByNoun } from '../../generated/routes.ts'
 import type { Log } from '../../os/logging.ts'
 import type { LocalNode } from '../../status/local-node.ts'
@@ -27,6 +28,7 @@ export interface Service {
   readonly tokens: TokenAuthority
   readonly reads: ForwardedReads
   readonly https: HttpsPort
+  readonly peers?: VoterAccess | undefined
   /** Have a voter carry out a call that this node may not. @throws {HivemindError} its error, or `denied` */
   readonly delegate: (call: DelegatedCall, denied: HivemindError) => Promise<unknown>
   /** Aborted when the server starts to stop: streams end, and new calls are refused. */

@@ -86,6 +86,10 @@ async function makeKeyPair (): Promise<KeyPair> {
   }
 }
 
+/** The public part of a PEM file. An admin may keep the private key in the same file. */
+export const certificatesIn = (pem: string): string =>
+  pem.match(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]+-----END [A-Z0-9 ]*CERTIFICATE-----\r?\n?/g)?.join('') ?? ''
+
 /** SHA-256 of a certificate that no authority signed, which clients pin; empty for any other. */
 export function pinOf ({ certificate }: Pick<KeyPair, 'certificate'>): string {
   const read = new X509Certificate(certificate)

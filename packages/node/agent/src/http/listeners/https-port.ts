@@ -8,11 +8,14 @@ import type { AddressInfo, BlockList } from 'node:net'
 import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
 import type { Log } from '../../os/logging.ts'
 import { AnonymousConnections } from './anonymous-connections.ts'
-import { type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
+import { certificatesIn, type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import {
   type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, writeHttpsSettings
 } from './https-settings.ts'
 import { listenHttps } from './sockets.ts'
+
+/** The call between agents that asks for the URL and the certificate of the port. Every member may send it. */
+export const PORT_CALL = 'https-port'
 
 /** The delay before the port is opened again after a failure. An address, such as that of a VPN, may appear later. */
 const RETRY_MS = 10_000
@@ -93,7 +96,7 @@ export class HttpsPort {
   view (): HttpsView | null {
     if (this.#opened !== null) {
       const { settings, pair } = this.#opened
-      return { ...settings, certificate: pair.certificate, pin: pinOf(pair), problem: '' }
+      return { ...settings, certificate: certificatesIn(pair.certificate), pin: pinOf(pair), problem: '' }
     }
     return this.#failed && { ...this.#failed.settings, certificate: '', pin: '', problem: this.#failed.problem }
   }

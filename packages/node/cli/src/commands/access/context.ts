@@ -1,7 +1,15 @@
 /** `hivemind context`: manages the remote clusters that this machine knows, and chooses the default one. */
 import { EXIT } from '@hivemind/base'
 import {
-  changeContexts, contextNamed, defineCommand, dial, readContexts, type SavedContext, usageError
+  changeContexts,
+  contextNamed,
+  defineCommand,
+  destinationOf,
+  dial,
+  findAgent,
+  readContexts,
+  type SavedContext,
+  usageError
 } from '@hivemind/command'
 import { renderTable } from '@hivemind/command/output'
 import { contextUseText, saveContext } from '../../access/new-context.ts'
@@ -13,7 +21,7 @@ export const contextAdd = defineCommand({
   about: 'Add a cluster elsewhere, so that commands on this machine can reach it.',
   details: 'An admin makes the link with "hivemind person add" or "hivemind person link"; one from "hivemind agent ' +
     'https" needs "hivemind auth login" afterwards. This machine needs no agent. It keeps the certificate of the ' +
-    'agent, and from then on accepts no other.',
+    'agent, and learns from it the other voters with an open HTTPS port, which commands use while it is down.',
   examples: ['hivemind context add prod \'https://10.0.0.1:7443/#hml_ann....\''],
   operands: [
     { name: 'NAME', about: 'A name for the cluster on this machine.' },
@@ -37,6 +45,9 @@ export const contextAdd = defineCommand({
     if (person === null) await client.call('livez')
     const token = person === null ? {} : { token: person.token }
     const isUsed = saveContext(env, name, { ...saved, ...token })
+    // The first use of a context learns its voters. If that fails, the next command does it.
+    const location = findAgent({ 'data-dir': undefined, addr: undefined, context: name }, env)
+    await destinationOf(location, { ...env, HIVEMIND_TOKEN: undefined }, globals.timeout).catch(() => {})
     const next = contextUseText(name, isUsed)
     output.show({
       kind: 'ContextAdded',
@@ -76,13 +87,16 @@ export const contextList = defineCommand({
   async run (_given, { io: { env }, output }) {
     const { readAccessToken } = await import('@hivemind/api')
     const { current, contexts } = readContexts(env)
-    const items = Object.entries(contexts).map(([name, { addr, token = '' }]) =>
-      ({ name, addr, token: readAccessToken(token)?.name ?? null, current: name === current }))
+    const items = Object.entries(contexts).map(([name, { addr, token = '', voters = [] }]) => ({
+      name, addr, token: readAccessToken(token)?.name ?? null, current: name === current,
+      voters: voters.map(voter => voter.addr)
+    }))
     output.show({
       kind: 'ContextList', items,
       text: style => renderTable({
-        columns: [{ title: '' }, { title: 'NAME' }, { title: 'ADDRESS' }, { title: 'TOKEN' }],
-        rows: items.map(({ name, addr, token, current }) => [current ? '*' : '', name, addr, token ?? '-']),
+        columns: ['', 'NAME', 'ADDRESS', 'TOKEN', 'VOTERS'].map(title => ({ title })),
+        rows: items.map(({ name, addr, token, current, voters }) =>
+          [current ? '*' : '', name, addr, token ?? '-', String(voters.length)]),
         empty: 'no contexts; add one with: hivemind context add NAME LINK'
       }, style)
     })

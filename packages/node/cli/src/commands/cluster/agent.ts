@@ -171,7 +171,7 @@ interface StoppedProcesses { readonly stopped: readonly number[], readonly runni
 async function stopOverApi (context: Context): Promise<ExitCode> {
   const { location: { dataDir, addr }, output } = context
   try {
-    const client = await context.client()
+    const client = await context.client('this-agent')
     const reply = await client.call('agent-stop', { body: {} })
     output.show({
       kind: 'AgentStopping',
@@ -267,7 +267,7 @@ export const agentHttps = defineCommand({
     }
     if ((certificate === undefined) !== (key === undefined)) throw usageError('--certificate and --key belong together')
     const on = chosen('the state', state, ['on', 'off']) === 'on'
-    const client = await context.client()
+    const client = await context.client('this-agent')
     const reply = await client.call('https-set', {
       body: {
         on,
@@ -282,7 +282,7 @@ export const agentHttps = defineCommand({
 })
 
 async function showPort (context: Context, pem: boolean): Promise<ExitCode> {
-  const reply = await (await context.client()).call('https-show')
+  const reply = await (await context.client('this-agent')).call('https-show')
   const { certificate } = reply.item
   if (!pem) showReply(context, reply, style => httpsText(reply.item, style))
   else if (certificate !== '') context.output.writeFile(certificate)

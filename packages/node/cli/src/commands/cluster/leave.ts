@@ -28,7 +28,7 @@ export const leave = defineCommand({
     }
   },
   async run ({ options }, context) {
-    const client = await context.client()
+    const client = await context.client('this-agent')
     const self = (await client.call('status')).item
     const member = self.cluster === null ? null : (await client.call('member-show', { params: { name: self.id } })).item
     if (member !== null && !options.force) checkNoData(member, 'leave')

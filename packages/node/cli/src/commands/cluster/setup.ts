@@ -4,10 +4,18 @@
  */
 import { EXIT, parseName } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { type Context, chosen, defineCommand, parsedBy } from '@hivemind/command'
+import {
+  amendContext,
+  type Context,
+  chosen,
+  contextNamed,
+  defineCommand,
+  parsedBy,
+  readContexts
+} from '@hivemind/command'
 import { checkOption, yesOption } from '@hivemind/command/output'
 import { performSetup, prepareSetup, type SetupKeeper, setupPlanText } from '@hivemind/installer'
-import { contextUseText, saveContext } from '../../access/new-context.ts'
+import { contextUseText, saveContext, setupTokenName } from '../../access/new-context.ts'
 import { showRecoveryKey } from '../../access/recovery-key.ts'
 import {
   askCluster, changeRecord, confirmPlan, findCheckout, findTarget, locateContext, overSsh, type Target
@@ -53,7 +61,7 @@ export const setup = defineCommand({
       context,
       given === undefined ? undefined : parsedBy('--cluster', () => parseName('label', given))
     )
-    const { name, record: { id, owesKey }, known, needsContext, silentGateway } = target
+    const { name, record: { id, owesKey }, known, needsContext, ownsContext, silentGateway } = target
     const checkout = findCheckout()
     const request = {
       id,
@@ -64,6 +72,8 @@ export const setup = defineCommand({
       checkout,
       packages,
       needsContext,
+      ownsContext,
+      tokenName: setupTokenName(id, context.io.env),
       silentGateway,
       owesKey
     }
@@ -124,13 +134,23 @@ class Keeper implements SetupKeeper {
   context (saved: Parameters<SetupKeeper['context']>[0], gateway: string): void {
     const [{ io: { env }, progress }, { name }] = [this.#context, this.#target]
     changeRecord(env, name, { addr: saved.addr, gateway })
-    progress.done(`added the context ${name}, ${saved.addr}; ${contextUseText(name, saveContext(env, name, saved))}`)
+    // A context that is renewed or moved keeps the addresses at which this computer reaches the voters.
+    const { voters = [] } = this.#target.known === null ? {} : readContexts(env).contexts[name] ?? {}
+    const isUsed = saveContext(env, name, { ...saved, voters })
+    progress.done(`added the context ${name}, ${saved.addr}; ${contextUseText(name, isUsed)}`)
+  }
+
+  voters (ports: Parameters<SetupKeeper['voters']>[0]): void {
+    const { env } = this.#context.io
+    const saved = contextNamed(env, this.#target.name)
+    const others = saved.voters?.filter(({ id }) => !ports.some(port => port.id === id)) ?? []
+    amendContext(env, saved, { voters: [...others, ...ports] })
   }
 }
 
 /** Try the new context. A failure is only a warning, because the cluster itself is complete. */
 async function checkContext (context: Context, name: string, destination: string): Promise<void> {
-  await askCluster(context, locateContext(context.io.env, name)).catch(({ message }: Error) => {
+  await askCluster(context, locateContext(context.io.env, name), true).catch(({ message }: Error) => {
     context.progress.print(`warning: the context does not work from here: ${message}. Open its port in your provider's ` +
       `firewall, or type commands on ${destination}. docs/how-to/setup.md shows a tunnel through a jump host.`)
   })

@@ -5,7 +5,7 @@ import type { Status } from '@hivemind/api'
 import { type Verdict, verdictOf } from '@hivemind/api/health'
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type Context, type Credentials, credentialsFor, defaultDataDir, defineCommand, dial, type Environment, findAgent,
+  type AgentLocation, type Context, defaultDataDir, defineCommand, destinationOf, dial, type Environment, findAgent,
   isWide, pause, readContexts, throwIfInterrupted, usageError
 } from '@hivemind/command'
 import { exitOfStatus, readStatus, STATE_PAINTS } from '@hivemind/command/health'
@@ -44,7 +44,7 @@ const TOGETHER_MS = 1_000
 const LOCAL = '(local)'
 
 /** `context` is null for the agent of this machine. */
-interface Cluster { readonly context: string | null, readonly addr: string, readonly credentials: Credentials }
+interface Cluster { readonly context: string | null, readonly addr: string, readonly location: AgentLocation }
 
 interface ClusterRow extends Pick<Cluster, 'context' | 'addr'> {
   /** `unknown` without an answer. */
@@ -74,22 +74,20 @@ export async function showAllContexts (context: Context): Promise<ExitCode> {
   return exitOf(rows)
 }
 
-/**
- * The local agent and all contexts. HIVEMIND_TOKEN is sent to none of them: it belongs to one cluster, and the others
- * could misuse it.
- */
+/** The local agent and all contexts. */
 function knownClusters (env: Environment): readonly Cluster[] {
-  const elsewhere = Object.entries(readContexts(env).contexts).sort(([one], [other]) => one < other ? -1 : 1)
-    .map(([context, { addr, ...credentials }]) => ({ context, addr, credentials }))
+  const elsewhere = Object.keys(readContexts(env).contexts).sort()
+    .map(context => findAgent({ 'data-dir': undefined, addr: undefined, context }, env))
   const local = findAgent({ 'data-dir': env['HIVEMIND_DATA_DIR']?.trim() || defaultDataDir(env), addr: undefined }, env)
-  if (!existsSync(join(local.dataDir, 'agent.sock'))) return elsewhere
-  const credentials = credentialsFor(local, { ...env, HIVEMIND_TOKEN: undefined })
-  return [{ context: null, addr: local.addr, credentials }, ...elsewhere]
+  return [...existsSync(join(local.dataDir, 'agent.sock')) ? [local] : [], ...elsewhere]
+    .map(location => ({ context: location.context?.name ?? null, addr: location.addr, location }))
 }
 
-async function askCluster ({ context, addr, credentials }: Cluster, { globals, io }: Context): Promise<ClusterRow> {
+/** HIVEMIND_TOKEN is not sent: it belongs to one cluster, and the others could misuse it. */
+async function askCluster ({ context, addr, location }: Cluster, { globals, io }: Context): Promise<ClusterRow> {
   try {
-    const client = await dial(addr, globals.timeout, { token: '', ...credentials })
+    const found = await destinationOf(location, { ...io.env, HIVEMIND_TOKEN: undefined }, globals.timeout, io.stop)
+    const client = await dial(found.addr, globals.timeout, { token: '', ...found })
     const { item: status, meta } = await client.call('status', {}, { signal: io.stop }).finally(() => client.close())
     const verdict = verdictOf(status, meta)
     const note = verdict.reasons[0]?.text ?? ''

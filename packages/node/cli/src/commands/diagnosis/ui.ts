@@ -10,7 +10,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { type Context, credentialsFor, defineCommand, temporaryDirectory, usageError } from '@hivemind/command'
+import { type Context, defineCommand, destinationOf, temporaryDirectory, usageError } from '@hivemind/command'
 import { explainMissingConsole } from '../../compat.ts'
 
 const PORT_MAX = 65_535
@@ -34,9 +34,9 @@ export const ui = defineCommand({
     const { ConsoleProxy } = await import('@hivemind/command/console')
     const { item: { node, actor } } = await (await context.client())
       .call('access-show', { query: { route: 'change-follow' } }).catch(explainMissingConsole)
-    const credentials = credentialsFor(location, io.env)
+    const { addr, ...credentials } = await destinationOf(location, io.env, context.globals.timeout, io.stop)
     const onLink = (next: string): void => progress.print(`A browser has used the link. To sign in again: ${next}`)
-    const proxy = await ConsoleProxy.open({ addr: location.addr, credentials, writes, listen: port, onLink })
+    const proxy = await ConsoleProxy.open({ addr, credentials, writes, listen: port, onLink })
     context.closing.push(() => proxy.close())
     const { link } = proxy
     output.show({ kind: 'Console', item: { link, node, writes }, text: () => link })

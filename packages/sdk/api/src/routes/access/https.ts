@@ -1,6 +1,6 @@
 /** The routes for the HTTPS port of an agent. */
 import * as z from 'zod'
-import { one } from '../../schemas/envelope.ts'
+import { list, one } from '../../schemas/envelope.ts'
 import type { Routes } from '../../schemas/route.ts'
 
 const file = z.string().regex(/^\/[^\0]{1,4094}$/, 'expected an absolute path on the node')
@@ -28,12 +28,29 @@ const https = z.object({
 }).meta({ id: 'Https' })
 export type Https = z.output<typeof https>
 
+const voterPort = z.object({
+  id: z.string(),
+  name: z.string(),
+  state: z.enum(['open', 'closed', 'unknown']).meta({ description: 'Unknown if the voter does not tell.' }),
+  url: z.string().meta({ description: 'Empty unless the port is open.' }),
+  certificate: z.string().meta({ description: 'PEM of the only certificate to accept. Empty if an authority signed it.' })
+}).meta({ id: 'VoterPort' })
+export type VoterPort = z.output<typeof voterPort>
+
 export const routes = {
   'https-show': {
     about: 'Show the HTTPS port of this agent, with its certificate.',
     method: 'GET', path: '/v1/https',
     permission: 'viewer',
     response: one('Https', https),
+    errors: []
+  },
+
+  'https-list': {
+    about: 'List the HTTPS ports of the voters, so that a client can turn to another one.',
+    method: 'GET', path: '/v1/https/voters',
+    permission: 'viewer', openToDeployers: true,
+    response: list('VoterPortList', voterPort),
     errors: []
   },
 

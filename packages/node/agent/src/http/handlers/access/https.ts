@@ -1,16 +1,29 @@
 /** The handlers for the HTTPS port of an agent. */
-import { errorOf, type Https } from '@hivemind/api'
-import { HivemindError, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
-import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
+import { errorOf, type Https, type VoterPort } from '@hivemind/api'
+import { HivemindError, type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
+import { isUnreachable } from '@hivemind/control'
+import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { certifiedHost } from '../../listeners/https-certificate.ts'
+import { PORT_CALL } from '../../listeners/https-port.ts'
 import { networksOf } from '../../listeners/https-settings.ts'
 
 const DEFAULT_PORT = 7443
 const ANY_ADDRESS: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
+const VOTER_MS = 1_000
+
+type Listener = Pick<Service, 'node' | 'https'>
+type Port = Omit<VoterPort, 'id' | 'name'>
+const UNKNOWN: Port = { state: 'unknown', url: '', certificate: '' }
 
 export const handlers: HandlersOf<'https'> = {
   'https-show' (call) {
     return one(call, 'Https', httpsOf(call))
+  },
+
+  async 'https-list' (call) {
+    const { voters, members } = call.node.control()
+    return list(call, 'VoterPortList', await Promise.all(voters.map(async id =>
+      ({ id, name: members.get(id)?.name ?? id, ...await portOf(call, id) }))))
   },
 
   async 'https-set' (call) {
@@ -25,6 +38,26 @@ export const handlers: HandlersOf<'https'> = {
     })
     return one(call, 'HttpsChanged', httpsOf(call))
   }
+}
+
+/** Each voter tells its own certificate, over the authenticated connection between nodes. */
+async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
+  const { node, peers } = call
+  if (id === node.view().self) return ownPort(call)
+  if (peers === undefined || isUnreachable(node.control(), id)) return UNKNOWN
+  try {
+    for await (const answer of peers.calls.call(id, PORT_CALL, null, AbortSignal.timeout(VOTER_MS))) {
+      const { state, url, certificate } = answer as Port
+      return { state: state === 'open' ? state : 'closed', url: String(url), certificate: String(certificate) }
+    }
+  } catch { /* The voter is down, or its release lacks the call. */ }
+  return UNKNOWN
+}
+
+export function ownPort (listener: Listener): Port {
+  const { on, problem, url, certificate, pin } = httpsOf(listener)
+  if (!on || problem !== '') return { ...UNKNOWN, state: 'closed' }
+  return { state: 'open', url, certificate: pin === '' ? '' : certificate }
 }
 
 /** The address at which the agent listens for other nodes. */
@@ -46,7 +79,7 @@ function checked<Value> (parse: () => Value): Value {
   }
 }
 
-function httpsOf (call: AnyCall): Https {
+function httpsOf (call: Listener): Https {
   const view = call.https.view()
   const { listen = '', certificate = '', pin = '', problem = '', files, monitors = [] } = view ?? {}
   const { certificateFile = '', keyFile = '' } = files ?? {}
@@ -61,7 +94,7 @@ function httpsOf (call: AnyCall): Https {
  * certificate authority has signed the certificate, the URL has a name that the certificate covers.
  */
 function urlOf (
-  { node }: AnyCall, { listen, certificate, pin }: Pick<Https, 'listen' | 'certificate' | 'pin'>
+  { node }: Listener, { listen, certificate, pin }: Pick<Https, 'listen' | 'certificate' | 'pin'>
 ): string {
   const { host, port } = parseHostPort(listen)
   const [advertised = '127.0.0.1'] = node.agentStatus().advertise

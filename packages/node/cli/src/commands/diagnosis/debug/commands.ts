@@ -109,7 +109,7 @@ async function showOrChange (
   if (forMs !== undefined && (change === undefined || !lasts))
     throw usageError('--for needs a level, or "on"', 'For example: hivemind debug trace on --for 10m.')
   if ((forMs ?? 0) > FOR_MS.max) throw usageError('--for is longer than 7d', 'Use --for 0s for no limit.')
-  const client = await context.client()
+  const client = await context.client(on === undefined ? 'this-agent' : 'cluster')
   const node = on === undefined ? {} : { node: on }
   const reply = change === undefined
     ? await client.call('debug-show', { query: node })

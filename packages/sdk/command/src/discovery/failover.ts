@@ -1,0 +1,112 @@
+/**
+ * Chooses the voter through which a command reaches the cluster of a context, and keeps the context's voters current.
+ *
+ * The choice is made with a read, before the command sends anything, so no write is ever sent twice. The attempts are
+ * staggered as in Happy Eyeballs (RFC 8305). Each connection verifies its certificate before it sends the token, and
+ * certificates are learned only from a voter that was verified in that way.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Client, connect, type VoterPort } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { lacksVoterPorts } from '../compat.ts'
+import { amendContext, type Gateway, type KnownVoter, type NamedContext } from './contexts.ts'
+import type { Environment } from './discovery.ts'
+
+/** The next voter is tried when the one before has not answered by then. */
+const STAGGER_MS = 500
+/** How long an agent without a quorum waits for a better one. */
+const FALLBACK_MS = 1_500
+const LEARN_EVERY_MS = 60_000
+const LEARN_MS = 3_000
+
+interface Search {
+  readonly env: Environment
+  readonly token: string
+  readonly deadlineMs: number
+  readonly signal?: AbortSignal | undefined
+}
+
+interface Candidate { readonly gateway: Gateway, readonly client: Client }
+interface Answer extends Candidate {
+  /** Whether it accepts the token, votes, and has a leader. */
+  readonly isWorking: boolean
+}
+
+/** @throws {HivemindError} the error of the first address, if no agent answers */
+export async function chooseGateway (context: NamedContext, search: Search): Promise<Gateway> {
+  const { env, token, deadlineMs, signal } = search
+  const gateways = gatewaysOf(context)
+  const isDue = token !== '' && Math.abs(Date.now() - (context.learnedAt ?? 0)) >= LEARN_EVERY_MS
+  if (gateways.length === 1 && !isDue) return gatewayOf(context)
+  const candidates = gateways.map(gateway => ({ gateway, client: connect({ ...gateway, token, deadlineMs }) }))
+  try {
+    const { gateway, client, isWorking } = await bestAnswer(candidates, signal)
+    if (isWorking && (isDue || gateway.addr !== gateways[0]?.addr))
+      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(client, context.voters ?? []) })
+    return gateway
+  } finally {
+    for (const { client } of candidates) client.close()
+  }
+}
+
+const gatewayOf = ({ addr, certificate }: Gateway): Gateway => ({ addr, ...certificate && { certificate } })
+
+/** The one that has answered last comes first, so only one command waits for a dead voter. */
+function gatewaysOf (context: NamedContext): readonly Gateway[] {
+  const { addr, certificate, lastAddr, voters = [] } = context
+  return [context, ...voters.filter(one => one.addr !== addr || one.certificate !== certificate)].map(gatewayOf)
+    .sort((one, other) => Number(other.addr === lastAddr) - Number(one.addr === lastAddr))
+}
+
+/** The first working voter; without one, the first agent that has answered at all. */
+async function bestAnswer (candidates: readonly Candidate[], signal: AbortSignal | undefined): Promise<Answer> {
+  const answers: Array<Promise<Answer>> = []
+  const working = Promise.withResolvers<Answer>()
+  const after = (ms: number): Promise<void> => delay(ms, undefined, { ref: false })
+  for (const candidate of candidates) {
+    const answer = probe(candidate, signal)
+    answers.push(answer)
+    const ended = answer.then(one => { if (one.isWorking) working.resolve(one) }, () => {})
+    const found = await Promise.race([working.promise, ended, after(STAGGER_MS)])
+    if (found) return found
+  }
+  const fallback = await Promise.any(answers).catch(({ errors }: AggregateError) => { throw errors[0] })
+  const givenUp = Promise.race([Promise.allSettled(answers), after(FALLBACK_MS)])
+  return await Promise.race([working.promise, givenUp.then(() => fallback)])
+}
+
+async function probe (candidate: Candidate, signal: AbortSignal | undefined): Promise<Answer> {
+  try {
+    const { item, meta } = await candidate.client.call('access-show', {}, { ...signal && { signal } })
+    return { ...candidate, isWorking: item.votes && meta.leader !== null && !meta.degraded }
+  } catch (error) {
+    // Only the errors of a connection have a cause. An agent that refuses this call may still accept a login.
+    if (error instanceof HivemindError && error.cause === undefined) return { ...candidate, isWorking: false }
+    throw error
+  }
+}
+
+async function learnVoters (client: Client, known: readonly KnownVoter[]): Promise<Partial<NamedContext>> {
+  try {
+    const { items } = await client.call('https-list', {}, { deadlineMs: LEARN_MS })
+    return { voters: updatedVoters(known, items), learnedAt: Date.now() }
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return lacksVoterPorts(error) ? { learnedAt: Date.now() } : {}
+  }
+}
+
+/** A voter that is down stays as it was known, and one that reports the same URL keeps its address. Pure. */
+export const updatedVoters = (known: readonly KnownVoter[], listed: readonly VoterPort[]): readonly KnownVoter[] =>
+  listed.flatMap(({ id, state, url, certificate }) => {
+    const before = known.find(one => one.id === id)
+    if (state === 'unknown') return before ?? []
+    if (state === 'closed' || !url.startsWith('https://')) return []
+    return { id, url, ...gatewayOf({ addr: before?.url === url ? before.addr : url, certificate }) }
+  })
+
+function remember (env: Environment, context: NamedContext, learned: Partial<NamedContext>): void {
+  try {
+    amendContext(env, context, learned)
+  } catch { /* The command also works in a home that is read-only or full. */ }
+}

@@ -1,0 +1,70 @@
+/** Goal: the commands of a laptop outlive the voter of its context. Method: three real voters with HTTPS ports. */
+import { once } from 'node:events'
+import { createServer } from 'node:https'
+import { join } from 'node:path'
+import { amendContext, contextNamed } from '@hivemind/command'
+import t from 'tap'
+import { runSystem } from '../support/cleanup.ts'
+import { expectOk, Fleet, lite, run } from '../support/fleet.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const env = { HOME: join(fleet.directory, 'laptop') }
+const laptop = async (line: string, program?: string) => await run(line.split(' '), program, { env })
+const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
+const saved = () => contextNamed(env, 'prod')
+const knownPorts = () => new Set(saved().voters?.map(({ addr }) => Number(new URL(addr).port)))
+const ports = { a: await freePort(), b: await freePort(), c: await freePort() }
+
+/** Make the context as old as it can be, and let it begin with its own address. */
+const age = (): void => amendContext(env, saved(), { learnedAt: 0, lastAddr: saved().addr })
+
+t.test('a context learns the voters with an open port, and follows their changes', async t => {
+  await fleet.voters(3)
+  for (const name of ['a', 'c'] as const) await on(name, `agent https on --listen 127.0.0.1:${ports[name]}`)
+  expectOk(await laptop(`context add prod ${JSON.parse(await on('a', 'person add ann --admin -o json')).item.link}`))
+  expectOk(await laptop('context use prod'))
+  t.strictSame(knownPorts(), new Set([ports.a, ports.c]))
+  await on('b', `agent https on --listen 127.0.0.1:${ports.b}`)
+  await on('c', 'agent https off')
+  age()
+  expectOk(await laptop('node list'))
+  t.strictSame(knownPorts(), new Set([ports.a, ports.b]))
+})
+
+t.test('release 0.1.3 uses the same file', async t => {
+  const old = oldRelease(RELEASES['0.1.3'])
+  if (old === null) t.pass('', { skip: 'the history does not contain the commit' })
+  else t.match(expectOk(await laptop('auth whoami', old.hivemind)).stdout, /person:ann/)
+})
+
+t.test('a frozen voter is passed over, and stays known', async t => {
+  process.kill(fleet.agent('a').pid, 'SIGSTOP')
+  t.match(expectOk(await laptop('auth whoami')).stdout, /^node +b,/m)
+  await fleet.kill('a')
+  await fleet.leader()
+  age()
+  expectOk(await laptop('node tag c zone=fra'))
+  t.equal(saved().lastAddr, `https://127.0.0.1:${ports.b}`)
+  t.strictSame(knownPorts(), new Set([ports.a, ports.b]))
+  t.match(expectOk(await lite(['nodes'], { env })).stdout, /^c /m)
+  t.match((await laptop('status --all-contexts')).stdout, /^prod .* \d\/3 /m)
+})
+
+t.test('a command that acts on the agent itself goes to no other one', async t => {
+  for (const line of ['agent stop', 'leave --yes', 'agent https off', 'debug trace on'])
+    t.equal((await laptop(line)).code, 3, line)
+})
+
+t.test('a server with another certificate gets no request', async t => {
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj /CN=hivemind'
+  const pem = runSystem('openssl', ...request.split(' '))
+  let [connections, requests] = [0, 0]
+  await using successor = createServer({ cert: pem, key: pem }, (_, answer) => answer.end(String(++requests)))
+  await once(successor.on('connection', () => connections++).listen(ports.a, '127.0.0.1'), 'listening')
+  age()
+  t.match(expectOk(await laptop('auth whoami')).stdout, /^node +b,/m)
+  t.strictSame({ connections, requests }, { connections: 1, requests: 0 })
+})
