@@ -14,7 +14,7 @@ export const SESSIONS = {
     installed('write-a-role', 'roles', 'tasks', 'processes')
   ],
   applications: [
-    ['docs/start/tutorial.md', 'docs/how-to/setup.md'],
+    ['docs/start/tutorial.md', 'docs/how-to/setup.md', 'docs/how-to/patch-day.md'],
     installed('applications', 'releases', 'logs', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
   ],
   guests: [
