@@ -24,7 +24,7 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   await type(`agent https on --listen 127.0.0.1:0 --certificate ${pem} --key ${pem}`)
   t.notMatch((await type('agent https --pem')).stdout, /PRIVATE/, 'a key in the same file is not shown')
   await type('access-token create ci')
-  await type('join-token create --ttl 90d')
+  const { item: joinToken } = JSON.parse((await type('join-token create --ttl 90d -o json')).stdout)
 
   await Promise.all([fleet.kill('a'), fleet.kill('b')])
   copyFileSync(process.execPath, node)
@@ -55,7 +55,8 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   rmSync(onB('/run/filler'))
   renameSync(join(b.dataDir, 'moved'), join(b.dataDir, 'identity.key'))
   await type('agent https off')
-  for (const { remedy } of await problems()) for (const line of remedy.match(/\S+ revoke \S+$/) ?? []) await type(line)
+  await type('access-token revoke ci')
+  await type(`join-token revoke ${joinToken.id} --yes`)
   await until('the repairs', async () => (await problems()).length <= 2)
   t.strictSame((await problems()).map(one => one.type), ['clock-differs', 'programs-outdated'])
 })
