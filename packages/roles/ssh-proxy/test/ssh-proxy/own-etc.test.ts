@@ -109,7 +109,7 @@ if (directory === undefined) {
     const view = { users, rows: new Map(), degraded: false, isDraining: false } as unknown as View
     const context = {
       view, config: config.parse({ accounts: 'system', targets: ['db:1'] }), self: { id: 'a', name: 'a' },
-      process: () => program, publish: () => {}, again: () => {}, refresh: async () => {},
+      process: () => program, publish: () => {}, again: () => {}, refresh: async () => {}, progress: () => {},
       signal: new AbortController().signal, secret: async () => { throw new Error('the end of the test') }
     } as unknown as Context<Config, View>
     await t.rejects(new SshProxy().reconcile(view, context), { message: 'the end of the test' })
