@@ -138,6 +138,7 @@ export class Operator {
   async enableNotices (): Promise<void> {
     const type = this.#cluster.prepare.bind(this.#cluster, this.#node)
     const file = this.#cluster.write('webhook', `http://${this.#cluster.outside}/notices`)
+    await type(`node add ${NODES[0]} --role ssh-proxy`) // The drain of the only proxy would deserve a notice.
     await type('role enable hivemind-notifier')
     await type('secret set hivemind-webhook --roles hivemind-notifier --file', file)
     await type('notice test')
