@@ -198,6 +198,7 @@ export class RoleLoader {
         new Convergence({
           self,
           control,
+          problems: this.#node.problems,
           ask: async (node, signal) =>
             node === self ? await this.#progress() : await this.#calls.ask(node, PROGRESS_CALL, null, signal)
         })

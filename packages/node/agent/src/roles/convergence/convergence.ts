@@ -7,13 +7,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { LaggingNode } from '@hivemind/api'
 import { backoffMs, type NodeId } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
-import { type NodeProgress, nodeProgress } from '@hivemind/role/protocol'
-import { agentLag, awaitedNodes, type Goal, isAwaited, type Lag, roleLag } from './lag.ts'
+import { type ClusterProblems, type NodeProgress, nodeProgress } from '@hivemind/role/protocol'
+import { agentLag, awaitedNodes, type Goal, isAwaited, isUnproven, type Lag, movingFailures, roleLag } from './lag.ts'
 import { sharedQuestion } from './progress.ts'
 
 export interface ConvergenceOptions {
   readonly self: NodeId
   readonly control: () => Readonly<Control>
+  readonly problems: () => Promise<ClusterProblems>
   /** Ask a node for its progress. The answer is unchecked. */
   readonly ask: (node: NodeId, signal: AbortSignal) => Promise<unknown>
 }
@@ -30,6 +31,8 @@ export interface Wait {
 interface Outcome { readonly node: NodeId, readonly lags: readonly Lag[], readonly progress: NodeProgress | null }
 
 const [POLL_MS, POLL_MS_MAX] = [20, 200]
+/** Most nodes have followed after so many questions. Only then is it worth asking for the problems. */
+const PATIENT_TRIES = 3
 const ANSWER_MS = 3_000
 /** The command has measured its time before its call travelled here. */
 const TRAVEL_MS = 1_000
@@ -38,6 +41,10 @@ export class Convergence {
   readonly #options: ConvergenceOptions
   /** All commands share one call to each node, so that they cannot use up the calls between two agents. */
   readonly #questions = new Map<NodeId, () => Promise<NodeProgress>>()
+
+  readonly #failingRoles = sharedQuestion(
+    async () => movingFailures(this.#options.control(), (await this.#options.problems()).problems)
+  )
 
   constructor (options: ConvergenceOptions) { this.#options = options }
 
@@ -68,6 +75,7 @@ export class Convergence {
     const { control } = this.#options
     const late = delay(Math.max(0, endMs - performance.now()), 'late' as const, { ref: false })
     let first: { readonly roles: NodeProgress['roles'], readonly sinceMs: number } | undefined
+    let failing: readonly string[] = []
     function lagsOf (progress: NodeProgress): readonly Lag[] {
       const services = new Map([...goal.services].filter(([origin]) => isAwaited(control(), origin)))
       const lag = agentLag(node, progress, { ...goal, services })
@@ -76,7 +84,9 @@ export class Convergence {
       const { roles, sinceMs } = first
       return progress.roles.flatMap(now => {
         const before = roles.find(({ role }) => role === now.role)
-        return (before && roleLag(before, now, sinceMs)) ?? []
+        const found = before && roleLag(before, now, sinceMs)
+        if (!found) return []
+        return isUnproven(now) && failing.includes(now.role) ? { ...found, cause: 'failing' as const } : found
       })
     }
     let outcome: Outcome = { node, lags: [{ cause: 'silent' }], progress: null }
@@ -85,6 +95,7 @@ export class Convergence {
       if (progress === 'late') return outcome
       outcome = { node, progress, lags: progress === null ? [{ cause: 'silent' }] : lagsOf(progress) }
       if (outcome.lags.every(({ cause }) => cause === 'failing')) return outcome
+      if (tries === PATIENT_TRIES) void this.#failingRoles().then(roles => { failing = roles })
       await Promise.race([late, delay(backoffMs(tries, POLL_MS, POLL_MS_MAX))])
     }
     return { node, lags: [], progress: null }

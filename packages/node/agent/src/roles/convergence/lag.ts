@@ -2,7 +2,7 @@
 import type { LaggingNode } from '@hivemind/api'
 import type { NodeId } from '@hivemind/base'
 import { type Control, fenceOf, isShutOut, isUnreachable } from '@hivemind/control'
-import type { FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
+import type { ClusterProblem, FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
 import { tellsProgress } from '../../compat.ts'
 
 /** Each costs a call, and on a node that does not vote also a connection. */
@@ -59,3 +59,15 @@ export function roleLag (first: HeldRoleProgress, { role, views }: HeldRoleProgr
   if (views.reconciled >= wanted) return views.isPending ? { role, cause: 'working' } : null
   return { role, cause: views.keepsFailing ? 'failing' : 'working' }
 }
+
+/** Whether a role starts, ends, or is in its first `reconcile`, so that its node cannot tell whether it works. */
+export const isUnproven = ({ views }: HeldRoleProgress): boolean =>
+  typeof views === 'string' ? views === 'starting' || views === 'working' : views.reconciled === 0
+
+/**
+ * The roles that move because they fail. Each new holder needs the role's `stallMs` to find a hang again, and commands
+ * should not wait for that.
+ */
+export const movingFailures = ({ roles }: Pick<Control, 'roles'>, problems: readonly ClusterProblem[]): string[] =>
+  [...roles.values()].filter(({ holders }) => holders > 0).map(({ id }) => id).filter(id =>
+    problems.some(({ role, type, object }) => role === '' && type === 'role-failing' && object === `role/${id}`))

@@ -1,9 +1,12 @@
 /** When a node or a role counts as having followed a command, and how callers share their questions. */
 import { nodeId } from '@hivemind/base'
+import { start } from '@hivemind/control'
 import type { HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
 import t from 'tap'
+import { Convergence } from '../../../src/roles/convergence/convergence.ts'
 import { agentLag, roleLag } from '../../../src/roles/convergence/lag.ts'
 import { sharedQuestion } from '../../../src/roles/convergence/progress.ts'
+import { VERSION } from '../../../src/version.ts'
 
 t.test('an agent lags until it has the log, and the services that its roles watch', async t => {
   const goal = { index: 7, services: new Map([[nodeId('b'), [2, 5] as const]]) }
@@ -48,4 +51,20 @@ t.test('callers share the next question, and never one that has begun', async t 
   const late = [question(), question()]
   answered.resolve()
   t.strictSame(await Promise.all([...early, ...late]), [1, 1, 2, 2])
+})
+
+t.test('a role that is reported as failing is not awaited on its next holder, until it has worked there', async t => {
+  const [self, control] = [nodeId('a'), start()]
+  control.members.set(self, { id: self, name: 'a', version: VERSION } as never)
+  control.roles.set('job', { id: 'job', holders: 1, members: [] } as never)
+  const problems = async () => ({ problems: [{ role: '', type: 'role-failing', object: 'role/job' }] }) as never
+  for (const [reconciled, lagging] of [[0, [{ node: 'a', role: 'job', cause: 'failing' }]], [1, []]] as const) {
+    let questions = 0
+    async function ask (): Promise<NodeProgress> {
+      const views = { reconciled: ++questions > 10 ? 2 : reconciled, newest: 2, keepsFailing: false, isPending: false }
+      return { appliedIndex: 1, received: null, published: null, roles: [{ role: 'job', changedAgoMs: 0, views }] }
+    }
+    const wait = { beganMs: 0, endMs: performance.now() + 60_000, committed: async () => 1 }
+    t.strictSame(await new Convergence({ self, control: () => control, problems, ask }).wait(wait), lagging)
+  }
 })
