@@ -25,6 +25,13 @@ const PART_BYTES = 2 * 1024 * 1024
 const WAIT_MS = 1_000
 const TARBALL = /\.(tgz|tar|tar\.gz)$/
 
+/** @throws {HivemindError} HIVE_CLI_USAGE if it names a tarball that does not exist */
+export function namesTarball (path: string): boolean {
+  if (!TARBALL.test(path)) return false
+  if (!existsSync(path)) throw usageError(`there is no file ${path}`, 'Name a tarball on this machine.')
+  return !statSync(path).isDirectory()
+}
+
 /**
  * Find the source that SOURCE means, and distribute the code of a directory or tarball.
  *
@@ -35,8 +42,7 @@ export async function distributeSource (
 ): Promise<RoleSource> {
   const { 'in-place': inPlace, 'ignore-permissions': ignoresPermissions } = options
   const found = existsSync(text) ? statSync(text) : null
-  const isTarball = TARBALL.test(text) && found?.isDirectory() !== true
-  if (isTarball && found === null) throw usageError(`there is no file ${text}`, 'Name a tarball on this machine.')
+  const isTarball = namesTarball(text)
   if (isTarball && inPlace)
     throw usageError('a tarball cannot be used in place', 'Let the cluster deliver it, or unpack it.')
   if (!/^[./]/.test(text) && found === null) return { type: 'package', at: text }

@@ -58,6 +58,8 @@ const FAULTS: ReadonlyArray<readonly [string, Answers, RegExp, number]> = [
   ['an unreachable holder', answers({ holding: [...WELL.holding, AWAY] }), /unreachable: c/, 0],
   ['a crash loop', answers({ here: LOOPS }),
     /crashes +4; the last: it ended with code 1; last output: oh[\s\S]*hivemind role logs pages/, 1],
+  ['an uncaught error', answers({ here: { ...LOOPS, words: ['Error: db gone', '    at x', 'Node.js v24.1.0'] } }),
+    /last output: Error: db gone\n/, 1],
   ['a crash loop on the holder', {
     ...answers({ here: null }), 'role-nodes': () => ({ items: [{ node: 'b', here: LOOPS }] })
   }, /crashes +on b: 4; the last/, 1],

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
 import { Header, type HeaderData } from 'tar'
+import { testRole } from '../../src/commands/workloads/role/tool.ts'
 import { packRole, packTarball } from '../../src/roles/pack-role.ts'
 
 const root = t.testdir({
@@ -100,4 +101,16 @@ t.test('a tarball that is cut anywhere is refused', async t => {
     codes.add(await packTarball(tarball).then(() => `accepted at ${length}`, error => error.code))
   }
   t.strictSame([...codes], ['HIVE_CLI_PACK'])
+})
+
+t.test('role test takes a tarball, and refuses one that role enable would refuse', async t => {
+  const text = `import { defineRole } from '@hivemind/role'
+    import { z } from 'zod'
+    export const role = defineRole({
+      name: 'pages', version: '1.0.0', holders: 'every', config: z.object({}), select: () => 0, reconcile () {}
+    })`
+  const { name, findings } = await testRole(written({ path: 'package/index.mjs', text }))
+  t.strictSame([name, findings.filter(({ ok }) => !ok)], ['pages', []])
+  await t.rejects(testRole(written(INDEX, { path: '../x' })), { code: 'HIVE_CLI_PACK' })
+  await t.rejects(testRole(join(root, 'none.tgz')), { code: 'HIVE_CLI_USAGE' })
 })

@@ -64,8 +64,11 @@ export const handlers: HandlersOf<'roles'> = {
     const where = source ?? { ...role.source }
     const runsHere = runsOn(call.node.control(), role, call.node.view().self)
     const { name, ...described } = await call.node.describeRole(where, config ?? role.config, role.user, runsHere)
-    if (name !== role.id)
-      throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `${where.at} is role ${name}, expected ${role.id}`))
+    if (name !== role.id) {
+      const message = `${where.packedFrom ?? where.at} is role ${name}, expected ${role.id}`
+      const hint = `Correct the name in its code, or add it beside ${role.id}: hivemind role enable SOURCE.`
+      throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }))
+    }
     const manifest = forAllMembers(call.node.control(), name, where, described)
     const fact = { role: name, source: copySource(where), from, ...manifest }
     if (dryRun !== true) await requireCopies(call, where)

@@ -126,6 +126,13 @@ function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): Ch
 const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
   state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
 
+/** After an uncaught error, Node prints its stack and then its own version, which explain nothing. */
+function failureLine (lines: readonly string[]): string | undefined {
+  if (!lines.at(-1)?.startsWith('Node.js v')) return lines.at(-1)
+  return lines.findLast(line => /^\w*(Error|Exception)\b/.test(line)) ??
+    lines.findLast(line => /^(?!Node\.js v|\(Use )[^\s}]/.test(line)) ?? lines.at(-1)
+}
+
 /** The process on one node. */
 function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
@@ -153,7 +160,7 @@ function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[]
       'crashes', crashes === 0 ? 'ok' : crashes < 3 ? 'warning' : 'failing',
       crashes === 0
         ? 'none recently'
-        : `${crashes}; the last: ${lastEnd}${words.length === 0 ? '' : `; last output: ${words.at(-1)}`}`,
+        : `${crashes}; the last: ${lastEnd}${words.length === 0 ? '' : `; last output: ${failureLine(words)}`}`,
       `Read its output: hivemind role logs ${name}`
     ],
     [

@@ -372,7 +372,7 @@ export const roleTest = defineCommand({
   details: 'This works without an agent. The role runs with each of its samples and has real side effects, so choose ' +
     'samples that are safe. Exit code 10 means that a check failed.',
   examples: ['hivemind role test ./pages', 'hivemind role test /opt/roles/pages --json'],
-  operands: [{ name: 'PATH', about: 'File or directory of a role.' }],
+  operands: [{ name: 'PATH', about: 'File, directory or tarball of a role.' }],
   options: {},
   async run ({ operands: [path = ''] }, context) {
     const item = await testRole(resolve(path))

@@ -1,10 +1,11 @@
 /** Runs the tool of `@hivemind/role` that creates and tests roles, in a process of its own. */
 import { spawn } from 'node:child_process'
-import { rmSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { mkdirSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { temporaryDirectory } from '@hivemind/command'
+import { namesTarball } from '../../../roles/source.ts'
 
 /** Output that was written last may be read after the exit. */
 const LAST_OUTPUT_MS = 200
@@ -56,8 +57,18 @@ export interface RoleTestResult {
 export async function testRole (path: string): Promise<RoleTestResult> {
   const directory = temporaryDirectory('role', dirname(path))
   try {
-    return await roleTool<RoleTestResult>(['test', path], { TMPDIR: directory })
+    const code = namesTarball(path) ? await unpack(path, join(directory, 'code')) : path
+    return await roleTool<RoleTestResult>(['test', code], { TMPDIR: directory })
   } finally { rmSync(directory, { recursive: true, force: true }) }
+}
+
+/** Unpack what the nodes would get of a tarball, after the same checks. @returns the directory */
+async function unpack (tarball: string, directory: string): Promise<string> {
+  const [{ packTarball }, { extract }] = await Promise.all([import('../../../roles/pack-role.ts'), import('tar')])
+  const { archive } = await packTarball(tarball)
+  mkdirSync(directory)
+  extract({ cwd: directory, sync: true, strict: true, preserveOwner: false }).end(archive)
+  return directory
 }
 
 export interface ScaffoldResult { readonly name: string, readonly directory: string, readonly files: readonly string[] }
