@@ -37,6 +37,8 @@ interface ProcessSupervisorOptions {
   readonly account: (user: string, directory: string, program: string) => Promise<Account | null>
   /** Called when the status changed. */
   readonly changed: () => void
+  /** Called after an exit that nobody has asked for. */
+  readonly crashed?: (reason: string) => void
   /** Whether the children that the process leaves behind are stopped when it exits. */
   readonly endsChildren?: boolean
   /** How often `tick` is called. */
@@ -273,6 +275,7 @@ export class ProcessSupervisor {
     this.#identity = null
     this.#log(reason)
     this.#input({ type: 'exited', reason })
+    if (this.hasFailed) this.#options.crashed?.(reason)
   }
 
   #reportStatus (): void {

@@ -8,7 +8,7 @@ import { backoffMs } from '@hivemind/base'
 const BACKOFF_MS_MIN = 250
 const BACKOFF_MS_MAX = 60_000
 /** After running for this long, the next exit counts as the first one again. */
-const BACKOFF_RESET_MS = 60_000
+export const BACKOFF_RESET_MS = 60_000
 
 /** Count exits in a row, with this one. @param runMs - how long it ran this time */
 export const countExits = (exits: number, runMs: number): number => runMs >= BACKOFF_RESET_MS ? 1 : exits + 1

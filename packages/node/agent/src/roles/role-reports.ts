@@ -4,13 +4,14 @@
  */
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
-import type { Control, RoleSpec } from '@hivemind/control'
+import type { Control, Role, RoleSpec } from '@hivemind/control'
 import {
   LIST_METRICS, LIST_PROBLEMS, oneLine, parseMetrics, parseProblems, type RoleMetrics
 } from '@hivemind/role/protocol'
 import type { Finding } from '../monitoring/finding.ts'
 import { VERSION } from '../version.ts'
 import { changedParts } from './code/manifest-changes.ts'
+import { type CrashLoop, withCrashLoop } from './footprint/program-exits.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 
 export interface ReportingRole {
@@ -28,6 +29,7 @@ export class RoleReports {
   readonly #node: string
   readonly #roles: ReadonlyMap<string, ReportingRole>
   readonly #control: () => Pick<Control, 'roles' | 'members'>
+  readonly #crashLoopOf: (role: string) => CrashLoop | null
   /**
    * What each role reported last. The problems stay listed while the role does not answer, because silence does not
    * mean that they are solved.
@@ -35,19 +37,28 @@ export class RoleReports {
   readonly #reported = new WeakMap<ReportingRole, readonly Finding[]>()
 
   /** @param roles - those that this node holds, by name */
-  constructor (node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>) {
+  constructor (
+    node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>,
+    crashLoopOf: (role: string) => CrashLoop | null
+  ) {
     this.#node = node
     this.#roles = roles
     this.#control = control
+    this.#crashLoopOf = crashLoopOf
   }
 
   async findings (): Promise<readonly Finding[]> {
     return (await Promise.all([...this.#roles].map(async ([name, role]) => {
       const failure = await this.#refresh(name, role)
-      const own = roleFindings(name, this.#node, role.localStatus())
+      const reported = this.#reported.get(role) ?? []
+      // A role that reports its own outage knows better what the exits of its program mean.
+      const isExplained = reported.some(({ object, severity }) => object === `role/${name}` && severity === 'critical')
+      const status = withCrashLoop(role.localStatus(), isExplained ? null : this.#crashLoopOf(name))
+      const own = roleFindings(name, this.#node, status)
+        .map(finding => withRecentUpdate(finding, this.#control().roles.get(name), Date.now()))
       const upgrade = upgradeFindings(this.#control(), name, role.manifest)
       const loop = loopFindings(name, this.#node, role.writeLoop)
-      return [...own.length > 0 ? own : failure, ...loop, ...upgrade, ...this.#reported.get(role) ?? []]
+      return [...own.length > 0 ? own : failure, ...loop, ...upgrade, ...reported]
     }))).flat()
   }
 
@@ -97,6 +108,18 @@ export function roleFindings (role: string, node: string, status: LocalRoleStatu
   if (state !== 'working' && state !== 'starting') return []
   const notReady = found('role-not-ready', 'warning', `does not become ready${report === '' ? '' : `: ${report}`}`)
   return [{ ...notReady, afterMs: NOT_READY_MS }]
+}
+
+const RECENT_MS = 24 * 3_600_000
+
+/** An update ends when the new code is ready, so it misses a fault that shows later. */
+export function withRecentUpdate (finding: Finding, role: Role | undefined, nowMs: number): Finding {
+  if (role?.previous === undefined || role.update !== undefined || nowMs - role.changedAt > RECENT_MS) return finding
+  const { id, version, previous } = role
+  return {
+    ...finding, cause: oneLine(`${finding.cause} (after its update from ${previous.version} to ${version})`),
+    remedy: `${finding.remedy}. If the update is the cause, go back: hivemind role update ${id} --rollback`
+  }
 }
 
 /** @param loop - how the role writes without end; empty if it does not */

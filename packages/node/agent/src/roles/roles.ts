@@ -11,6 +11,7 @@ import {
 } from '@hivemind/role/protocol'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
+import { withCrashLoop } from './footprint/program-exits.ts'
 import type { ProgramOutput } from './footprint/programs.ts'
 import { RoleFootprint } from './footprint/role-footprint.ts'
 import { ResourceChecks } from './inspection/resource-checks.ts'
@@ -78,7 +79,7 @@ export class Roles {
       actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(node, control(), task)
     })
     this.#secrets = new RoleSecrets(node)
-    this.reports = new RoleReports(self.name, this.#supervisors, control)
+    this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role))
     this.#rollingUpdate = new RollingUpdate({ ...node, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
     this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) node.publishFacts(facts) })
     this.#failed = new FailedRoles(node)
@@ -122,6 +123,7 @@ export class Roles {
         this.#held.record(role.id, fence, supervisor.pid)
       if (this.#secrets.takeChanged(role.id)) supervisor?.again()
       if (supervisor !== undefined) {
+        if (supervisor.revision !== role.revision) this.#footprint.forgetExits(role.id)
         supervisor.update(desired)
         this.#footprint.update(desired, supervisor)
       } else if (!this.#stopping.has(role.id) && !this.#node.isBlocked(role.id))
@@ -132,7 +134,8 @@ export class Roles {
     }
     this.#held.publishEnded((role, fence) => this.#supervisors.has(role) || this.#stopping.has(role) ||
       fenceOf(control, role, this.#node.self.id) === fence)
-    this.#failed.update(performance.now(), role => this.#supervisors.get(role)?.failure ?? '')
+    this.#failed.update(performance.now(), role =>
+      this.#supervisors.get(role)?.failure || (this.#footprint.crashLoopOf(role)?.problem ?? ''))
     this.#tasks.reconcile()
     this.#rollingUpdate.reconcile(control.roles.values(), role => this.#supervisors.get(role))
   }
@@ -153,7 +156,8 @@ export class Roles {
 
   localStatus (name: string): LocalRoleStatus | null {
     const status = this.#supervisors.get(name)?.localStatus()
-    return status === undefined ? null : { ...status, missingSecrets: this.#secrets.missing(name) }
+    if (status === undefined) return null
+    return { ...withCrashLoop(status, this.#footprint.crashLoopOf(name)), missingSecrets: this.#secrets.missing(name) }
   }
 
   async progress (): Promise<readonly HeldRoleProgress[]> {
@@ -173,7 +177,10 @@ export class Roles {
   }
 
   /** Replace the process of a role. @throws {HivemindError} HIVE_ROLE_ELSEWHERE */
-  restart (name: string): void { this.#supervisorOf(name).restart() }
+  restart (name: string): void {
+    this.#supervisorOf(name).restart()
+    this.#footprint.forgetExits(name)
+  }
 
   #supervisorOf (name: string): RoleSupervisor {
     const supervisor = this.#supervisors.get(name)

@@ -17,6 +17,7 @@ import { Watchdog } from '../../processes/watchdog.ts'
 import { RecordDirectory } from '../../storage/record-directory.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
+import { type CrashLoop, ProgramExits } from './program-exits.ts'
 import { loadProgram, type ProgramState, programFile, programId, supervisedProcess } from './program-file.ts'
 
 export interface ProgramOutput { readonly name: string, readonly lines: string[] }
@@ -24,6 +25,7 @@ export interface ProgramOutput { readonly name: string, readonly lines: string[]
 interface Program {
   state: ProgramState
   readonly supervisor: ProcessSupervisor
+  readonly exits: ProgramExits
   lastExit: string
   watchdog: Watchdog | null
 }
@@ -72,6 +74,17 @@ export class Programs {
   outputOf (role: string): readonly ProgramOutput[] {
     return [...this.#programs].filter(([, { state }]) => state.role === role)
       .map(([id, { state: { name } }]) => ({ name, lines: [...readOutputLog(this.#homeOf(id), OUTPUT_LINES)] }))
+  }
+
+  /** The first program of a role that should run, and keeps exiting; null for none. */
+  crashLoopOf (role: string): CrashLoop | null {
+    return [...this.#programs.values()].filter(({ state }) => state.role === role && state.wanted === 'online')
+      .flatMap(({ state, exits }) => exits.crashLoop(state.name, performance.now()) ?? [])[0] ?? null
+  }
+
+  /** The role begins anew. */
+  forgetExits (role: string): void {
+    for (const { state, exits } of this.#programs.values()) if (state.role === role) exits.reset()
   }
 
   isOnline (role: string, name: string): boolean { return this.#statusOf(programId({ role, name })).state === 'ONLINE' }
@@ -171,12 +184,12 @@ export class Programs {
     this.#files.write(programFile(id), state)
     const supervisor = new ProcessSupervisor({
       node, home: this.#homeOf(id), workingDirectory: roleDirectory(this.#node, state.role), log, ticksEveryMs: TICK_MS,
-      changed: () => this.#handleChange(id),
+      changed: () => this.#handleChange(id), crashed: reason => this.#handleCrash(id, reason),
       account: async (user, directory, program) => await accountFor(user, {
         what: 'a process', dataDirectory, directory, reads: isAbsolute(program) ? [program] : []
       })
     }, supervisedProcess(state))
-    const added: Program = { state, supervisor, lastExit: '', watchdog: null }
+    const added: Program = { state, supervisor, exits: new ProgramExits(), lastExit: '', watchdog: null }
     this.#programs.set(id, added)
     this.#guard(added)
   }
@@ -194,13 +207,24 @@ export class Programs {
     const program = this.#programs.get(id)
     if (program === undefined) return // It is being added.
     this.#guard(program)
-    if (program.supervisor.hasFailed) {
-      const problem = program.supervisor.status()?.problem ?? ''
-      const [output = ''] = readOutputLog(this.#homeOf(id), 1)
-      program.lastExit = output === '' ? problem : `${problem}; its last output: ${output.slice(0, 500)}`
-    }
+    const { state, problem = '' } = program.supervisor.status() ?? {}
+    if (state === 'ONLINE') program.exits.online(performance.now())
+    if (program.supervisor.hasFailed) program.lastExit = this.#withOutput(id, problem)
     for (const look of this.#waiting) look()
     this.#changed()
+  }
+
+  #handleCrash (id: string, reason: string): void {
+    const program = this.#programs.get(id)
+    if (program === undefined) return
+    const { role, name } = program.state
+    const count = program.exits.exited(reason, performance.now())
+    this.#node.log.warn({ role }, `program ${name} exited (${count} in a row): ${this.#withOutput(id, reason)}`)
+  }
+
+  #withOutput (id: string, problem: string): string {
+    const [output = ''] = readOutputLog(this.#homeOf(id), 1)
+    return output === '' ? problem : `${problem}; its last output: ${output.slice(0, 500)}`
   }
 
   #require (id: string): Program {
@@ -254,7 +278,7 @@ export class Programs {
     if (condition()) return
     const { promise, resolve } = Promise.withResolvers<void>()
     const look = (): void => { if (condition()) resolve() }
-    const timer = timeoutMs === Infinity ? undefined : setTimeout(resolve, timeoutMs)
+    const timer = timeoutMs === Infinity ? undefined : setTimeout(resolve, timeoutMs).unref()
     this.#waiting.add(look)
     try {
       await promise

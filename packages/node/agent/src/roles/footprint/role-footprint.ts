@@ -16,6 +16,7 @@ import type { RoleRequestHandler } from '../requests/role-requests.ts'
 import { RoleMessages, type RoleSupervisorOptions } from '../supervision/role-messages.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
 import { CleanupRecords, type WorkedRole } from './cleanup-records.ts'
+import type { CrashLoop } from './program-exits.ts'
 import { type ProgramOutput, Programs } from './programs.ts'
 import { RoleFacts } from './role-facts.ts'
 
@@ -77,6 +78,10 @@ export class RoleFootprint {
   offered (role: string): ReturnType<RoleFacts['offered']> { return this.#facts.offered(role) }
 
   programOutput (role: string): readonly ProgramOutput[] { return this.#programs.outputOf(role) }
+
+  crashLoopOf (role: string): CrashLoop | null { return this.#programs.crashLoopOf(role) }
+
+  forgetExits (role: string): void { this.#programs.forgetExits(role) }
 
   /** Why a role that this node lost could not clean up; empty if nothing has failed. */
   problemOf (role: string): string { return this.#cleanups.problemOf(role) }

@@ -4,7 +4,7 @@ import { countExits, restartDelayMs } from '../../processes/restart-backoff.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
 
 /** After so many exits in a row, another node should try the role. */
-const EXITS_MAX = 3
+export const EXITS_MAX = 3
 
 export class RoleRestarts {
   readonly #restart: () => void

@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs'
 import { request } from 'node:http'
 import type { Role } from '@hivemind/control'
 import t from 'tap'
-import { makeNode, role, until, writeRole } from '../../fixtures/role-node.ts'
+import { ProgramExits } from '../../../src/roles/footprint/program-exits.ts'
+import { makeNode, role, until, writeRole, writeSimpleRole } from '../../fixtures/role-node.ts'
 
 const isAlive = (pid: number): boolean => {
   try { return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8')) } catch { return false }
@@ -131,4 +132,35 @@ t.test('a program can outlive an update of its role and a restart of the agent',
   const third = makeNode()
   await until('the end of the server, since the role was disabled meanwhile', () => !isAlive(changed.pid))
   await third.roles.stop()
+})
+
+t.test('a program that keeps exiting makes its role fail and move, with one problem', async t => {
+  const { roles, enable, grant, lines, nodeFacts } = makeNode()
+  t.teardown(() => roles.stop())
+  const own = "{ type: 'down', object: 'role/aware', severity: 'critical', cause: 'it is down', remedy: 'Repair it.' }"
+  for (const [name, problems] of [['unaware', ''], ['aware', own]] as const) {
+    enable(role(name, writeSimpleRole(name, `problems: () => [${problems}],
+      processes: { p: { lifetime: 'role', command: ['/bin/sh', '-c', 'sleep 1.5; echo no disk; exit 1'] } },
+      async reconcile (_, { process }) { await process('p').start().catch(() => {}) }`)))
+    grant(name, 7)
+  }
+  const problem = 'its program p keeps exiting: it exited with code 1'
+  await until('the offers to other nodes', () => nodeFacts.has('failed/unaware') && nodeFacts.has('failed/aware'))
+  t.hasStrict(roles.localStatus('unaware'), { state: 'failing', problem, lastEnd: 'program p: it exited with code 1' })
+  const causes = (await roles.reports.findings()).map(({ cause }) => cause)
+  t.strictSame(causes, [`role unaware fails: ${problem}`, 'it is down'])
+  t.ok(lines.includes('program p exited (3 in a row): it exited with code 1; its last output: no disk'))
+})
+
+t.test('a program has recovered when it stays online twice as long as before, or for a minute', async t => {
+  for (const [runMs, recoveryMs] of [[0, 0], [2_000, 4_000], [50_000, 60_000]] as const) {
+    const exits = new ProgramExits()
+    for (let run = 0; run < 3; run++) {
+      t.equal(exits.crashLoop('p', run * runMs), null)
+      exits.online(run * runMs)
+      exits.exited('it exited', (run + 1) * runMs)
+    }
+    exits.online(200_000)
+    t.strictSame([0, 1].map(ms => exits.crashLoop('p', 200_000 + recoveryMs + ms)?.crashes), [3, undefined])
+  }
 })
