@@ -60,6 +60,11 @@ export class Debounce {
       })
   }
 
+  /** End problems that are certain to be over. */
+  end (isOver: (finding: Finding) => boolean): void {
+    for (const [key, { finding }] of this.#tracked) if (isOver(finding)) this.#tracked.delete(key)
+  }
+
   /** @param findings - all that there are now. @returns the problems */
   update (findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
     const present = new Map(findings.toReversed().map(finding => [keyOf(finding), finding]))

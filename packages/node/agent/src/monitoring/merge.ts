@@ -38,6 +38,13 @@ export function mayReport (
     : kind !== 'node' || name === control.members.get(node)?.name
 }
 
+/** Whether a node's problem is from or about a role that was disabled. It then ends without a delay. */
+export function isOfDisabledRole ({ roles }: Pick<Control, 'roles'>, problem: Omit<NodeProblem, 'since'>): boolean {
+  const { role, type, object } = problem
+  if (role !== '') return !roles.has(role)
+  return LOCAL_TYPES.get(type) === 'role' && !roles.has(object.slice('role/'.length))
+}
+
 /** The agents' own problems of security and backups. */
 const ADMIN_TYPES: ReadonlySet<string> =
   new Set(['log-forged', 'split-cluster', 'unknown-voters', 'rotation-unfinished', 'recovery-key-unseen'])

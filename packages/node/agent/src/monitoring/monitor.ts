@@ -30,7 +30,7 @@ import { evidenceFindings } from './evidence/evidence-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch } from './host/host-watch.ts'
-import { mayReport, mergeProblems, type Report } from './merge.ts'
+import { isOfDisabledRole, mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
   cutOffFindings, type HttpsState, nodeFindings, openFileFindings, processFindings, relayFindings
@@ -153,7 +153,7 @@ export class Monitor {
       const problems = fact === undefined ? [] : (await import('./problem-fact.ts')).decodeProblems(fact)
       reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
-    const merged = mergeProblems(reports)
+    const merged = mergeProblems(reports).filter(problem => !isOfDisabledRole(kernel.control, problem))
     if (merged.length === 0) return merged
     const mutes = this.#muteIndex.mutes(kernel.control)
     return withCausesAndMutes(merged, mutes, drainsIn(kernel.control), runtime.wallClock.now())
@@ -265,6 +265,7 @@ export class Monitor {
         ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]
+      this.#ofNode.end(finding => isOfDisabledRole(kernel.control, finding))
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
       if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)

@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto'
 import { brotliCompressSync } from 'node:zlib'
 import t from 'tap'
 import { Debounce, type NodeProblem } from '../../src/monitoring/finding.ts'
-import { mayReport, mergeProblems } from '../../src/monitoring/merge.ts'
+import { isOfDisabledRole, mayReport, mergeProblems } from '../../src/monitoring/merge.ts'
 import { decodeProblems, encodeProblems } from '../../src/monitoring/problem-fact.ts'
+import { withRecentUpdate } from '../../src/roles/role-reports.ts'
 import { expositionText } from '../../src/status/metrics.ts'
 
 const FINDING = {
@@ -93,4 +94,25 @@ t.test('a name or a series that comes twice does not spoil a scrape', async t =>
   const family = { name: 'x', type: 'gauge', about: 'a\nb', samples: [[{ k: '"' }, 1], [{ k: '"' }, 2]] } as const
   t.equal(expositionText([family, { ...family, about: 'other' }]),
     '# TYPE hivemind_x gauge\n# HELP hivemind_x a\\nb\nhivemind_x{k="\\""} 1\n# EOF\n')
+})
+
+t.test('for a day after an update, the problem of a role names it and advises the rollback', async t => {
+  const role = { id: 'job', version: '1.1.0', previous: { version: '1.0.0' }, changedAt: 0 }
+  const found = { ...PROBLEM, cause: 'it exits', remedy: 'Look' }
+  t.strictSame(withRecentUpdate(found, role as never, 1_000), {
+    ...found, cause: 'it exits (after its update from 1.0.0 to 1.1.0)',
+    remedy: 'Look. If the update is the cause, go back: hivemind role update job --rollback'
+  })
+  for (const other of [{ previous: undefined }, { update: {} }, { changedAt: -86_400_000 }])
+    t.equal(withRecentUpdate(found, { ...role, ...other } as never, 1_000), found)
+})
+
+t.test('the problems of a disabled role end at once, also those from before a restart', async t => {
+  const problemsOf = (name: string): NodeProblem[] =>
+    [{ ...PROBLEM, role: name }, { ...PROBLEM, role: '', type: 'role-failing', object: `role/${name}` }]
+  const kept = [...problemsOf('job'), { ...PROBLEM, role: '', type: 'unserved', object: 'role/gone' }]
+  const debounce = new Debounce()
+  debounce.restore([...kept, ...problemsOf('gone')], 30_000)
+  debounce.end(finding => isOfDisabledRole({ roles: new Map([['job', {}]]) } as never, finding))
+  t.strictSame(debounce.update([], 0, 0), kept)
 })
