@@ -122,8 +122,12 @@ t.test('two nodes that return together stay out after a plain bump, and both sid
     await until(`${name} to know`, async () => (await statusOf(name)).degradedReason.startsWith(`${name} is shut out`))
     t.ok((await statusOf(name)).epoch < 3)
     t.match((await tryOn(name, 'status')).stdout, `hivemind join-request approve ${name}`)
+    for (const on of ['a', name])
+      t.match((await tryOn(on, `node show ${name}`)).stdout, /state +shut out; .* hivemind join-request approve/)
+    t.equal((await fleet.agent(name).client.call('member-list')).meta.shutOut, true)
     t.match(problems, `If you trust it: hivemind join-request approve ${name}`)
   }
+  t.match(await type('node show a'), /state +up \(this node\)\n/)
   t.not(keysOf('c'), keysOf('b'), 'the voter has not got the new key')
   t.match(await type('join-request list --status waiting'), 'shut out since epoch 2')
   t.match((await tryOn('a', 'join-request deny e --reason unknown')).stderr, 'HIVE_MEMBER_SHUT_OUT')

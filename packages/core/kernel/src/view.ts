@@ -50,6 +50,8 @@ export interface MemberView {
   readonly condition: Condition | 'self' | 'unknown'
   /** It is unreachable because it was stopped on purpose. */
   readonly stopped: boolean
+  /** It waits for an approval, so the other members do not know whether it runs. */
+  readonly shutOut?: true
   /** Ticks since the condition began; 0 for itself. */
   readonly conditionTicks: number
   readonly joinedIndex: Index
@@ -198,12 +200,13 @@ function memberView (kernel: Kernel, member: Member, matches: ReadonlyMap<NodeId
   const { id, name, addresses, version, wanted, role, joinedIndex, joinedEpoch, joinedAt, tags, drainedIndex } = member
   const seen = kernel.conditions.get(id)
   const condition = id === kernel.self ? 'self' : conditionOf(kernel, id)
+  const shutOut = id === kernel.self ? shutOutReporter(kernel) !== null : isShutOut(kernel.control, id)
   return {
     id, name, addresses, version, wanted, role, joinedIndex, joinedEpoch, joinedAt,
     ...(tags === undefined ? {} : { tags }),
     ...(drainedIndex === undefined ? {} : { drainedIndex }),
     raft: partOf(kernel, id),
-    condition, stopped: wasStopped(kernel, id),
+    condition, stopped: wasStopped(kernel, id), ...shutOut && { shutOut },
     conditionTicks: id === kernel.self ? 0 : kernel.tick - (seen?.since ?? ticks(0)),
     match: kernel.leadsFrom > 0 ? matches.get(id) ?? null : null
   }

@@ -2,7 +2,7 @@
 import { type Epoch, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import { type ControlSnapshot, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
-import { clusterStatus, type Kernel, type NodeView } from '@hivemind/kernel'
+import { clusterStatus, type Kernel, type NodeView, shutOutReporter } from '@hivemind/kernel'
 import type { StoredEntry } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
@@ -57,7 +57,10 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
   const startedAt = Date.now()
   const node: LocalNode = {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
-    clusterStatus: () => ({ ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase }),
+    clusterStatus: () => ({
+      ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase,
+      shutOut: shutOutReporter(kernel) !== null
+    }),
     control: () => runtime.control(),
     precheck: draft => precheck(runtime.control(), draft), monitor: parts.monitor,
     roleStatus: name => parts.roles.status(name), roleCleanupProblem: name => parts.roles.cleanupProblem(name),

@@ -38,7 +38,7 @@ export interface LiteSummary {
     readonly verdict: Omit<Verdict, 'reasons'> & { readonly reasons: ReadonlyArray<Pick<Reason, 'severity' | 'text'>> }
   }
   readonly nodes: ReadonlyArray<
-    Pick<Member, 'name' | 'condition' | 'stopped' | 'sinceMs' | 'raft' | 'addresses' | 'roles'>
+    Pick<Member, 'name' | 'condition' | 'stopped' | 'shutOut' | 'sinceMs' | 'raft' | 'addresses' | 'roles'>
   >
   readonly meta: Meta
 }

@@ -19,10 +19,11 @@ export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
   const problems = await problemSummary({ node, deadlineMs: DEADLINE_MS })
   const status = statusOf({ node })
   const { name, cluster, epoch, leader, appliedIndex, quorum, members, agent: { tickMs } } = status
-  const { index, consistency, stale, ageMs, degraded } = metaOf({ node, tickMs })
+  const { index, consistency, stale, ageMs, degraded, shutOut } = metaOf({ node, tickMs })
   const { level, state, reasons } = verdictOf({ ...status, problems }, { stale, ageMs })
   const { critical, warning } = problems
   const textOf = ({ rule, text }: Reason): string => PUBLIC_RULES.has(rule) ? text
+    : rule === 'no-quorum' && shutOut === true ? 'this node is shut out'
     : rule === 'problems' ? `problems: ${critical} critical, ${warning} warning` : rule.replace('-', ' ')
   return {
     status: {
@@ -32,10 +33,10 @@ export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
       problems: { critical, warning },
       verdict: { level, state, reasons: reasons.map(one => ({ severity: one.severity, text: textOf(one) })) }
     },
-    nodes: node.view().members.map(({ id, name, condition, stopped, conditionTicks, raft, addresses }) => ({
+    nodes: node.view().members.map(({ id, name, condition, stopped, shutOut, conditionTicks, raft, addresses }) => ({
       name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses],
-      roles: rolesHeldBy(node.control(), id)
+      roles: rolesHeldBy(node.control(), id), ...shutOut && { shutOut }
     })),
-    meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null }
+    meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null, ...shutOut && { shutOut } }
   }
 }

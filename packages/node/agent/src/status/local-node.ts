@@ -88,7 +88,7 @@ export interface LocalNode {
   now (): number
   view (): NodeView
   /** The part of the view that every response contains; cheaper than `view`. */
-  clusterStatus (): ClusterStatus & Pick<NodeView, 'appliedIndex' | 'phase'>
+  clusterStatus (): ClusterStatus & Pick<NodeView, 'appliedIndex' | 'phase'> & { readonly shutOut?: boolean }
   /** The applied state itself, which callers must not modify. */
   control (): Applied
   /** Why the leader would refuse a draft in this state; null when it would not. */

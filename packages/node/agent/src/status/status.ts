@@ -191,7 +191,7 @@ export function metaOf (
   { node, tickMs }: StatusSource,
   consistency: Meta['consistency'] = 'stale'
 ): Meta {
-  const { epoch, appliedIndex, ageTicks, leader, degraded, phase } = node.clusterStatus()
+  const { epoch, appliedIndex, ageTicks, leader, degraded, phase, shutOut } = node.clusterStatus()
   const stale = consistency === 'stale' && (degraded || leader === null || phase !== 'member')
   return {
     epoch,
@@ -200,6 +200,7 @@ export function metaOf (
     stale,
     ageMs: ageTicks * tickMs,
     leader: leader?.name ?? null,
-    degraded
+    degraded,
+    ...shutOut && { shutOut }
   }
 }

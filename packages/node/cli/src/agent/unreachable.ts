@@ -2,7 +2,7 @@
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
 
-/** Replace HIVE_AGENT_UNREACHABLE when the agent runs, but is on standby or waits for its address, or is remote. */
+/** Replace HIVE_AGENT_UNREACHABLE when the agent is on standby, waits for its address, was removed, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
   if (!(error instanceof HivemindError)) return error
   const isUnreachable = error.code === 'HIVE_AGENT_UNREACHABLE'
@@ -16,7 +16,7 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable || !isLocal(location)) return error
-  const { lastError, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
+  const { lastError, removalOf, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
   const { dataDir } = location
   if (waitingPid(dataDir) !== null) {
     const standby = errorOf('HIVE_CLI_WAITING', `the agent in ${dataDir} is on standby and has no cluster yet`)
@@ -24,6 +24,11 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
   }
   const obstacle = lastError(dataDir)
   const pid = obstacle === null ? null : runningPid(dataDir)
+  const removal = removalOf(dataDir)
+  if (removal !== null) {
+    const message = `${error.message}; ${removal.message}`
+    return new HivemindError({ ...error.details, message, hint: removal.hint }, { cause: error })
+  }
   if (obstacle === null || pid === null) return error
   const message = `the agent in ${dataDir} runs, pid ${pid}, and waits: ${obstacle.message}`
   return new HivemindError({ ...obstacle, message, exit: EXIT.unreachable, retry: 'yes' }, { cause: error })

@@ -69,10 +69,13 @@ function summaryText (status: LiteSummary['status'], style: Style): string {
   ].join('\n')
 }
 
+const SHUT_OUT = 'shut out, until an admin runs on a voter: hivemind join-request approve NAME'
+
 /** `as of 0.2 s ago`, in yellow when the data may be out of date. */
 function ageLine (meta: Meta, style: Style): string {
+  const cause = meta.shutOut === true ? SHUT_OUT : 'no quorum'
   const text = `as of ${formatDuration(meta.ageMs)} ago, index ` +
-    `${meta.index}${meta.degraded ? ', DEGRADED: no quorum' : meta.stale ? ', may be out of date' : ''}`
+    `${meta.index}${meta.degraded ? `, DEGRADED: ${cause}` : meta.stale ? ', may be out of date' : ''}`
   return paint(style, meta.degraded ? 'red' : meta.stale ? 'yellow' : 'dim', text)
 }
 
@@ -107,7 +110,7 @@ const nodes = (members: LiteSummary['nodes'], style: Style): string =>
     ],
     rows: members.map(member => [
       member.name,
-      conditionWord(member.condition, member.stopped),
+      conditionWord(member.condition, member.stopped, member.shutOut),
       member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
       member.raft === 'voter' ? 'yes' : 'no',
       member.addresses.join(','),

@@ -1,6 +1,7 @@
 /** The hint for an agent that does not answer. */
+import { errorOf } from '@hivemind/api'
 import { errorFactory, HivemindError, sharedErrors } from '@hivemind/base'
-import type { AgentLocation } from '@hivemind/command'
+import { type AgentLocation, findAgent } from '@hivemind/command'
 import t from 'tap'
 import { explainUnreachable } from '../../src/agent/unreachable.ts'
 
@@ -13,4 +14,12 @@ t.test('the hint after a timeout names the context, unless a write may have arri
   t.match(await hintFor('no', new Error('aborted')), /context shop.*setup root@OTHER/)
   t.notMatch(await hintFor('unknown', new Error('aborted')), /context/)
   t.notMatch(await hintFor('no'), /context/)
+})
+
+t.test('a node that was removed is told to join again, and not to start its agent', async t => {
+  const details = errorOf('HIVE_AGENT_UNREACHABLE', 'no agent answers')
+  const last = { ...details, code: 'HIVE_MEMBER_CUT', message: 'd was removed' }
+  const location = findAgent({ 'data-dir': t.testdir({ 'last-error.json': JSON.stringify(last) }) } as never, {})
+  const explained = await explainUnreachable(new HivemindError(details), location) as HivemindError
+  t.match(explained.details, { code: details.code, message: 'd was removed', hint: 'hivemind agent reset' })
 })

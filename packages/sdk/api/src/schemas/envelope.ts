@@ -14,7 +14,8 @@ export const meta = z.object({
   }),
   ageMs: milliseconds.meta({ description: 'Time since the last contact with a leader.' }),
   leader: z.string().nullable().meta({ description: 'Name of the leader, if known.' }),
-  degraded: z.boolean()
+  degraded: z.boolean(),
+  shutOut: z.boolean().optional().meta({ description: 'True if this node is shut out, and waits for an approval.' })
 }).meta({ id: 'Meta' })
 export type Meta = z.output<typeof meta>
 

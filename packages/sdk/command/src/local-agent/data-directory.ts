@@ -98,10 +98,16 @@ export function assertUnused (dataDir: string): void {
  * @throws {HivemindError} the agent's last error, with exit code 79
  */
 export function assertNotRemoved (dataDir: string): void {
+  const removal = removalOf(dataDir)
+  if (removal !== null) throw new HivemindError(removal)
+}
+
+/** The last error of an agent that has left or was removed, with the way back; null for any other. */
+export function removalOf (dataDir: string): ErrorDetails | null {
   const last = lastError(dataDir)
-  if (last === null || !FENCED.has(last.code)) return
+  if (last === null || !FENCED.has(last.code)) return null
   const hint = 'Join as a new node: hivemind agent reset, then hivemind join ADDR --token TOKEN.'
-  throw new HivemindError({ ...last, exit: EXIT.fenced, hint })
+  return { ...last, exit: EXIT.fenced, hint }
 }
 
 /** Delete what `writeSettings` wrote, unless the agent has become a member. */

@@ -75,7 +75,10 @@ export function fields (style: Style, rows: ReadonlyArray<readonly [name: string
 }
 
 /** The condition of a node as a colored word. */
-export function conditionWord (condition: Member['condition'], stopped = false): { text: string, paint: Paint } {
+export function conditionWord (
+  condition: Member['condition'], stopped = false, shutOut = false
+): { text: string, paint: Paint } {
+  if (shutOut) return { text: 'shut out', paint: 'red' }
   if (stopped && condition === 'unreachable') return { text: 'stopped', paint: 'yellow' }
   if (condition === 'self') return { text: 'up (this node)', paint: 'green' }
   if (condition === 'alive') return { text: 'up', paint: 'green' }

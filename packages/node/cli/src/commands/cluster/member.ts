@@ -27,7 +27,7 @@ export const memberList = defineCommand({
         ],
         rows: reply.items.map(member => [
           member.name,
-          conditionWord(member.condition, member.stopped),
+          conditionWord(member.condition, member.stopped, member.shutOut),
           member.condition === 'self' ? '-' : formatDuration(member.sinceMs),
           member.rttMs === null ? '-' : `${member.rttMs.toFixed(1)} ms`,
           member.connected ? member.remoteAddress : '-'

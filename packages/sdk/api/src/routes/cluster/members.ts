@@ -28,6 +28,7 @@ const member = z.object({
     description: 'Unreachable if the leader declared it so; otherwise the result of this agent\'s own probes.'
   }),
   stopped: z.boolean().meta({ description: 'Whether it is unreachable because it was shut down cleanly.' }),
+  shutOut: z.boolean().optional().meta({ description: 'True if it is shut out, and waits for an approval.' }),
   sinceMs: milliseconds.meta({ description: 'Duration of the current condition.' }),
   connected: z.boolean(),
   remoteAddress: z.string(),

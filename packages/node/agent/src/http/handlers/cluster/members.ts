@@ -123,14 +123,14 @@ function memberOf ({ node, tickMs }: Service): (member: MemberView) => Member {
   return member => {
     const {
       id, name, addresses, version, role, wanted, raft, condition, stopped, conditionTicks, joinedIndex, joinedEpoch,
-      joinedAt, tags = {}, drainedIndex
+      joinedAt, tags = {}, drainedIndex, shutOut
     } = member
     const peer = peers.get(id)
     return {
       id, name, addresses: [...addresses], version, role, roles: rolesHeldBy(node.control(), id),
       ...(Object.keys(tags).length === 0 ? {} : { tags: { ...tags } }),
       ...(drainedIndex === undefined ? {} : { draining: true }), wanted, raft, condition, stopped,
-      sinceMs: conditionTicks * tickMs,
+      ...shutOut && { shutOut }, sinceMs: conditionTicks * tickMs,
       connected: peer?.connected ?? false, remoteAddress: peer?.remoteAddress ?? '', rttMs: peer?.rttMs ?? null,
       ...(peer?.addressError === undefined ? {} : { addressError: peer.addressError }),
       joinedIndex, joinedEpoch, joinedAt: timeText(joinedAt)

@@ -92,7 +92,9 @@ function withLostQuorum (error: unknown, node: AskCall['node']): unknown {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') return error
   const { degraded, degradedReason } = node.view()
   if (!degraded) return error
-  const { hint } = kernelErrors.HIVE_DEGRADED
+  const hint = node.clusterStatus().shutOut === true
+    ? 'Until it is approved, run the command on another node.'
+    : kernelErrors.HIVE_DEGRADED.hint
   return new HivemindError({ ...error.details, message: `${error.message}, and ${degradedReason}`, hint })
 }
 

@@ -56,10 +56,13 @@ export const nodeShow = defineCommand({
       const reply = await client.call('member-show', { params: { name } })
       const member = reply.item
       const state = nodeState(member)
+      const detail = member.shutOut === true
+        ? `; if it may return, run on a voter: hivemind join-request approve ${printable(member.name)}`
+        : member.condition === 'self' ? '' : ` for ${formatDuration(member.sinceMs)}`
       return resultOf(reply, style => fields(style, [
         ['name', printable(member.name)],
         ['id', member.id],
-        ['state', `${paint(style, state.paint, state.text)} for ${formatDuration(member.sinceMs)}`],
+        ['state', paint(style, state.paint, state.text) + detail],
         ['membership', membershipText(member)],
         ['roles', printable(rolesText(member))],
         ...member.role === '' ? [] : [['label', printable(member.role)] as const],

@@ -30,8 +30,10 @@ export const nodeTable = (members: readonly Member[], style: Style, selector?: s
   }, style)
 
 /** The state of a node, such as `up` or `up, draining`. */
-export function nodeState ({ condition, stopped, draining = false }: Member): ReturnType<typeof conditionWord> {
-  const word = conditionWord(condition, stopped)
+export function nodeState (
+  { condition, stopped, shutOut, draining = false }: Member
+): ReturnType<typeof conditionWord> {
+  const word = conditionWord(condition, stopped, shutOut)
   return draining ? { text: `${word.text}, draining`, paint: 'yellow' } : word
 }
 
@@ -54,8 +56,8 @@ export function withParents (
 
 /** Nodes with their resources first, then resources without a parent. */
 export function treeText (style: Style, members: readonly Member[], resources: readonly Resource[]): string {
-  const machines = members.map(({ id, name, condition, stopped }): Branch => {
-    const state = conditionWord(condition, stopped)
+  const machines = members.map(({ id, name, condition, stopped, shutOut }): Branch => {
+    const state = conditionWord(condition, stopped, shutOut)
     return { id, above: '', line: `${printable(name)}  ${paint(style, state.paint, state.text)}` }
   })
   const others = resources.map(({ id, kind, name, keys, tags, parent }): Branch => {
