@@ -17,6 +17,7 @@ import type { LocalRoleStatus } from './process/local-status.ts'
 export interface ReportingRole {
   readonly manifest: RoleSpec | null
   readonly writeLoop: string
+  readonly keepsExiting: boolean
   localStatus (): LocalRoleStatus
   ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
 }
@@ -54,7 +55,7 @@ export class RoleReports {
       // A role that reports its own outage knows better what the exits of its program mean.
       const isExplained = reported.some(({ object, severity }) => object === `role/${name}` && severity === 'critical')
       const status = withCrashLoop(role.localStatus(), isExplained ? null : this.#crashLoopOf(name))
-      const own = roleFindings(name, this.#node, status)
+      const own = roleFindings(name, this.#node, status, role.keepsExiting)
         .map(finding => withRecentUpdate(finding, this.#control().roles.get(name), Date.now()))
       const upgrade = upgradeFindings(this.#control(), name, role.manifest)
       const loop = loopFindings(name, this.#node, role.writeLoop)
@@ -90,14 +91,16 @@ export class RoleReports {
 const NOT_READY_MS = 120_000
 
 /** The faults that the agent sees in a role: it cannot start, keeps exiting, stalls, fails, or does not get ready. */
-export function roleFindings (role: string, node: string, status: LocalRoleStatus): readonly Finding[] {
+export function roleFindings (
+  role: string, node: string, status: LocalRoleStatus, keepsExiting = false
+): readonly Finding[] {
   const { state, problem, crashes, lastEnd, report, missingPackages = [] } = status
   const install = missingPackages.length === 0 ? '' : `Install ${missingPackages.join(' ')} on ${node}. `
   const remedy = `${install}See hivemind role doctor ${role} and hivemind role logs ${role} --on ${node}`
   const found = (type: string, severity: Finding['severity'], cause: string): Finding =>
     ({ role: '', type, object: `role/${role}`, severity, cause: oneLine(`role ${role} ${cause}`), remedy })
   if (state === 'refused') return [found('role-failing', 'critical', `cannot start: ${problem}`)]
-  if (crashes > 0 && (state === 'waiting' || state === 'starting'))
+  if (crashes > 0 && (state === 'waiting' || state === 'starting' || (keepsExiting && state === 'ready')))
     return [found('role-failing', 'critical', `keeps exiting: ${lastEnd}`)]
   if (state === 'suspended' || state === 'stopping') return []
   if (status.stalled === true) {

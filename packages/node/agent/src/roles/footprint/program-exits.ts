@@ -2,7 +2,7 @@
  * Judges whether a program of a role keeps exiting. The count of its supervisor will not do, because that begins again
  * whenever the role starts a program that waits for its restart. Pure.
  */
-import { BACKOFF_RESET_MS, countExits } from '../../processes/restart-backoff.ts'
+import { countExits, hasRecovered } from '../../processes/restart-backoff.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
 import { EXITS_MAX } from '../supervision/role-restarts.ts'
 
@@ -29,10 +29,8 @@ export class ProgramExits {
 
   reset (): void { this.#count = 0 }
 
-  /** A start is no evidence of a repair, so the program must stay online twice as long as the last time. */
   crashLoop (name: string, nowMs: number): CrashLoop | null {
-    const hasRecovered = this.#runMs(nowMs) > Math.min(2 * this.#lastRunMs, BACKOFF_RESET_MS)
-    return this.#count < EXITS_MAX || hasRecovered ? null : {
+    return this.#count < EXITS_MAX || hasRecovered(this.#runMs(nowMs), this.#lastRunMs) ? null : {
       crashes: this.#count, lastEnd: `program ${name}: ${this.#reason}`,
       problem: `its program ${name} keeps exiting: ${this.#reason}`
     }

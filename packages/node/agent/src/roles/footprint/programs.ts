@@ -278,7 +278,7 @@ export class Programs {
     if (condition()) return
     const { promise, resolve } = Promise.withResolvers<void>()
     const look = (): void => { if (condition()) resolve() }
-    const timer = timeoutMs === Infinity ? undefined : setTimeout(resolve, timeoutMs).unref()
+    const timer = timeoutMs === Infinity ? undefined : setTimeout(resolve, timeoutMs)
     this.#waiting.add(look)
     try {
       await promise

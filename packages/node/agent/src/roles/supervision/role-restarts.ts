@@ -1,6 +1,6 @@
 /** Restarts of a role's process: how it exited, how often in a row, and when it is started again. */
 
-import { countExits, restartDelayMs } from '../../processes/restart-backoff.ts'
+import { countExits, hasRecovered, restartDelayMs } from '../../processes/restart-backoff.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
 
 /** After so many exits in a row, another node should try the role. */
@@ -9,6 +9,7 @@ export const EXITS_MAX = 3
 export class RoleRestarts {
   readonly #restart: () => void
   #startedAt = 0
+  #lastRunMs = 0
   #exits = 0
   #lastExit = ''
   #restartAt = 0
@@ -31,6 +32,11 @@ export class RoleRestarts {
     return this.#exits >= EXITS_MAX && isLooping ? `it has exited ${this.#exits} times in a row: ${this.#lastExit}` : ''
   }
 
+  /** Whether it keeps exiting, although it may run at this moment. */
+  get keepsExiting (): boolean {
+    return this.#exits >= EXITS_MAX && !hasRecovered(performance.now() - this.#startedAt, this.#lastRunMs)
+  }
+
   started (): void { this.#startedAt = performance.now() }
 
   /**
@@ -41,7 +47,8 @@ export class RoleRestarts {
    */
   exited (reason: string, isCrash: boolean, stalledMs: number): void {
     this.#lastExit = reason
-    if (isCrash) this.#exits = countExits(this.#exits, performance.now() - this.#startedAt - stalledMs)
+    this.#lastRunMs = isCrash ? performance.now() - this.#startedAt - stalledMs : 0
+    if (isCrash) this.#exits = countExits(this.#exits, this.#lastRunMs)
   }
 
   /** Restart it after a backoff. @returns what happens, for the agent's log */

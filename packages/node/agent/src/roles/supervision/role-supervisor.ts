@@ -101,6 +101,8 @@ export class RoleSupervisor {
   /** Why another node should try the role; empty if none should. */
   get failure (): string { return this.#restarts.failure || this.#watch.failure }
 
+  get keepsExiting (): boolean { return this.#restarts.keepsExiting }
+
   /** How the role writes without end; empty if it does not. */
   get writeLoop (): string { return this.#messages.writes.loop }
 

@@ -164,3 +164,14 @@ t.test('a program has recovered when it stays online twice as long as before, or
     t.strictSame([0, 1].map(ms => exits.crashLoop('p', 200_000 + recoveryMs + ms)?.crashes), [3, undefined])
   }
 })
+
+t.test('a role that keeps exiting has its problem also while it is ready between two exits', async t => {
+  const { roles, enable, grant } = makeNode()
+  t.teardown(() => roles.stop())
+  enable(role('late', writeSimpleRole('late', 'reconcile () { setTimeout(() => process.exit(5), 2_000) }')))
+  grant('late', 7)
+  await until('three exits', () => (roles.localStatus('late')?.crashes ?? 0) >= 3)
+  await until('its next start', () => roles.localStatus('late')?.state === 'ready')
+  const causes = (await roles.reports.findings()).map(({ cause }) => cause)
+  t.strictSame(causes, ['role late keeps exiting: it exited with code 5'])
+})
