@@ -198,7 +198,8 @@ if (values.help === true) {
   if (values.setup !== undefined) prepareSetupTorture()
   if (values.mixed !== true && (values.steps ?? values.planted) !== undefined) misused()
   const { backups, standbys, incidents, mixed } = values
-  if (isForApplications || (backups ?? standbys ?? incidents ?? mixed ?? values.soak) !== undefined) enterOwnNetwork()
+  if (isForApplications || (backups ?? standbys ?? incidents ?? mixed ?? values.soak) !== undefined)
+    enterOwnNetwork({ hidesMounts: mixed === true })
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1
 }

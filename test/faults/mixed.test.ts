@@ -20,7 +20,7 @@ const STEPS = `
 `
 
 const skip = mixedUnavailable()
-if (skip === false) enterOwnNetwork()
+if (skip === false) enterOwnNetwork({ hidesMounts: true })
 
 t.test('a short list of commands and faults breaks no law', { skip }, async t => {
   const lines: string[] = []

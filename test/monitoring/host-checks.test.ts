@@ -30,7 +30,7 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   copyFileSync(process.execPath, node)
   const isolate = 'mount -t tmpfs -o size=1m run /run && mount -t tmpfs dpkg /var/lib/dpkg && shift && exec "$0" "$@"'
   await fleet.start('a', { prefix: new SystemClocks(fleet.directory).prefix('a', '+80d') })
-  await fleet.start('b', { prefix: ['unshare', '--mount', 'sh', '-c', isolate, node] })
+  await fleet.start('b', { prefix: ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', isolate, node] })
   const onB = (path: string): string => `/proc/${b.pid}/root${path}`
   rmSync(node)
   writeFileSync(node, 'the next release')

@@ -21,12 +21,15 @@ export type Cut = readonly [from: string, to: string]
 /**
  * Start this program again in an empty network namespace, unless it is in one, so that it can be a host of a `Network`.
  * Call it before the program prints or starts anything.
+ *
+ * @param options - `hidesMounts` keeps other programs from copying its mounts, which would keep its disk images busy
  */
-export function enterOwnNetwork (): void {
+export function enterOwnNetwork ({ hidesMounts = false } = {}): void {
   if (process.env[OWN_NETWORK] === String(process.pid)) return
   const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
   const env = { ...process.env, [OWN_NETWORK]: String(process.pid) }
-  process.execve?.('/usr/bin/env', ['env', 'unshare', '--net', ...program], env)
+  const mounts = hidesMounts ? ['--mount', '--propagation', 'slave'] : []
+  process.execve?.('/usr/bin/env', ['env', 'unshare', '--net', ...mounts, ...program], env)
 }
 
 export const BRIDGE = 'lan'

@@ -25,7 +25,7 @@ import { childrenOf, isStopped, mappingsOf, replacedFilesOf, runSync } from '../
 import { endPrograms, stopBalancers } from '../support/balancers.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 
-const UNSHARE = ['--mount', '--net']
+const UNSHARE = ['--mount', '--propagation', 'slave', '--net']
 const skip = lacksNginx || (spawnSync('unshare', [...UNSHARE, 'nft', 'list', 'ruleset']).status !== 0 && 'needs root')
 if (skip === false && !process.argv.includes('--unshared')) {
   const self = [process.execPath, ...process.execArgv, import.meta.filename, '--unshared']
