@@ -18,6 +18,11 @@ const PERIODS: ReadonlyArray<readonly [keyof Config, (at: number) => number | st
   ['keepMonthly', at => new Date(at).toISOString().slice(0, 7)]
 ]
 
+/**
+ * By time and not by the log, so that a record which a wrong clock has dated back does not displace a period's last.
+ */
+const latestOf = (backups: readonly Backup[]): Backup => backups.reduce((best, one) => one.at > best.at ? one : best)
+
 export function expiredBackups (subject: Subject, config: Config): Backup[] {
   const { backups, images, restoring } = subject
   const [last] = backups
@@ -26,7 +31,7 @@ export function expiredBackups (subject: Subject, config: Config): Backup[] {
     subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
   const candidates = backups.filter(backup => hasData(backup) && !isOfOldKey(backup))
   const retained = new Set(PERIODS.flatMap(([setting, periodOf]) =>
-    [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(([first]) => first)))
+    [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(latestOf)))
   // A machine that was removed needs its kernel when it is restored.
   const keepsImages = subject.name.startsWith('vm/')
   const isNeeded = (backup: Backup): boolean => backup.parts.some(({ type, name, snapshot }) =>

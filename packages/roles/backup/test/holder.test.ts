@@ -223,3 +223,19 @@ t.test('a failed backup is made as soon as its node is back', async t => {
   await world.run(4, 1_000)
   t.same(world.problems, [])
 })
+
+t.test('a record that is dated back does not displace the last backup of that day', async t => {
+  const backups = [50, 1, 23].map(hour => ({ at: hour * HOUR_MS, parts: [{ type: 'volume', name: 'data' }] }) as Backup)
+  const expired = expiredBackups({ ...emptySubject(SHOP), backups }, config.parse({ keepLast: 1, keepHourly: 0 }))
+  t.strictSame(expired.map(({ at }) => at), [HOUR_MS])
+})
+
+t.test('a record that is dated back is the newest, but hides no other from a search by time', async t => {
+  const rows = [...(await backedUp()).rows.values()]
+  const choose = (at: string | undefined, all = rows): string =>
+    chooseBackup({ subject: SHOP, names: ['shop_a'], at, atMs: Infinity, now: Infinity }, all).name
+  const real = choose(undefined)
+  const all = rows.filter(({ name }) => name === real)
+    .flatMap(row => [row, { ...row, name: 'late', changedIndex: 1e9, definition: { ...row.definition, at: 1 } }])
+  t.strictSame([choose(undefined, all), choose('now', all)], ['late', real])
+})

@@ -54,7 +54,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
   commands: { ...queryCommands, ...programCommands, ...jobCommands }
 })
 
-export const role = deployerRole(new OrderQueue(steadyNow))
+export const role = deployerRole(new OrderQueue(steadyNow, () => performance.now()))
 
 /** For the catalogue: applications are reported as unattended while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }

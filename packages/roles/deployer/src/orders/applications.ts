@@ -2,6 +2,7 @@
 import type { applyRequest, Plan, ServiceChange } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
 import type * as z from 'zod'
+import { clockLagMs } from '../clock-lag.ts'
 import type { App, Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
@@ -38,7 +39,7 @@ export async function apply (
   const volumes = new VolumeIdentity(app, presentServices(application), new Snapshot(context.view))
   const wanted = services.map(one => volumes.resolve(one, volumeAliases))
     .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
-  const preview = previewAfter(application, expiresSeconds, now, context.view)
+  const preview = previewAfter(application, expiresSeconds, now + clockLagMs(), context.view)
   const schedules = schedulesIn(preview === undefined ? wanted : [])
   const release: ReleaseRequest =
     { ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview, variables }

@@ -9,9 +9,9 @@ export class OrderQueue {
   readonly #pruner: Pruner
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor (now: () => number) {
+  constructor (now: () => number, monotonicMs = now) {
     this.#now = now
-    this.#pruner = new Pruner(now)
+    this.#pruner = new Pruner(monotonicMs)
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The order `app restore`: new volumes for an application, or for an isolated copy of it. */
 import { randomBytes } from 'node:crypto'
 import {
-  BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, type Plan,
+  BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, newestBackupFirst, type Plan,
   type RestorePlan, readRows, replacementRows,type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound, requireApp } from '@hivemind/role'
@@ -45,15 +45,17 @@ export async function restore (request: Request, context: OrderContext, now: num
 }
 
 /**
- * Explain how to restore an application that was removed. The advice names a time, because the empty volumes of the
+ * Explain how to restore an application that was removed. The advice names a record, because the empty volumes of the
  * next `apply` may become the newest backup.
  */
 function throwIfBackedUp (app: string, { view }: OrderContext): void {
-  const times = readRows(BACKUP_RECORD, view.resources).flatMap(({ definition: { subject, parts, at } }) =>
-    subject === `app/${app}` && parts.some(({ type }) => type === 'volume') ? [at] : [])
-  if (times.length === 0) return
+  const [last] = readRows(BACKUP_RECORD, view.resources)
+    .map(({ row, definition }) => ({ ...definition, name: row.name, changedIndex: row.changedIndex ?? 0 }))
+    .filter(({ subject, parts }) => subject === `app/${app}` && parts.some(({ type }) => type === 'volume'))
+    .sort(newestBackupFirst)
+  if (last === undefined) return
   throw notFound(`${app} was removed, but its volumes have backups. Apply its file again, and then run: ` +
-    `hivemind app restore ${app} --at ${new Date(Math.max(...times)).toISOString()}`)
+    `hivemind app restore ${app} --at ${last.name}`)
 }
 
 function answer (

@@ -97,10 +97,9 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
 t.test('the restore of a removed application says how to get its last backup', async t => {
   const deployer = new Deployer().finishUpgrade()
   await t.rejects(deployer.order('restore'), /there is no application/)
-  record(deployer, 'new', 1)
   record(deployer, 'old', 3)
-  const at = new Date(deployer.nowMs - HOUR_MS).toISOString()
-  await t.rejects(deployer.order('restore'), new RegExp(`Apply its file again.* --at ${at}$`))
+  record(deployer, 'new', 1)
+  await t.rejects(deployer.order('restore'), /Apply its file again.* --at new$/)
 })
 
 t.test('a restore and a release exclude each other', async t => {

@@ -48,8 +48,9 @@ export interface BackupQuery {
 }
 
 /**
- * The newest backup up to a time that has one of the names. Its time tells users from when their writes are lost. So if
- * that is in the future, it gets the time of the backup before it, up to which it certainly has the data.
+ * Of the backups that have one of the names, the one recorded last, or the one dated closest before a given time.
+ * Its time tells users from when their writes are lost. So if that is in the future, it gets the time of the backup
+ * before it, up to which it certainly has the data.
  *
  * @throws when there is none
  */
@@ -62,10 +63,9 @@ export function chooseBackup ({ subject, names, at, atMs, now }: BackupQuery, ro
     ({ ...backup, at: all.slice(all.indexOf(backup)).find(one => !isMisdated(one.at, now))?.at ?? backup.at })
   const named = all.find(({ name }) => name === at)
   if (named !== undefined) return dated(named)
-  const limit = at === undefined ? Number.POSITIVE_INFINITY : atMs
-  if (Number.isNaN(limit))
+  if (at !== undefined && Number.isNaN(atMs))
     throw new Error(`"${at}" is no backup of ${subject}; expected a time such as "2 hours ago" or 2027-03-01T14:00`)
-  const found = all.find(backup => backup.at <= limit)
+  const found = at === undefined ? all[0] : all.toSorted((one, other) => other.at - one.at).find(one => one.at <= atMs)
   if (found !== undefined) return dated(found)
   const sought = `${names.slice(0, 8).join(' or ') || subject}${at === undefined ? '' : ` from before ${at}`}`
   throw new Error(`there is no backup of ${sought}; hivemind backup list shows all`)

@@ -8,12 +8,12 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ResourceRow, steadyNow } from '@hivemind/role'
+import type { ResourceRow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
-import { earliestNow } from '../../clock.ts'
+import { earliestNow, latestNow } from '../../clock.ts'
 import type { GuestPlace } from '../../driver.ts'
 import { neededNames } from '../../view.ts'
 import type { GuestActions } from '../guest-actions.ts'
@@ -181,7 +181,7 @@ export class Keeper {
     const isRemoved = known !== null && hasRemovalMark(known) &&
       known.binding.log.startsWith(logName(log, disks.isShared))
     if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
-      file.write({ ...known, removal: { at: steadyNow(), until: steadyNow() + this.#node.keepMs() } })
+      file.write({ ...known, removal: { at: latestNow(), until: latestNow() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
     }
     const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
