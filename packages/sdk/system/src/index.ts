@@ -14,9 +14,9 @@ export {
 } from './probe.ts'
 export {
   childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
-  type ProcessIdentity, type ProcessStat, processIds, readEnvironment, sendSignal, statOf, usageOf
+  type ProcessIdentity, type ProcessStat, processIds, readProcessFile, sendSignal, statOf, usageOf
 } from './processes.ts'
 export {
   findProgram, MonitorProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync
 } from './programs.ts'
-export { mappingsOf, replacedFilesOf } from './replaced-files.ts'
+export { mappingsOf, replacedFilesIn, replacedFilesOf } from './replaced-files.ts'

@@ -3,8 +3,8 @@
  *
  * Pids are reused, so a process is identified by its pid, its start time and the boot of the node.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { text as readText } from 'node:stream/consumers'
 
 /** `start` is the start time in clock ticks since boot. */
 export interface ProcessStat { readonly parent: number, readonly group: number, readonly start: string }
@@ -89,9 +89,14 @@ export const commandLineOf = (pid: number): string[] => wordsOf(read(`${pid}/cmd
 /** `NAME=value` for each variable that the process was started with; none when they cannot be read. */
 export const environmentOf = (pid: number): string[] => wordsOf(read(`${pid}/environ`))
 
-/** Like `environmentOf`, but the event loop does not wait for a process that holds the lock on its memory. */
-export const readEnvironment = async (pid: number): Promise<string[]> =>
-  wordsOf(await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => ''))
+const PROCESS_FILE_BYTES_MAX = 1_024 * 1_024
+
+/**
+ * The beginning of a file whose size the process decides; empty when it cannot be read. The event loop does not wait
+ * for a process that holds the lock on its memory.
+ */
+export const readProcessFile = (pid: number, name: 'cmdline' | 'environ' | 'maps' | 'status'): Promise<string> =>
+  readText(createReadStream(`/proc/${pid}/${name}`, { end: PROCESS_FILE_BYTES_MAX - 1 })).catch(() => '')
 
 /**
  * Signal a process, or with a negative number its group. That it has ended already is no failure.

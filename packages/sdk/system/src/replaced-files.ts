@@ -15,7 +15,9 @@ export function mappingsOf (pid: number): string {
 }
 
 /** The sorted paths of the replaced program and libraries of a process. Scripts are not mapped, and so not found. */
-export function replacedFilesOf (pid: number): readonly string[] {
-  const paths = [...mappingsOf(pid).matchAll(DELETED_CODE)].map(([, path = '']) => path)
+export const replacedFilesOf = (pid: number): readonly string[] => replacedFilesIn(mappingsOf(pid))
+
+export function replacedFilesIn (mappings: string): readonly string[] {
+  const paths = [...mappings.matchAll(DELETED_CODE)].map(([, path = '']) => path)
   return [...new Set(paths)].filter(path => !MEMORY.test(path)).sort()
 }

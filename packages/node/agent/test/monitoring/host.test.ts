@@ -1,7 +1,8 @@
 /** The checks of a host: thresholds with tables, and replaced programs with copies of a real one. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { chmodSync, chownSync, copyFileSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { ClockCheck } from '../../src/monitoring/host/clock.ts'
@@ -100,5 +101,27 @@ t.test('a replaced program gets the remedy of its owner, and that of a stranger 
     t.strictSame(await commands(), expected, name)
     child.stdin.end()
     await once(child, 'exit')
+  }
+})
+
+const skip = process.getuid?.() !== 0 && 'needs root'
+
+t.test('the home of a role counts only for the account of that role', { skip }, async t => {
+  const [root, uid] = [mkdtempSync(join(tmpdir(), 'hivemind-host-')), 54_321]
+  t.teardown(() => rmSync(root, { recursive: true }))
+  chmodSync(root, 0o755)
+  const program = join(root, 'server')
+  copyFileSync('/bin/sh', program)
+  const child = spawn(program, ['-c', 'echo; read line'], { uid, cwd: '/', env: { HOME: join(root, 'roles/web') } })
+  t.teardown(() => { child.stdin.end() })
+  await once(child.stdout, 'data')
+  rmSync(program)
+  copyFileSync('/bin/sh', program)
+  const count = async () => (await findOutdated(root, { roles: new Map([['web', {}]]) } as never)).length
+  t.equal(await count(), 0)
+  for (const [role, expected] of [['other', 0], ['web', 1]] as const) {
+    mkdirSync(join(root, 'roles', role), { recursive: true })
+    chownSync(join(root, 'roles', role), uid, uid)
+    t.equal(await count(), expected, role)
   }
 })

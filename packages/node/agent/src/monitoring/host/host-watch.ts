@@ -29,6 +29,7 @@ export class HostWatch {
   readonly #log: AgentContext['log']
   readonly #checks: readonly Check[]
   readonly #latest = new Map<Check, readonly Finding[]>()
+  readonly #running = new Set<Check>()
   #low: readonly Supply[] = []
   #dueMs = 0
 
@@ -54,19 +55,23 @@ export class HostWatch {
 
   /** The findings of the latest reading. This begins the next one if it is due. */
   findings (): readonly Finding[] {
-    if (performance.now() >= this.#dueMs) void this.#read()
-    return [...this.#latest.values()].flat()
+    if (performance.now() >= this.#dueMs) {
+      this.#dueMs = performance.now() + READING_MS
+      for (const check of this.#checks) void this.#run(check)
+    }
+    return this.#checks.flatMap(check => this.#latest.get(check) ?? [])
   }
 
-  /** A check that fails keeps its findings, because a failure does not mean that they are solved. */
-  async #read (): Promise<void> {
-    const beganMs = performance.now()
-    this.#dueMs = Infinity
-    for (const check of this.#checks) {
-      try {
-        this.#latest.set(check, await check())
-      } catch (error) { this.#log.warn({ error: String(error) }, 'cannot check this host; trying again later') }
-    }
-    this.#dueMs = beganMs + READING_MS
+  /**
+   * A check that fails keeps its findings, because a failure does not mean that they are solved. One that hangs holds
+   * up no other, and is not begun again, because each hanging read occupies one of Node's few threads.
+   */
+  async #run (check: Check): Promise<void> {
+    if (this.#running.has(check)) return
+    this.#running.add(check)
+    try {
+      this.#latest.set(check, await check())
+    } catch (error) { this.#log.warn({ error: String(error) }, 'cannot check this host; trying again later') }
+    this.#running.delete(check)
   }
 }
