@@ -1,8 +1,9 @@
 /** Goal: the commands of a laptop outlive the voter of its context. Method: three real voters with HTTPS ports. */
 import { once } from 'node:events'
+import { statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { join } from 'node:path'
-import { amendContext, contextNamed } from '@hivemind/command'
+import { contextNamed, keepVoters, knownVoters } from '@hivemind/command'
 import t from 'tap'
 import { runSystem } from '../support/cleanup.ts'
 import { expectOk, Fleet, lite, run } from '../support/fleet.ts'
@@ -15,11 +16,22 @@ const env = { HOME: join(fleet.directory, 'laptop') }
 const laptop = async (line: string, program?: string) => await run(line.split(' '), program, { env })
 const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
 const saved = () => contextNamed(env, 'prod')
-const knownPorts = () => new Set(saved().voters?.map(({ addr }) => Number(new URL(addr).port)))
+const knownPorts = () => new Set(knownVoters(env, saved()).voters.map(({ addr }) => Number(new URL(addr).port)))
 const ports = { a: await freePort(), b: await freePort(), c: await freePort() }
 
+const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj'.split(' ')
+const [authorityFile, signedFile] = [join(fleet.directory, 'authority.pem'), join(fleet.directory, 'signed.pem')]
+const authority = runSystem('openssl', ...REQUEST, '/CN=authority')
+writeFileSync(authorityFile, authority)
+
+/** A new key with its chain, for a name that leads to no voter. */
+const signedPem = (): string => [
+  runSystem('openssl', ...REQUEST, '/CN=api', '-addext', 'subjectAltName=DNS:api.invalid', '-CA', authorityFile),
+  authority.slice(authority.indexOf('-----BEGIN CERTIFICATE'))
+].join('\n')
+
 /** Make the context as old as it can be, and let it begin with its own address. */
-const age = (): void => amendContext(env, saved(), { learnedAt: 0, lastAddr: saved().addr })
+const age = (): void => keepVoters(env, saved(), { learnedAt: 0, lastAddr: saved().addr })
 
 t.test('a context learns the voters with an open port, and follows their changes', async t => {
   await fleet.voters(3)
@@ -27,11 +39,15 @@ t.test('a context learns the voters with an open port, and follows their changes
   expectOk(await laptop(`context add prod ${JSON.parse(await on('a', 'person add ann --admin -o json')).item.link}`))
   expectOk(await laptop('context use prod'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.c]))
-  await on('b', `agent https on --listen 127.0.0.1:${ports.b}`)
+  const writtenAt = (): number => statSync(join(env.HOME, '.hivemind/contexts.json')).mtimeMs
+  const before = writtenAt()
+  writeFileSync(signedFile, signedPem())
+  await on('b', `agent https on --listen 127.0.0.1:${ports.b} --certificate ${signedFile} --key ${signedFile}`)
   await on('c', 'agent https off')
   age()
   expectOk(await laptop('node list'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.b]))
+  t.equal(writtenAt(), before, 'the file with the tokens is left alone')
 })
 
 t.test('release 0.1.3 uses the same file', async t => {
@@ -47,24 +63,35 @@ t.test('a frozen voter is passed over, and stays known', async t => {
   await fleet.leader()
   age()
   expectOk(await laptop('node tag c zone=fra'))
-  t.equal(saved().lastAddr, `https://127.0.0.1:${ports.b}`)
+  t.equal(knownVoters(env, saved()).lastAddr, `https://127.0.0.1:${ports.b}`)
   t.strictSame(knownPorts(), new Set([ports.a, ports.b]))
   t.match(expectOk(await lite(['nodes'], { env })).stdout, /^c /m)
   t.match((await laptop('status --all-contexts')).stdout, /^prod .* \d\/3 /m)
 })
 
 t.test('a command that acts on the agent itself goes to no other one', async t => {
-  for (const line of ['agent stop', 'leave --yes', 'agent https off', 'debug trace on'])
-    t.equal((await laptop(line)).code, 3, line)
+  for (const line of [
+    'agent stop', 'leave --yes', 'agent https off', 'debug trace on', 'process add pages',
+    'service register wiki --port 80', 'service deregister wiki', 'role ask host deregister'
+  ]) t.equal((await laptop(line)).code, 3, line)
 })
 
 t.test('a server with another certificate gets no request', async t => {
-  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj /CN=hivemind'
-  const pem = runSystem('openssl', ...request.split(' '))
+  const pem = runSystem('openssl', ...REQUEST, '/CN=hivemind')
   let [connections, requests] = [0, 0]
   await using successor = createServer({ cert: pem, key: pem }, (_, answer) => answer.end(String(++requests)))
   await once(successor.on('connection', () => connections++).listen(ports.a, '127.0.0.1'), 'listening')
   age()
   t.match(expectOk(await laptop('auth whoami')).stdout, /^node +b,/m)
+  t.strictSame({ connections, requests }, { connections: 1, requests: 0 })
+})
+
+t.test('neither does one with another certificate of the same authority', async t => {
+  await fleet.kill('b')
+  const pem = signedPem()
+  let [connections, requests] = [0, 0]
+  await using successor = createServer({ cert: pem, key: pem }, (_, answer) => answer.end(String(++requests)))
+  await once(successor.on('connection', () => connections++).listen(ports.b, '127.0.0.1'), 'listening')
+  t.match((await laptop('auth whoami')).stderr, /HIVE_API_UNTRUSTED/)
   t.strictSame({ connections, requests }, { connections: 1, requests: 0 })
 })

@@ -3,6 +3,7 @@ import t from 'tap'
 import type { KnownCluster, Member } from '../src/cluster.ts'
 import type { Tools } from '../src/machine/machine.ts'
 import { SURVEY_SCRIPT } from '../src/machine/survey.ts'
+import { openHttpsPort } from '../src/setup/access.ts'
 import { prepareSetup } from '../src/setup/prepare.ts'
 import { prepareUpgrade } from '../src/upgrade/rolling-upgrade.ts'
 import { member } from './machines.ts'
@@ -41,9 +42,9 @@ function toolsFor (hosts: Hosts): Tools {
   return { ssh: { run, signal: new AbortController().signal }, reporter: { hint () {}, step () {} } } as never
 }
 
-const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN) => prepareSetup({
+const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN, needsContext = false) => prepareSetup({
   id: 'run', name: 'ours', destinations, known, packageFile: undefined, checkout: null, packages: [],
-  needsContext: false, ownsContext: true, tokenName: 'setup-run', silentGateway: undefined, owesKey: false
+  needsContext, ownsContext: true, tokenName: 'setup-run', silentGateway: undefined, owesKey: false
 }, toolsFor(hosts))
 
 const upgrade = (destinations: readonly string[], hosts: Hosts) => prepareUpgrade(
@@ -84,4 +85,20 @@ t.test('a member is found under a new destination, also behind NAT', async t => 
 t.test('the HTTPS port is opened on named voters, and on no plain node', async t => {
   const { spareGateways } = await setup(['a', 'e'], { a, e })
   t.strictSame(spareGateways.map(({ destination }) => destination), ['a'])
+})
+
+t.test('a context whose token ends gets only a new token', async t => {
+  const { renewsToken, request } = await setup(['a'], { a, e }, KNOWN, true)
+  t.strictSame([renewsToken, request.needsContext], [true, false])
+})
+
+t.test('ufw is opened only together with an HTTPS port that was off', async t => {
+  for (const on of [true, false]) {
+    const steps: string[] = []
+    const read = () => ({ item: { on, listen: '10.0.0.1:7443', problem: '' } })
+    const change = (lines: string[]) => steps.push(...lines)
+    const machine = { survey: { hasUfw: true, sshAddress: '10.0.0.1' }, ask: read, read, change }
+    await openHttpsPort(machine as never, { ssh: { hostOf: () => 'a' } } as never)
+    t.strictSame(steps.map(line => line.split(' ')[0]), on ? [] : ['hivemind', 'open_port'])
+  }
 })

@@ -3,7 +3,9 @@ import { existsSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { SETUP_TOKEN_PREFIX } from '@hivemind/api'
-import { changeContexts, defaultDataDir, type Environment, readContexts, type SavedContext } from '@hivemind/command'
+import {
+  changeContexts, defaultDataDir, type Environment, forgetVoters, readContexts, type SavedContext
+} from '@hivemind/command'
 
 /**
  * Save a context. It becomes the default if there is none, and this machine has no agent of its own.
@@ -12,6 +14,7 @@ import { changeContexts, defaultDataDir, type Environment, readContexts, type Sa
  */
 export function saveContext (env: Environment, name: string, saved: SavedContext): boolean {
   const current = readContexts(env).current ?? (existsSync(join(defaultDataDir(env), 'agent.json')) ? null : name)
+  forgetVoters(env, name)
   changeContexts(env, ({ contexts }) => ({ current, contexts: { ...contexts, [name]: saved } }))
   return current === name
 }

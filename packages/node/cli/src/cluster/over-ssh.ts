@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { EXPIRY_WARNING_MS, SETUP_TOKEN_PREFIX } from '@hivemind/api'
+import { EXPIRY_WARNING_MS, readAccessToken, SETUP_TOKEN_PREFIX } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import {
   type AgentLocation, type Context, credentialsFor, destinationOf, dial, type Environment, errorOf, findAgent, isLocal,
@@ -21,7 +21,7 @@ interface SetupRecord {
   /** Whether the recovery key has yet to be shown. */
   readonly owesKey: boolean
   readonly cluster?: string
-  /** The address of the context that `setup` has added. A context with another one is not ours. */
+  /** The address of the context that `setup` has added. The user may have changed it since, as for a tunnel. */
   readonly addr?: string
   /** ID of the node to which that context leads. */
   readonly gateway?: string
@@ -64,12 +64,14 @@ export async function findTarget (context: Context, given: string | undefined): 
     : Object.hasOwn(readContexts(env).contexts, name) ? locateContext(env, name) : null
   if (agent === null) return { name, record, known: null, needsContext: true, ownsContext: true }
   const { cluster, addr, destinations } = record
-  const ownsContext = addr === agent.addr && agent.context !== undefined
+  const hasOurToken = readAccessToken(agent.context?.token ?? '')?.name.endsWith(`-${record.id}`) === true
+  const isOurs = addr === agent.addr || hasOurToken
+  const ownsContext = isOurs && agent.context !== undefined
   try {
     const { tokenEndsSoon, ...known } = await askCluster(context, agent, ownsContext)
     return { name, record, known: { ...known, destinations }, needsContext: tokenEndsSoon, ownsContext }
   } catch (error) {
-    if (!(error instanceof HivemindError) || cluster === undefined || addr !== agent.addr) throw error
+    if (!(error instanceof HivemindError) || cluster === undefined || !isOurs) throw error
     // ssh still works when that agent is down or behind a jump host, and can replace a token that has expired.
     const needsContext = error.details.status === UNAUTHORIZED
     return {

@@ -84,6 +84,8 @@ async function runCommand (
 ): Promise<ExitCode> {
   const { terminal, pipe, explain, send = sendCommand } = command
   const isAll = how.on === 'all'
+  // The first call chooses the agent for the whole command.
+  if (command.writesNode === true && how.on === undefined) await context.client('this-agent')
   if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
   if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how.on)
   const choosesHolder = command.readsNode === true && !writes(command) && how.on === undefined

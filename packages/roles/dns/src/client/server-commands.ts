@@ -177,7 +177,7 @@ export const dnsResync = defineCommand({
   operands: [],
   options: {},
   async run (_given, context) {
-    const reply = await askRole<DnsZones>(await context.client(), 'dns', 'resync', {})
+    const reply = await askRole<DnsZones>(await context.client('this-agent'), 'dns', 'resync', {})
     showReply(context, reply, () => reply.item.zones.map(({ name, serial }) => `${name} serial ${serial}`).join('\n'))
     return EXIT.ok
   }

@@ -166,7 +166,7 @@ export const serviceRegister = defineCommand({
     const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
     const definition = withHeaders(check === undefined ? null : checkFrom(check), options['check-header'])
-    const client = await context.client()
+    const client = await context.client('this-agent')
     const isShared = name === await balancerService(client)
     const reply = await askRole<Registered>(client, 'host', 'register', {
       name, port, protocol, intervalMs, timeoutMs, rise, fall, check: definition,
@@ -224,7 +224,8 @@ export const serviceDeregister = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of the service.' }],
   options: {},
   async run ({ operands: [name = ''] }, context) {
-    const reply = await askRole<{ readonly name: string }>(await context.client(), 'host', 'deregister', { name })
+    const client = await context.client('this-agent')
+    const reply = await askRole<{ readonly name: string }>(client, 'host', 'deregister', { name })
     showReply(context, reply, () => `deregistered ${name}`)
     return EXIT.ok
   }

@@ -39,12 +39,21 @@ export function endpointOf (addr: string, certificate: string | undefined): Endp
 
 function httpsEndpoint (host: string, port: number, certificate: string | undefined): Endpoint {
   const https = process.getBuiltinModule('node:https')
-  const pinned = { ...NO_TLS, ca: certificate, checkServerIdentity: () => undefined }
   return {
     name: `https://${host}:${port}`,
-    options: { host, port, ...certificate === undefined ? {} : pinned },
+    options: { host, port, ...certificate === undefined ? {} : pinnedTo(certificate) },
     request: https.request,
     agent: options => new https.Agent(options),
     connected: 'secureConnect'
   }
 }
+
+/** Accept the first certificate of a chain, and no other one that the same authority has signed. */
+const pinnedTo = (pem: string): ConnectionOptions => ({
+  ...NO_TLS, ca: pem, allowPartialTrustChain: true,
+  checkServerIdentity (_host, { fingerprint256 }) {
+    const { X509Certificate } = process.getBuiltinModule('node:crypto')
+    if (fingerprint256 === new X509Certificate(pem).fingerprint256) return undefined
+    return Object.assign(new Error('it is not the pinned certificate'), { code: 'CERT_REJECTED' })
+  }
+})

@@ -16,20 +16,9 @@ export interface Gateway {
   readonly certificate?: string
 }
 
-export interface KnownVoter extends Gateway {
-  readonly id: string
-  /** The address that the voter reports. Behind NAT or a tunnel, `addr` is another one. */
-  readonly url: string
-}
-
 /** Where a cluster is reached, and as whom. Its own `addr` is the one that the user has given, and never changes. */
 export interface SavedContext extends Gateway {
   readonly token?: string
-  /** The voters whose HTTPS ports were open at `learnedAt`, which is in milliseconds since 1970. */
-  readonly voters?: readonly KnownVoter[]
-  readonly learnedAt?: number
-  /** The address that has answered last. */
-  readonly lastAddr?: string
 }
 
 export interface Contexts {
@@ -49,15 +38,6 @@ export function readContexts (env: Environment): Contexts {
 
 export const changeContexts = (env: Environment, change: (before: Contexts) => Contexts): void =>
   writePrivate(env, FILE, change(readContexts(env)))
-
-/** Change some fields of a context, unless another command has removed or replaced it since it was read. */
-export function amendContext (env: Environment, read: NamedContext, fields: Partial<SavedContext>): void {
-  changeContexts(env, all => {
-    const now = all.contexts[read.name]
-    const isSame = now?.addr === read.addr && now.certificate === read.certificate && now.token === read.token
-    return isSame ? { ...all, contexts: { ...all.contexts, [read.name]: { ...now, ...fields } } } : all
-  })
-}
 
 /** @throws {HivemindError} HIVE_CLI_USAGE when there is none of that name */
 export function contextNamed (env: Environment, name: string): NamedContext {

@@ -9,8 +9,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, connect, type VoterPort } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { lacksVoterPorts } from '../compat.ts'
-import { amendContext, type Gateway, type KnownVoter, type NamedContext } from './contexts.ts'
+import type { Gateway, NamedContext } from './contexts.ts'
 import type { Environment } from './discovery.ts'
+import { type KnownVoter, type KnownVoters, keepVoters, knownVoters } from './known-voters.ts'
 
 /** The next voter is tried when the one before has not answered by then. */
 const STAGGER_MS = 500
@@ -35,14 +36,15 @@ interface Answer extends Candidate {
 /** @throws {HivemindError} the error of the first address, if no agent answers */
 export async function chooseGateway (context: NamedContext, search: Search): Promise<Gateway> {
   const { env, token, deadlineMs, signal } = search
-  const gateways = gatewaysOf(context)
-  const isDue = token !== '' && Math.abs(Date.now() - (context.learnedAt ?? 0)) >= LEARN_EVERY_MS
+  const known = knownVoters(env, context)
+  const gateways = gatewaysOf(context, known)
+  const isDue = token !== '' && Math.abs(Date.now() - (known.learnedAt ?? 0)) >= LEARN_EVERY_MS
   if (gateways.length === 1 && !isDue) return gatewayOf(context)
   const candidates = gateways.map(gateway => ({ gateway, client: connect({ ...gateway, token, deadlineMs }) }))
   try {
     const { gateway, client, isWorking } = await bestAnswer(candidates, signal)
     if (isWorking && (isDue || gateway.addr !== gateways[0]?.addr))
-      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(client, context.voters ?? []) })
+      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(client, known.voters) })
     return gateway
   } finally {
     for (const { client } of candidates) client.close()
@@ -52,8 +54,8 @@ export async function chooseGateway (context: NamedContext, search: Search): Pro
 const gatewayOf = ({ addr, certificate }: Gateway): Gateway => ({ addr, ...certificate && { certificate } })
 
 /** The one that has answered last comes first, so only one command waits for a dead voter. */
-function gatewaysOf (context: NamedContext): readonly Gateway[] {
-  const { addr, certificate, lastAddr, voters = [] } = context
+function gatewaysOf (context: NamedContext, { voters, lastAddr }: KnownVoters): readonly Gateway[] {
+  const { addr, certificate } = context
   return [context, ...voters.filter(one => one.addr !== addr || one.certificate !== certificate)].map(gatewayOf)
     .sort((one, other) => Number(other.addr === lastAddr) - Number(one.addr === lastAddr))
 }
@@ -86,7 +88,7 @@ async function probe (candidate: Candidate, signal: AbortSignal | undefined): Pr
   }
 }
 
-async function learnVoters (client: Client, known: readonly KnownVoter[]): Promise<Partial<NamedContext>> {
+async function learnVoters (client: Client, known: readonly KnownVoter[]): Promise<Partial<KnownVoters>> {
   try {
     const { items } = await client.call('https-list', {}, { deadlineMs: LEARN_MS })
     return { voters: updatedVoters(known, items), learnedAt: Date.now() }
@@ -101,12 +103,12 @@ export const updatedVoters = (known: readonly KnownVoter[], listed: readonly Vot
   listed.flatMap(({ id, state, url, certificate }) => {
     const before = known.find(one => one.id === id)
     if (state === 'unknown') return before ?? []
-    if (state === 'closed' || !url.startsWith('https://')) return []
-    return { id, url, ...gatewayOf({ addr: before?.url === url ? before.addr : url, certificate }) }
+    if (state === 'closed' || certificate === '' || !url.startsWith('https://')) return []
+    return { id, url, addr: before?.url === url ? before.addr : url, certificate }
   })
 
-function remember (env: Environment, context: NamedContext, learned: Partial<NamedContext>): void {
+function remember (env: Environment, context: NamedContext, learned: Partial<KnownVoters>): void {
   try {
-    amendContext(env, context, learned)
+    keepVoters(env, context, learned)
   } catch { /* The command also works in a home that is read-only or full. */ }
 }

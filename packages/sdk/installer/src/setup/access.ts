@@ -15,7 +15,7 @@ export interface OpenPort {
   readonly url: string
   /** Where this computer reaches it. */
   readonly addr: string
-  readonly certificate?: string
+  readonly certificate: string
 }
 
 export const itemOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.object({ item: z.object(shape) })
@@ -25,20 +25,27 @@ const httpsPort = itemOf({
   on: z.boolean(), listen: z.string(), url: z.string(), certificate: z.string(), pin: z.string(), problem: z.string()
 })
 
-/** @throws {HivemindError} HIVE_INSTALL_FAILED */
-export async function openHttpsPort (machine: Machine, { ssh }: Tools): Promise<OpenPort> {
+/**
+ * A port that is on stays as it is, and so do its rules in ufw, with which an admin may have restricted it.
+ *
+ * @returns the port, and whether an authority has signed its certificate
+ * @throws {HivemindError} HIVE_INSTALL_FAILED
+ */
+export async function openHttpsPort (machine: Machine, { ssh }: Tools): Promise<{ port: OpenPort, isSigned: boolean }> {
   const { item: before } = await machine.ask(['agent', 'https'], httpsPort)
-  // This computer is known to reach the address of ssh, while that of the cluster may be private.
-  const turnOn = ['agent', 'https', 'on', '--listen', withPort(machine.survey.sshAddress, API_PORT)]
-  const { listen, url, certificate, pin, problem } = before.on ? before : (await machine.ask(turnOn, httpsPort)).item
+  const { listen, url, certificate, pin, problem } = before.on ? before : (await turnOn(machine)).item
   if (problem !== '') throw failure(`${machine.destination}: its HTTPS port is closed: ${problem}`)
-  const { port } = parseHostPort(listen)
-  if (machine.survey.hasUfw) await machine.change([`open_port ${port}/tcp`])
   const { item: { id } } = await machine.ask(['status'], itemOf({ id: z.string() }))
-  // Without a pin, the certificate is that of an authority, and is valid only for the agent's own URL.
-  if (pin === '') return { id, url, addr: url }
-  return { id, url, addr: `https://${withPort(await ssh.hostOf(machine.destination), port)}`, certificate }
+  const addr = `https://${withPort(await ssh.hostOf(machine.destination), parseHostPort(listen).port)}`
+  return { port: { id, url, addr, certificate }, isSigned: pin === '' }
 }
+
+/** This is one step, so that an interruption does not leave the port on and ufw closed. */
+const turnOn = async (machine: Machine) => machine.read(await machine.change([
+  // This computer is known to reach the address of ssh, while that of the cluster may be private.
+  `hivemind agent https on --listen ${quoted(withPort(machine.survey.sshAddress, API_PORT))} >&3`,
+  ...machine.survey.hasUfw ? [`open_port ${API_PORT}/tcp`] : []
+]), httpsPort)
 
 /** Create the token of this computer, in place of those of earlier runs. */
 export async function replaceToken ({ gateway, request: { id, tokenName } }: Setup): Promise<string> {

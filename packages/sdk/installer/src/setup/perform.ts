@@ -21,6 +21,7 @@ export interface SetupKeeper {
     context: { readonly addr: string, readonly certificate?: string, readonly token: string },
     node: string
   ) => void
+  readonly token: (token: string) => void
   /** Adds voters to the context. */
   readonly voters: (ports: readonly OpenPort[]) => void
 }
@@ -61,6 +62,7 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   keeper.nodes(cluster, Object.fromEntries((await listMembers(gateway)).flatMap(({ id, name }) =>
     nodes.filter(node => node.name === name).map(({ machine }) => [id, machine.destination]))))
   if (request.needsContext) await addContext(setup, keeper, tools)
+  if (setup.renewsToken) keeper.token(await replaceToken(setup))
   await addVoters(setup, keeper, tools)
   for (const warning of portWarnings(nodes, links, false)) reporter.hint(`warning: ${warning}`)
   return cluster
@@ -140,9 +142,10 @@ async function joinCluster (node: NodePlan<Machine>, gateway: Machine, where: re
 
 async function addContext (setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
   tools.reporter.step('adding the context')
-  const port = await openHttpsPort(setup.gateway, tools)
-  const { id, url: _url, ...gateway } = port
-  keeper.context({ ...gateway, token: await replaceToken(setup) }, id)
+  const { port, isSigned } = await openHttpsPort(setup.gateway, tools)
+  const { id, url, addr, certificate } = port
+  // The certificate of an authority is renewed often, and is valid only for the agent's own URL.
+  keeper.context({ ...isSigned ? { addr: url } : { addr, certificate }, token: await replaceToken(setup) }, id)
   keeper.voters([port])
 }
 
@@ -150,7 +153,7 @@ async function addContext (setup: Setup, keeper: SetupKeeper, tools: Tools): Pro
 async function addVoters ({ spareGateways }: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
   await onEach(spareGateways, async machine => {
     try {
-      keeper.voters([await openHttpsPort(machine, tools)])
+      keeper.voters([(await openHttpsPort(machine, tools)).port])
     } catch (error) {
       if (tools.ssh.signal.aborted) throw error
       tools.reporter.hint(`warning: the context cannot use ${machine.destination}: ${(error as Error).message}`)

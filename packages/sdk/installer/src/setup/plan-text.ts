@@ -7,6 +7,9 @@ import type { Setup } from './prepare.ts'
 
 export const TOKEN_DAYS = 90
 
+const openingText = (machines: string): string =>
+  `This opens port ${API_PORT} (HTTPS) of ${machines} to everybody, except where an HTTPS port is on already.`
+
 export function setupPlanText (setup: Setup): string {
   const { request: { name, needsContext }, inventory: { cluster }, plan, gateway, needsNewKey } = setup
   const firewalls = plan.firewalls.map(({ machine }) => machine.destination).join(', ')
@@ -18,9 +21,10 @@ export function setupPlanText (setup: Setup): string {
     ...plan.promotions.map(node => `Make ${node} a voter, so that the number of voters is odd.`),
     firewalls !== '' && `In ufw on ${firewalls}, open TCP ${MEMBER_PORTS.tcp} and UDP ${MEMBER_PORTS.udp} to members only.`,
     needsNewKey && 'Make a new recovery key, because an interrupted run may not have shown the first one.',
-    needsContext && `Add the context ${name} here. This opens port ${API_PORT} (HTTPS) of ${gateway.destination} to ` +
-      `everybody, and stores an admin's token, valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
-    spares !== '' && `Have port ${API_PORT} (HTTPS) of ${spares} open to everybody, so that the context can use any voter.`,
+    needsContext && `Add the context ${name} here. ${openingText(gateway.destination)} It stores an admin's token, ` +
+      `valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
+    setup.renewsToken && `Replace the token of the context ${name} with an admin's token, valid for ${TOKEN_DAYS} days.`,
+    spares !== '' && `Let the context use more voters. ${openingText(spares)}`,
     ...plan.notes.map(note => `note: ${note}`),
     ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`),
     ...plan.warnings.map(warning => `\nwarning: ${warning}`)

@@ -44,6 +44,8 @@ export interface Setup {
   readonly gateway: Machine
   /** The named and the promoted voters, which the context uses while its own machine is down. */
   readonly spareGateways: readonly Machine[]
+  /** Whether the context only gets a new token, and keeps its address. */
+  readonly renewsToken: boolean
   readonly needsNewKey: boolean
 }
 
@@ -58,8 +60,10 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const known = request.known ?? (id ? { id, destinations: {}, members: [] } : null)
   const cluster = known === null ? null : await findCluster(known, named, tools)
   // Behind a jump host the context does not answer either, but its node is up.
-  const needsContext = request.needsContext ||
-    (silentGateway !== undefined && cluster?.members.some(one => one.id === silentGateway && isUp(one)) === false)
+  const hasLostGateway =
+    silentGateway !== undefined && cluster?.members.some(one => one.id === silentGateway && isUp(one)) === false
+  const renewsToken = request.needsContext && request.ownsContext && request.known !== null && !hasLostGateway
+  const needsContext = hasLostGateway || (request.needsContext && !renewsToken)
   const gateway = cluster?.seed ?? first
   const source = packageFile === undefined
     ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))
@@ -74,7 +78,7 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const voters = new Set([...plan.nodes.filter(node => node.isVoter).map(({ machine }) => machine), ...promoted])
   if (needsContext) voters.delete(gateway)
   const spareGateways = request.ownsContext ? [...voters] : []
-  return { request: { ...request, needsContext }, inventory, plan, gateway, spareGateways, needsNewKey }
+  return { request: { ...request, needsContext }, inventory, plan, gateway, spareGateways, renewsToken, needsNewKey }
 }
 
 export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {

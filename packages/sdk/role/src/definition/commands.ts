@@ -136,6 +136,8 @@ export interface RoleCommand {
   readonly fromLog?: true
   /** Whether it only reads, and its answer is about the node that gives it. */
   readonly readsNode?: true
+  /** Whether it changes the node that is asked, and has no second step. */
+  readonly writesNode?: true
   /** The ask of another role that gets the answer as its input. */
   readonly next?: { readonly role: string, readonly ask: string, readonly reads: boolean }
   /** The answer is shown as it is on the user's terminal, and what is typed there is sent with the ask `input`. */
@@ -172,9 +174,10 @@ export const readCommands = (
   if (taken !== undefined) fail(`--${taken} is an option of every command`)
   const [dryRun, fromLog, readsNode] = [ask.dryRun, ask.fromLog, ask.reads && ask.local]
     .map(flag => flag === true || undefined)
+  const writesNode = (ask.local === true && !ask.reads && rest.next === undefined) || undefined
   const permission = permissionOf(ask)
   return withoutUndefined({
-    name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, fromLog, readsNode
+    name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, fromLog, readsNode, writesNode
   })
 })
 

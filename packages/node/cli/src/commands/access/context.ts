@@ -7,6 +7,8 @@ import {
   destinationOf,
   dial,
   findAgent,
+  forgetVoters,
+  knownVoters,
   readContexts,
   type SavedContext,
   usageError
@@ -87,9 +89,9 @@ export const contextList = defineCommand({
   async run (_given, { io: { env }, output }) {
     const { readAccessToken } = await import('@hivemind/api')
     const { current, contexts } = readContexts(env)
-    const items = Object.entries(contexts).map(([name, { addr, token = '', voters = [] }]) => ({
+    const items = Object.entries(contexts).map(([name, { addr, token = '' }]) => ({
       name, addr, token: readAccessToken(token)?.name ?? null, current: name === current,
-      voters: voters.map(voter => voter.addr)
+      voters: knownVoters(env, contextNamed(env, name)).voters.map(voter => voter.addr)
     }))
     output.show({
       kind: 'ContextList', items,
@@ -115,6 +117,7 @@ export const contextRemove = defineCommand({
     contextNamed(env, name)
     changeContexts(env, ({ current, contexts: { [name]: _removed, ...contexts } }) =>
       ({ current: current === name ? null : current, contexts }))
+    forgetVoters(env, name)
     output.show({ kind: 'ContextRemoved', item: { name }, text: () => `removed ${name}` })
     return EXIT.ok
   }

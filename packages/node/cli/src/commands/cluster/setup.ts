@@ -5,13 +5,7 @@
 import { EXIT, parseName } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {
-  amendContext,
-  type Context,
-  chosen,
-  contextNamed,
-  defineCommand,
-  parsedBy,
-  readContexts
+  type Context, chosen, contextNamed, defineCommand, keepToken, keepVoters, knownVoters, parsedBy, readContexts
 } from '@hivemind/command'
 import { checkOption, yesOption } from '@hivemind/command/output'
 import { performSetup, prepareSetup, type SetupKeeper, setupPlanText } from '@hivemind/installer'
@@ -134,17 +128,25 @@ class Keeper implements SetupKeeper {
   context (saved: Parameters<SetupKeeper['context']>[0], gateway: string): void {
     const [{ io: { env }, progress }, { name }] = [this.#context, this.#target]
     changeRecord(env, name, { addr: saved.addr, gateway })
-    // A context that is renewed or moved keeps the addresses at which this computer reaches the voters.
-    const { voters = [] } = this.#target.known === null ? {} : readContexts(env).contexts[name] ?? {}
-    const isUsed = saveContext(env, name, { ...saved, voters })
+    // A context that is moved keeps the addresses at which this computer reaches the voters.
+    const before = this.#target.known === null ? undefined : readContexts(env).contexts[name]
+    const voters = before === undefined ? [] : knownVoters(env, { ...before, name }).voters
+    const isUsed = saveContext(env, name, saved)
+    keepVoters(env, { ...saved, name }, { voters })
     progress.done(`added the context ${name}, ${saved.addr}; ${contextUseText(name, isUsed)}`)
+  }
+
+  token (token: string): void {
+    const [{ io: { env }, progress }, { name }] = [this.#context, this.#target]
+    keepToken(locateContext(env, name), token, env)
+    progress.done(`renewed the token of the context ${name}`)
   }
 
   voters (ports: Parameters<SetupKeeper['voters']>[0]): void {
     const { env } = this.#context.io
     const saved = contextNamed(env, this.#target.name)
-    const others = saved.voters?.filter(({ id }) => !ports.some(port => port.id === id)) ?? []
-    amendContext(env, saved, { voters: [...others, ...ports] })
+    const others = knownVoters(env, saved).voters.filter(({ id }) => !ports.some(port => port.id === id))
+    keepVoters(env, saved, { voters: [...others, ...ports] })
   }
 }
 

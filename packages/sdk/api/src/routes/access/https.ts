@@ -33,7 +33,7 @@ const voterPort = z.object({
   name: z.string(),
   state: z.enum(['open', 'closed', 'unknown']).meta({ description: 'Unknown if the voter does not tell.' }),
   url: z.string().meta({ description: 'Empty unless the port is open.' }),
-  certificate: z.string().meta({ description: 'PEM of the only certificate to accept. Empty if an authority signed it.' })
+  certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' })
 }).meta({ id: 'VoterPort' })
 export type VoterPort = z.output<typeof voterPort>
 

@@ -71,6 +71,8 @@ const roleCommands = z.object({
     fromLog: z.boolean().optional().meta({ description: 'Whether it works while no holder answers.' }),
     readsNode: z.boolean().optional()
       .meta({ description: 'Whether it reads the node that answers, so that other nodes must name a holder.' }),
+    writesNode: z.boolean().optional()
+      .meta({ description: 'Whether it changes the node that is asked, so that no other agent may stand in.' }),
     next: z.object({ role: roleName, ask: z.string(), reads: z.boolean() }).optional().meta({
       description: 'Request to another role, whose input is the answer. Its field `on` names the node to ask.'
     }),

@@ -54,10 +54,11 @@ async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
   return UNKNOWN
 }
 
+/** Clients pin this certificate even if an authority has signed it, because its names may lead to other machines. */
 export function ownPort (listener: Listener): Port {
-  const { on, problem, url, certificate, pin } = httpsOf(listener)
+  const { on, problem, listen, certificate } = httpsOf(listener)
   if (!on || problem !== '') return { ...UNKNOWN, state: 'closed' }
-  return { state: 'open', url, certificate: pin === '' ? '' : certificate }
+  return { state: 'open', url: urlOf(listener, listen), certificate }
 }
 
 /** The address at which the agent listens for other nodes. */
@@ -83,22 +84,20 @@ function httpsOf (call: Listener): Https {
   const view = call.https.view()
   const { listen = '', certificate = '', pin = '', problem = '', files, monitors = [] } = view ?? {}
   const { certificateFile = '', keyFile = '' } = files ?? {}
-  const url = listen === '' ? '' : urlOf(call, { listen, certificate, pin })
+  const url = listen === '' ? '' : urlOf(call, listen, pin === '' ? certificate : '')
   return {
     on: view !== null, listen, url, certificate, pin, certificateFile, keyFile, monitors: [...monitors], problem
   }
 }
 
 /**
- * The URL at which clients reach the port. A wildcard address is replaced by the node's advertised address. If a
- * certificate authority has signed the certificate, the URL has a name that the certificate covers.
+ * The URL at which clients reach the port. A wildcard address is replaced by the node's advertised address.
+ *
+ * @param signed - a certificate of an authority, which has to cover the name in the URL
  */
-function urlOf (
-  { node }: Listener, { listen, certificate, pin }: Pick<Https, 'listen' | 'certificate' | 'pin'>
-): string {
+function urlOf ({ node }: Listener, listen: string, signed = ''): string {
   const { host, port } = parseHostPort(listen)
   const [advertised = '127.0.0.1'] = node.agentStatus().advertise
   const address = ANY_ADDRESS.has(host) ? parsePeerAddress(advertised, port).host : host
-  const isCertified = certificate !== '' && pin === ''
-  return `https://${withPort(isCertified ? certifiedHost(certificate, address) : address, port)}`
+  return `https://${withPort(signed === '' ? address : certifiedHost(signed, address), port)}`
 }

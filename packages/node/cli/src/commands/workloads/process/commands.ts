@@ -84,7 +84,7 @@ export const processAdd = defineCommand({
   },
   async run ({ operands: [role = ''], options }, context) {
     const { on, template, set, output: form, reason, wait, detach } = options
-    const client = await context.client()
+    const client = await context.client(on === undefined ? 'this-agent' : 'cluster')
     const node = on ?? (await client.status()).name
     const reply = await client.call('process-add', {
       body: {

@@ -306,8 +306,9 @@ export const roleAsk = defineCommand({
   ],
   options: { on: onOption, 'dry-run': checkOption, reason: reasonOption },
   async run ({ operands: [role = '', ask = '', input = '{}'], options }, context) {
-    const client = await context.client()
     const { on, reason, 'dry-run': dryRun } = options
+    // Only the role knows whether the request changes the node that gets it.
+    const client = await context.client(on === undefined ? 'this-agent' : 'cluster')
     const request = { role, ask, input: parseJsonObject(input), on, reason, dryRun, signal: context.io.stop }
     return await showAnswer(context, await client.askRole(request), request)
   }
