@@ -67,10 +67,17 @@ function exists (pid: number): boolean {
   } catch (error) { return (error as NodeJS.ErrnoException).code === 'EPERM' }
 }
 
-/** Whether that very process still runs. */
+function lacksDescriptors (): boolean {
+  try {
+    readFileSync('/proc/self/stat')
+    return false
+  } catch (error) { return ['EMFILE', 'ENFILE'].includes((error as NodeJS.ErrnoException).code ?? '') }
+}
+
+/** Whether that very process still runs. While the caller can open no file, the pid alone decides. */
 export function isAlive ({ pid, start, boot }: ProcessIdentity): boolean {
   const now = identityOf(pid)
-  return now !== null && now.start === start && now.boot === boot
+  return (now !== null && now.start === start && now.boot === boot) || (lacksDescriptors() && exists(pid))
 }
 
 /** All processes; none without `/proc`. */

@@ -10,17 +10,18 @@ import { join } from 'node:path'
 const BYTES_MAX = 4 * 1024 * 1024
 /** The last lines are searched in this much of the end. */
 const TAIL_BYTES = 256 * 1024
-const FILE = 'output.log'
+
+export const outputLogOf = (home: string): string => join(home, 'output.log')
 
 /** Open the file for a process to append to. */
 export function openOutputLog (home: string): number {
   mkdirSync(home, { recursive: true, mode: 0o700 })
-  return openSync(join(home, FILE), 'a', 0o600)
+  return openSync(outputLogOf(home), 'a', 0o600)
 }
 
 /** Rotate the log when it has reached its limit. */
 export function rotateOutputLog (home: string): void {
-  const path = join(home, FILE)
+  const path = outputLogOf(home)
   try {
     if (statSync(path).size <= BYTES_MAX) return
     copyFileSync(path, `${path}.1`)
@@ -30,7 +31,7 @@ export function rotateOutputLog (home: string): void {
 
 /** The last lines, oldest first. */
 export function readOutputLog (home: string, lines: number): readonly string[] {
-  const path = join(home, FILE)
+  const path = outputLogOf(home)
   const now = tailOf(path)
   const all = now.length >= lines ? now : [...tailOf(`${path}.1`), ...now]
   return all.slice(-lines)

@@ -6,7 +6,7 @@
  * next agent finds it.
  */
 import type { ChildProcess } from 'node:child_process'
-import { closeSync, constants, mkdirSync } from 'node:fs'
+import { closeSync, constants, existsSync, mkdirSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { openPlaces } from '@hivemind/api/open-permissions'
@@ -15,7 +15,7 @@ import { hasOthersInGroup, identityOf, isAlive, type ProcessIdentity, runProbe }
 import type { Logger } from '../os/logging.ts'
 import { RunningTime } from '../os/time.ts'
 import type { Account } from './account.ts'
-import { openOutputLog, rotateOutputLog } from './output-log.ts'
+import { openOutputLog, outputLogOf, rotateOutputLog } from './output-log.ts'
 import type { ProcessStatus } from './process-status.ts'
 import {
   findByHome, HOME_VARIABLE, loadState, removeHome, saveState, signalGroup, signalProcess
@@ -131,7 +131,7 @@ export class ProcessSupervisor {
   /** Continue from the saved state of the last agent: adopt the process if it still runs, or handle its exit. */
   #resume (): void {
     const saved = loadState(this.#options.home)
-    if (saved === null) return
+    if (saved === null) return this.#resumeWithoutState()
     const { version, phase, ends, problem, startedVersion, born } = saved
     const lifecycle = this.#lifecycle
     const startedMs = this.#time.ms - Math.max(0, Date.now() - saved.startedMs)
@@ -151,6 +151,15 @@ export class ProcessSupervisor {
       Object.assign(lifecycle, { phase: 'starting', state: 'STARTING' })
       this.#input({ type: 'exited', reason: 'it exited while the agent was not running' })
     }
+  }
+
+  /** An output log shows that the process was started before, so it may still run although its state is lost. */
+  #resumeWithoutState (): void {
+    const { home } = this.#options
+    this.#identity = existsSync(outputLogOf(home)) ? findByHome(home) : null
+    if (this.#identity === null) return
+    this.#log('adopted, although its saved state is lost', 'warn')
+    this.#input({ type: 'found', startedMs: this.#time.ms })
   }
 
   #input (input: Input): void {
@@ -262,7 +271,11 @@ export class ProcessSupervisor {
   #stopChildren (leader: ProcessIdentity): void {
     const { phase, desired: { stop: { signal, ms, kills } } } = this.#lifecycle
     // If a process has the leader's pid again, the group of that number is another one.
-    const areLeft = (): boolean => identityOf(leader.pid) === null && hasOthersInGroup(leader.pid)
+    const areLeft = (): boolean => {
+      try {
+        return identityOf(leader.pid) === null && hasOthersInGroup(leader.pid)
+      } catch { return false } // Without a free file descriptor, the agent cannot tell whose group it is.
+    }
     if (!areLeft()) return
     if (phase === 'starting' || phase === 'on') signalGroup(leader, signal as NodeJS.Signals)
     if (kills) setTimeout(() => { if (areLeft()) signalGroup(leader, 'SIGKILL') }, ms).unref()

@@ -4,14 +4,15 @@
  *
  * The state file is replaced as a whole and not flushed: after a power failure no process runs that it could describe.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { StopPolicy } from '@hivemind/control'
 import {
   environmentOf, identityOf, isAlive, type ProcessIdentity, processIds, replaceFileSync, sendSignal, statOf
 } from '@hivemind/system'
 import type { Logger } from '../os/logging.ts'
+import { outputLogOf } from './output-log.ts'
 import type { Phase } from './state-machine.ts'
 
 export interface SavedState {
@@ -60,11 +61,35 @@ export function removeHome (home: string): void { rmSync(home, { recursive: true
 /** Environment variable by which a process is found whose pid was not saved in time. */
 export const HOME_VARIABLE = 'HIVEMIND_PROCESS_HOME'
 
-/** Find the process group leader that was started for a directory, when its pid is unknown. */
+/**
+ * Find the process group leader that was started for a directory, when its pid is unknown. A program that writes its
+ * title over its environment, as nginx does, is known by its output.
+ */
 export function findByHome (home: string): ProcessIdentity | null {
-  const variable = `${HOME_VARIABLE}=${home}`
-  const found = processIds().find(pid => pid > 1 && environmentOf(pid).includes(variable) && statOf(pid)?.group === pid)
+  const output = unlessGone(() => realpathSync(outputLogOf(home)))
+  const accounts = accountsOf(home)
+  const isMarked = (pid: number): boolean => environmentOf(pid).includes(`${HOME_VARIABLE}=${home}`) ||
+    (output !== null && unlessGone(() => readlinkSync(`/proc/${pid}/fd/1`)) === output)
+  const found = processIds()
+    .find(pid => pid > 1 && statOf(pid)?.group === pid && accounts.includes(realUidOf(pid)) && isMarked(pid))
   return found === undefined ? null : identityOf(found)
+}
+
+/**
+ * Any account can set a variable, so only these count: the owner of the directory, which is the agent, and that of the
+ * working directory. The program `ROLE.NAME` works in the directory of its role.
+ */
+function accountsOf (home: string): readonly number[] {
+  const [role = '', program] = basename(home).split('.')
+  const work = program === undefined ? join(home, 'work') : join(home, '..', '..', 'roles', role)
+  return [home, work].flatMap(path => unlessGone(() => statSync(path).uid) ?? [])
+}
+
+const realUidOf = (pid: number): number =>
+  Number(unlessGone(() => readFileSync(`/proc/${pid}/status`, 'latin1'))?.match(/\nUid:\t(\d+)/)?.[1])
+
+function unlessGone<Value> (read: () => Value): Value | null {
+  try { return read() } catch { return null }
 }
 
 /** Signal the process group of a process. @returns why that failed, or an empty string */

@@ -4,7 +4,7 @@
  * appends its pid to a file when it starts, so the test knows how many started.
  */
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ import { until } from '../../../../../test/support/until.ts'
 import { type ProcessStatus, readStatus } from '../../src/processes/process-status.ts'
 import { checkHealth } from '../../src/processes/process-supervisor.ts'
 import { Processes } from '../../src/processes/processes.ts'
-import { HOME_VARIABLE, stopLeftovers, stopWithoutAgent } from '../../src/processes/saved-state.ts'
+import { findByHome, HOME_VARIABLE, stopLeftovers, stopWithoutAgent } from '../../src/processes/saved-state.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hm-processes-'))
 const self = nodeId('a')
@@ -295,4 +295,26 @@ t.test('an unreadable saved state counts as a missing one', async t => {
   node.put('p1', shell(FOREVER))
   await node.becomes('p1', 'ONLINE')
   t.equal(startedPids(node, 'p1').length, 1)
+})
+
+t.test('a process that has lost its environment and its saved state is adopted', async t => {
+  const node = startNode()
+  node.put('p1', shell('exec env -i sleep 600'))
+  const pid = (await node.becomes('p1', 'ONLINE'))?.pid
+  await until('an empty environment', () => readFileSync(`/proc/${pid}/environ`, 'utf8') === '')
+  node.processes.stop()
+  writeFileSync(join(homeOf(node, 'p1'), 'process.json'), '')
+  node.restart()
+  t.equal((await node.becomes('p1', 'ONLINE'))?.pid, pid)
+})
+
+t.test('only a process of the right account is found', { skip: process.getuid?.() !== 0 && 'needs root' }, async t => {
+  const [home, work] = [join(root, 'processes/web.server'), join(root, 'roles/web')]
+  for (const path of [home, work]) mkdirSync(path, { recursive: true })
+  const child = spawn('sleep', ['600'], { uid: 65_534, cwd: '/', detached: true, env: { [HOME_VARIABLE]: home } })
+  t.teardown(() => child.kill())
+  await until('its environment', () => readFileSync(`/proc/${child.pid}/environ`, 'utf8').includes(home))
+  t.equal(findByHome(home), null)
+  execFileSync('chown', ['65534', work])
+  t.equal(findByHome(home)?.pid, child.pid)
 })
