@@ -2,6 +2,7 @@
 import { clockFindings } from '../../packages/node/agent/src/monitoring/host/clock.ts'
 import { DataDirectoryCheck } from '../../packages/node/agent/src/monitoring/host/data-directory.ts'
 import { accessTokenFindings } from '../../packages/node/agent/src/monitoring/host/expiry.ts'
+import { addressFindings } from '../../packages/node/agent/src/monitoring/host/listen-addresses.ts'
 import { outdatedFindings } from '../../packages/node/agent/src/monitoring/host/outdated-programs.ts'
 import { supplyFindings } from '../../packages/node/agent/src/monitoring/host/supplies.ts'
 import { casesOf } from './case.ts'
@@ -15,6 +16,11 @@ export const HOST = casesOf('agent', [
       ...await new DataDirectoryCheck('.').findings('a'),
       ...outdatedFindings('a', [{ kind: 'role', name: 'host', files: ['/usr/lib/libc.so.6'] }])
     ]
+  },
+  {
+    // Later cases need the node where it is. The test of the host checks moves one with this remedy.
+    raises: ['address-lost'], values: { ADDRESS: '10.0.0.12' }, options: { agent: '--help' },
+    compute: () => addressFindings('a', ['10.0.0.2:7400'])
   },
   {
     raises: ['expires-soon'], make: ['access-token create ci'], values: { NAME: 'ci-2', OPTIONS: '--ttl 30d' },

@@ -52,6 +52,9 @@ export class AddressMonitor {
   /** The addresses at which other nodes reach this one. */
   get advertise (): readonly string[] { return this.#addresses.advertise }
 
+  /** The addresses that follow from `--listen`, which the agent never replaces by itself. */
+  get fixed (): readonly string[] { return this.#options.settings.listen === null ? [] : this.#addresses.listen }
+
   /** Why other nodes do not reach this one there; undefined if they do, or if that is not known. */
   get error (): string | undefined { return this.#options.reachability.error }
 
@@ -69,7 +72,7 @@ export class AddressMonitor {
 
   start (): void {
     this.#timer = setInterval(() => {
-      if (!this.#isCurrent()) void this.#follow()
+      void this.#follow()
       void this.#options.search.run()
       void this.#options.reachability.run()
     }, INTERVAL_MS).unref()
@@ -98,9 +101,11 @@ export class AddressMonitor {
 
   async #follow (): Promise<void> {
     try {
-      await this.#update(this.#addresses.advertise)
+      if (!this.#isCurrent()) await this.#update(this.#addresses.advertise)
       this.#failure = ''
     } catch (error) {
+      // Listing the interfaces takes a file descriptor. The host checks report that there is none.
+      if ((error as NodeJS.ErrnoException).syscall === 'uv_interface_addresses') return
       if (!(error instanceof HivemindError)) throw error
       if (error.message !== this.#failure) this.#options.log.warn({ code: error.code, hint: error.hint }, error.message)
       this.#failure = error.message

@@ -19,7 +19,7 @@ import { answerDelegated } from './call/delegation.ts'
 import { serveConsole } from './listeners/console-files.ts'
 import { HttpsPort, PORT_CALL } from './listeners/https-port.ts'
 import type { SettingsDirectory } from './listeners/https-settings.ts'
-import { listenTcp, listenUnix } from './listeners/sockets.ts'
+import { isDeleted, listenTcp, listenUnix } from './listeners/sockets.ts'
 import { requestIdOf } from './routing/access-log.ts'
 import type { LoadLimits } from './routing/load-limits.ts'
 
@@ -44,6 +44,8 @@ export interface HttpServer {
   /** Null without TCP. */
   readonly tcpPort: number | null
   readonly https: Pick<HttpsPort, 'view'>
+  /** Listen again if the unix socket was deleted. Calls in progress go on. @throws {HivemindError} HIVE_API_LISTEN */
+  restoreSocket (): Promise<void>
   /** Refuse new calls, end streams, wait up to `graceMs` for calls in progress, then close. */
   stop (graceMs?: number): Promise<void>
   /** Refuse new calls and close all connections, without touching the disk: the listener stays open. */
@@ -91,7 +93,10 @@ export async function startHttp (options: HttpOptions): Promise<HttpServer> {
     for (const one of servers()) one.closeAllConnections()
     application.loaded?.cut()
   }
-  return { socketPath, tcpPort, https, stop, cut }
+  const restoreSocket = async (): Promise<void> => {
+    if (!stopping.signal.aborted && isDeleted(socketPath)) await listenUnix(unix.close(), socketPath)
+  }
+  return { socketPath, tcpPort, https, restoreSocket, stop, cut }
 }
 
 async function stopAll (

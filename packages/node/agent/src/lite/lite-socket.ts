@@ -7,7 +7,7 @@ import { createServer, type Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
 import { settingOf } from '@hivemind/control'
-import { listenUnix } from '../http/listeners/sockets.ts'
+import { isDeleted, listenUnix } from '../http/listeners/sockets.ts'
 import type { Logger } from '../os/logging.ts'
 import type { LocalNode } from '../status/local-node.ts'
 
@@ -24,6 +24,8 @@ export class LiteSocket {
   readonly #node: LocalNode
   readonly #log: Pick<Logger, 'warn'>
   readonly #server = createServer({ pauseOnConnect: true }, socket => this.#answer(socket))
+  /** Null unless this agent has opened the socket, and still wants it. */
+  #path: string | null = null
   #last: { readonly atMs: number, readonly json: Promise<string> } | null = null
 
   constructor (node: LocalNode, log: Pick<Logger, 'warn'>) {
@@ -40,12 +42,23 @@ export class LiteSocket {
     try {
       if (mkdirSync(dirname(path), { recursive: true }) !== undefined) chmodSync(dirname(path), 0o755)
       await listenUnix(this.#server, path)
-      this.#server.on('error', warn).unref()
+      if (this.#path === null) this.#server.on('error', warn).unref()
+      this.#path = path
       chmodSync(path, 0o666)
     } catch (error) { warn(error) }
   }
 
-  stop (): void { this.#server.close() }
+  /** Listen again if the socket was deleted. */
+  async restore (): Promise<void> {
+    if (this.#path === null || !isDeleted(this.#path)) return
+    this.#server.close()
+    await this.start(this.#path)
+  }
+
+  stop (): void {
+    this.#path = null
+    this.#server.close()
+  }
 
   #answer (socket: Socket): void {
     const close = (): void => void socket.destroy()

@@ -19,8 +19,6 @@ import type { Wal } from '@hivemind/wal'
 import { draftOf } from '../calls/drafts.ts'
 import type { RefusedCopy } from '../copies/copy-guard.ts'
 import type { Rollback } from '../copies/disk-stamp.ts'
-import type { HistorySource } from '../history/history.ts'
-import type { AgentContext } from '../runtime/runtime.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
 import { clusterFindings } from './cluster-findings.ts'
@@ -29,12 +27,13 @@ import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.t
 import { evidenceFindings } from './evidence/evidence-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
-import { HostWatch } from './host/host-watch.ts'
+import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
 import { isOfDisabledRole, mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
   cutOffFindings, type HttpsState, nodeFindings, openFileFindings, processFindings, relayFindings
 } from './node-findings.ts'
+import { encodeProblems } from './problem-fact.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
 import { VoterRecords } from './voter-records.ts'
@@ -45,7 +44,7 @@ export interface RoleReporter {
   metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>>
 }
 
-interface MonitorOptions extends AgentContext {
+interface MonitorOptions extends HostWatchOptions {
   readonly wal: Wal
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReporter | null
@@ -55,7 +54,6 @@ interface MonitorOptions extends AgentContext {
   readonly notices: () => readonly NodeProblem[]
   readonly refusedCopies: () => readonly RefusedCopy[]
   readonly rollback: () => Rollback | null
-  readonly history: () => HistorySource
   /** The metrics of this node as text, for another node that is scraped in its place. */
   readonly exposition: () => Promise<string>
 }
@@ -122,7 +120,7 @@ export class Monitor {
   async #restore (fact: Uint8Array): Promise<void> {
     this.#options.runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
     this.#published = { ...this.#published, problems: '' }
-    this.#own = (await import('./problem-fact.ts')).decodeProblems(fact).filter(({ type }) => !NOTICES.has(type))
+    this.#own = (await import('./problem-decoding.ts')).decodeProblems(fact).filter(({ type }) => !NOTICES.has(type))
     this.#ofNode.restore(this.#own, performance.now() + RESTORED_MS)
   }
 
@@ -150,7 +148,7 @@ export class Monitor {
     ]
     for (const { id, name } of this.knowsAll ? [...kernel.control.members.values()] : []) {
       const fact = id === kernel.self || isUnreachable(kernel.control, id) ? undefined : this.#fact(id, PROBLEMS_FACT)
-      const problems = fact === undefined ? [] : (await import('./problem-fact.ts')).decodeProblems(fact)
+      const problems = fact === undefined ? [] : (await import('./problem-decoding.ts')).decodeProblems(fact)
       reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
     const merged = mergeProblems(reports).filter(problem => !isOfDisabledRole(kernel.control, problem))
@@ -269,19 +267,19 @@ export class Monitor {
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
       if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
-      await this.#publish()
+      this.#publish()
       this.#evidence.noteFailures(this.#own)
       if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, history())
       await this.#removeEndedMutes()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
   }
 
-  async #publish (): Promise<void> {
+  #publish (): void {
     const { kernel, runtime, https, dataDirectory } = this.#options
     const [own, port] = [this.#withNotices(), https()]
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
     if (now.problems === this.#published.problems && now.https === this.#published.https) return
-    const problems = own.length === 0 ? null : (await import('./problem-fact.ts')).encodeProblems(kernel.name, own)
+    const problems = own.length === 0 ? null : encodeProblems(kernel.name, own)
     if (this.#timer === null || kernel.phase !== 'member') return
     this.#published = now
     const listen = now.https === '' ? null : new Uint8Array(Buffer.from(now.https))

@@ -1,15 +1,16 @@
 /**
  * The problems of a node as one of its host facts, which all voters store. It is compressed, since a node's facts have
  * 32 KiB together and the texts of problems repeat.
+ *
+ * This file is loaded at the start, so that an agent which can open no more files can still say so.
  */
-import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
-import { parseNodeProblems } from '@hivemind/role/protocol'
+import { brotliCompressSync, constants } from 'node:zlib'
 import { byUrgency, type NodeProblem } from './finding.ts'
 
 const FACT_BYTES_MAX = 4 * 1024
-const PROBLEMS_MAX = 200
+export const PROBLEMS_MAX = 200
 /** Limits the decompressed size, so that a compromised node cannot exhaust the memory of a voter. */
-const TEXT_BYTES_MAX = 256 * 1024
+export const TEXT_BYTES_MAX = 256 * 1024
 
 /** Encode the most urgent problems. If some do not fit, one more problem says how many are left out. */
 export function encodeProblems (node: string, problems: readonly NodeProblem[]): Uint8Array {
@@ -24,18 +25,4 @@ export function encodeProblems (node: string, problems: readonly NodeProblem[]):
     const bytes = brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } })
     if (bytes.length <= FACT_BYTES_MAX && text.length <= TEXT_BYTES_MAX) return new Uint8Array(bytes)
   }
-}
-
-/** Each version of a fact is unpacked once. */
-const decoded = new WeakMap<Uint8Array, readonly NodeProblem[]>()
-
-/** Returns no problems for a fact that cannot be read: another release may use another form. */
-export function decodeProblems (fact: Uint8Array): readonly NodeProblem[] {
-  let problems = decoded.get(fact)
-  try {
-    problems ??= parseNodeProblems(JSON.parse(String(brotliDecompressSync(fact, { maxOutputLength: TEXT_BYTES_MAX }))))
-      .slice(0, PROBLEMS_MAX)
-  } catch { problems = [] }
-  decoded.set(fact, problems)
-  return problems
 }

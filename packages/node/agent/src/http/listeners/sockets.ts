@@ -23,8 +23,8 @@ export async function listenUnix (server: Server, path: string): Promise<void> {
       'Choose a data directory with a shorter path.')
   }
   await removeStaleSocket(path)
-  // The umask protects the socket between bind and chmod.
-  const before = process.umask(0o117)
+  // The umask protects the socket between bind and chmod. It also applies to what other threads create meanwhile.
+  const before = process.umask(0o007)
   let listening: Promise<void>
   try {
     listening = startListening(server, () => server.listen(path), path)
@@ -34,6 +34,11 @@ export async function listenUnix (server: Server, path: string): Promise<void> {
   await listening
   chmodSync(path, 0o660)
 }
+
+/**
+ * Whether nothing is at the path. Only then may its server be closed to listen anew, since closing deletes the path.
+ */
+export const isDeleted = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined
 
 /**
  * Listen on a loopback address only: a bearer token must not cross a network unencrypted.

@@ -1,6 +1,6 @@
 /**
- * The checks of what changes slowly: supplies, the data directory, the clock, expiry and outdated programs. They run
- * beside the monitor and less often, and the monitor takes their latest findings.
+ * The checks of what changes slowly: supplies, the data directory, addresses, the clock, expiry and outdated programs.
+ * They run beside the monitor and less often, and the monitor takes their latest findings.
  */
 import type { HistorySource } from '../../history/history.ts'
 import type { AgentContext } from '../../runtime/runtime.ts'
@@ -8,15 +8,18 @@ import type { Finding } from '../finding.ts'
 import { ClockCheck } from './clock.ts'
 import { DataDirectoryCheck } from './data-directory.ts'
 import { certificateFindings, TokenCheck } from './expiry.ts'
+import { addressFindings, lostAddresses } from './listen-addresses.ts'
 import { ProgramCheck } from './outdated-programs.ts'
 import { lowSupplies, readSupplies, type Supply, supplyFindings } from './supplies.ts'
 
 /** Every third check of the monitor, whose timer is not exact. */
 const READING_MS = 14_500
 
-interface HostWatchOptions extends AgentContext {
+export interface HostWatchOptions extends AgentContext {
   readonly https: () => { readonly certificate: string } | null
   readonly history: () => HistorySource
+  readonly fixedAddresses: () => readonly string[]
+  readonly restoreSockets: () => Promise<unknown>
 }
 
 type Check = () => Promise<readonly Finding[]>
@@ -34,12 +37,18 @@ export class HostWatch {
   #dueMs = 0
 
   constructor (options: HostWatchOptions) {
-    const { kernel, runtime, dataDirectory, https, history, log } = options
+    const { kernel, runtime, dataDirectory, https, history, fixedAddresses, restoreSockets, log } = options
     const directory = new DataDirectoryCheck(dataDirectory)
     const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
     this.#log = log
     this.#checks = [
       async () => await directory.findings(kernel.name),
+      async () => {
+        // A directory that was replaced or emptied may be meant for another agent.
+        if ((await directory.findings(kernel.name)).length === 0) await restoreSockets()
+        return []
+      },
+      async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(fixedAddresses()))),
       async () => {
         this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)
         return ifRepeated(supplyFindings(kernel.name, this.#low))
