@@ -84,5 +84,5 @@ export function setSessionPriority (pid: number | undefined, nice: number): void
   if (pid === undefined) return
   try {
     writeFileSync(`/proc/${pid}/autogroup`, String(nice))
-  } catch {} // It has ended, or the kernel does not group sessions or limits how often other accounts than root do this.
+  } catch {} // It has ended, or the kernel does not group sessions or limits how often accounts besides root do this.
 }
