@@ -4,7 +4,7 @@
  * access follows from it (ioprio_set(2)).
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
-import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { constants, devNull, getPriority, setPriority } from 'node:os'
 
 /** The `PATH` of the agent's children. */
@@ -74,15 +74,4 @@ export function setChildPriority (pid: number | undefined, priority: ChildPriori
   try {
     setPriority(pid, niceOf(priority, getPriority()))
   } catch {} // It has already ended.
-}
-
-/**
- * For a detached child. Linux may share the processor between sessions first (sched(7), "autogroup"), and the nice
- * value of a process then counts only within its session.
- */
-export function setSessionPriority (pid: number | undefined, nice: number): void {
-  if (pid === undefined) return
-  try {
-    writeFileSync(`/proc/${pid}/autogroup`, String(nice))
-  } catch {} // It has ended, or the kernel does not group sessions or limits how often accounts besides root do this.
 }

@@ -1,10 +1,9 @@
 /** Children of the agent never get more CPU time than the agent when it is short. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
 import { getPriority, setPriority } from 'node:os'
 import t from 'tap'
-import { niceOf, setChildPriority, setSessionPriority } from '../../src/processes/spawn.ts'
+import { niceOf, setChildPriority } from '../../src/processes/spawn.ts'
 
 t.test('roles run below the agent, and processes like any service', async t => {
   const rows = [-20, -5, 0, 5, 19].map(own => [own, niceOf('normal', own), niceOf('background', own)])
@@ -23,14 +22,4 @@ t.test('a process does not inherit the high priority of its agent', { skip }, as
   child.kill()
   await once(child, 'exit')
   setChildPriority(child.pid, 'normal') // It has ended, and nothing happens.
-})
-
-t.test('a child in a session of its own stays below its agent', { skip }, async t => {
-  const child = spawn('sleep', ['60'], { detached: true })
-  setSessionPriority(child.pid, 5)
-  const file = `/proc/${child.pid}/autogroup`
-  const group = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  t.match(group, /^$| nice 5\n$/, 'where the kernel groups sessions')
-  child.kill()
-  await once(child, 'exit')
 })

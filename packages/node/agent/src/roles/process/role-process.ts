@@ -20,7 +20,7 @@ import { hasOthersInGroup } from '@hivemind/system'
 import type { Logger } from '../../os/logging.ts'
 import { RunningTime } from '../../os/time.ts'
 import type { Account } from '../../processes/account.ts'
-import { SYSTEM_PATH, setChildPriority, setSessionPriority, spawnChild } from '../../processes/spawn.ts'
+import { SYSTEM_PATH, setChildPriority, spawnChild } from '../../processes/spawn.ts'
 import { Watchdog, type WatchdogOutcome } from '../../processes/watchdog.ts'
 import { HangDetector, threadStateOf } from './hang-detector.ts'
 
@@ -120,7 +120,6 @@ export class RoleProcess {
       stdio: ['ignore', 'pipe', 'pipe', 'pipe']
     })
     setChildPriority(this.#child.pid, limits)
-    setSessionPriority(this.#child.pid, limits.nice)
     this.#output = new Output((stream, line) => log.info({ role, stream }, line))
     this.#output.read('stdout', this.#child.stdout as Readable)
     this.#output.read('stderr', this.#child.stderr as Readable)
