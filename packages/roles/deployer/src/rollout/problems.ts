@@ -169,14 +169,19 @@ function remedyFor (
   const lost = spec.volumes.flatMap(volume => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
     const hasNoBackup = row !== undefined && row.definition['backup'] === undefined
-    return row === undefined || isStranded(row, node => snapshot.isReachable(node)) ? [{ ...volume, hasNoBackup }] : []
+    const isLost = row === undefined || isStranded(row, node => snapshot.isReachable(node))
+    return isLost ? [{ ...volume, hasNoBackup, hasNode: Boolean(row?.parent) }] : []
   })
+  const node = replica?.phase === 'unknown' && replica.isPinned ? replica.node?.name : undefined
+  const bringBack = `Its volumes are on ${node ?? 'a node that does not answer'}. Bring that node back`
+  // A node that is only unreachable still has the data, and its database may even serve.
+  if (lost.some(({ hasNoBackup, hasNode }) => hasNoBackup && hasNode))
+    return `${bringBack}, because it has data without a backup. If it is lost for good, remove it from the cluster.`
   // Without `--volume`, the volumes of other services would go back to the backup too.
   const options = lost.map(({ name, hasNoBackup }) => ` --volume ${name}${hasNoBackup ? ` --empty ${name}` : ''}`)
   const how = lost.some(({ hasNoBackup }) => hasNoBackup) ? 'lose the data that has no backup' : 'restore the data'
   const restore = `${how}: hivemind app restore ${app}${options.join('')}`
-  if (replica?.phase === 'unknown' && replica.isPinned && replica.node !== undefined)
-    return `Its volumes are on ${replica.node.name}. Bring that node back${lost.length > 0 ? `, or ${restore}` : '.'}`
+  if (node !== undefined) return `${bringBack}${lost.length > 0 ? `, or ${restore}` : '.'}`
   if (lost[0] !== undefined) return `No node that answers has its volume ${lost[0].name}. To go on, ${restore}`
   return replica?.phase === 'placing'
     ? `Add a node that can run it, or make room on one. See what it waits for: hivemind app show ${app}`

@@ -27,6 +27,7 @@ t.test('a service whose volume is on a lost node waits for it, and is a problem'
   t.same(model.replicas.filter(({ tags }) => tags[TAGS.service] === 'db').map(({ name }) => name), ['shop.db.1.1'])
   t.match(model.problems,
     [{ type: 'replicas-missing', object: 'app/shop/db', severity: 'critical', remedy: /volumes are on a/ }])
+  t.notMatch(model.problems[0]?.remedy, /--empty/, 'the node still has the data')
 })
 
 t.test('the deployer may sleep while all is well, but not in a rollout or while a replica is missing', async t => {

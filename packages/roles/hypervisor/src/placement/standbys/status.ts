@@ -95,7 +95,11 @@ function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView
     const [volume = group.volumes[0]] = group.followed
     const absent = group.sites.find(({ host, receivedAt }) => !host.reachable && receivedAt !== null)?.host.name
     const standby = absent === undefined ? '' : ` bring back ${absent}, which has its standby, or`
-    return { ...about, cause: `${found}, and ${promotion}`, remedy: `${first}${standby} ${restoreAdvice(volume)}` }
+    // A node that is only unreachable still has the data, so it is too early to begin without it.
+    const last = node !== undefined && volume.backup === undefined
+      ? 'remove the node from the cluster if it is lost for good.'
+      : restoreAdvice(volume)
+    return { ...about, cause: `${found}, and ${promotion}`, remedy: `${first}${standby} ${last}` }
   }
   const time = isMisdated(promotion.receivedAt, now) ? MISDATED_TRANSFER : timeText(promotion.receivedAt)
   return {
