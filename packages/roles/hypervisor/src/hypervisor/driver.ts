@@ -56,6 +56,8 @@ export interface VolumeFile {
   readonly directory: string
   readonly sizeMiB: number
   readonly grows?: boolean | undefined
+  /** What the user can do if its data is lost. */
+  readonly advice?: string
 }
 
 export interface Guest {

@@ -263,7 +263,9 @@ export class Hypervisor {
     const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
     const { running } = this.#networks
     return [
-      ...running.length === 0 ? [] : this.#containerWatch.problems(running, join(this.#directory, 'guests'), self.name),
+      ...running.length === 0
+        ? []
+        : this.#containerWatch.problems(running, [...vms.values()], join(this.#directory, 'guests'), self.name),
       ...driverProblems(running, this.#drivers.problems, self.name),
       ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#memory.problems(self.name),
       ...this.#growth?.problems(self.name) ?? [], ...this.#conversions?.problems(self.name) ?? [],

@@ -1,7 +1,7 @@
 /** What fails on this node: its guests, their disks and networks, and its storages. Pure. */
 import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
-import { showCommand, titleOf } from '../shared/advice.ts'
+import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { isVolume, type Vm, type Volume } from '../shared/vm.ts'
 import { MIB } from './os/files.ts'
 import { NEARLY_FULL_PERCENT } from './os/storages.ts'
@@ -101,6 +101,12 @@ export const deletedDiskProblem = (
   cause: `${titleOf(vm)} on ${node}: the file of ${title} was deleted, so that data is lost when the container stops`,
   remedy: `Keep it running, but let nobody write to it. Copy the data back on ${node} (sync && cp ${device} ${file}), ` +
     `and only then restart it: ${restartCommand(vm)}`
+})
+
+export const emptiedVolumeProblem = (vm: Vm, node: string, volume: Volume): Problem => ({
+  type: 'disk-deleted', object: `vm/${vm.name}`, severity: 'critical',
+  cause: `${titleOf(vm)} on ${node}: ${titleOf(volume)} has lost the directory of its files`,
+  remedy: `A restart does not help, so ${restoreAdvice(volume)}`
 })
 
 /** A node need not have every driver, so only those of running guests count. @param failures - by driver */

@@ -1,18 +1,22 @@
 /**
- * Finds containers that have a process and still cannot work, because they are frozen or have lost a disk. It reads
- * only what the kernel has in memory about them, so a storage that hangs does not block it.
+ * Finds containers that have a process and still cannot work, because they are frozen or have lost a disk, their image
+ * or a route. Of their disks it reads only what the kernel has in memory, so a storage that hangs does not block it.
  */
-import { realpathSync } from 'node:fs'
+import { lstatSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Problem } from '@hivemind/role'
 import { isStopped } from '@hivemind/system'
-import { isContainer, type Vm } from '../../shared/vm.ts'
+import { isContainer, isVolume, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
+import { damagedLower } from '../drivers/container/images/integrity.ts'
 import { mountsOf } from '../drivers/container/paths.ts'
 import { isPausedByRole } from '../drivers/container/pause.ts'
-import { readRun } from '../drivers/container/run-record.ts'
+import { isAlive, readRun } from '../drivers/container/run-record.ts'
+import { routesOf } from '../networks/watch/routes.ts'
 import { isFrozen } from '../os/cgroups.ts'
-import { deletedDiskProblem, impairedGuestProblem } from '../problems.ts'
+import { deletedDiskProblem, emptiedVolumeProblem, impairedGuestProblem } from '../problems.ts'
+import { contentOf } from '../volumes/driver.ts'
 import { deletedFileOf, type Mount, mounts } from '../volumes/file-system.ts'
 
 /** How long a look that found nothing holds. A finding is checked again at each call. */
@@ -21,15 +25,20 @@ const VALID_MS = 14_000
 export class ContainerWatch {
   #validUntilMs = 0
 
-  /** @param guests - the directory of the node's guests */
-  problems (running: readonly Vm[], guests: string, node: string): readonly Problem[] {
+  /**
+   * @param here - all guests and volumes of the node
+   * @param guests - the directory of the node's guests
+   */
+  problems (running: readonly Vm[], here: readonly Vm[], guests: string, node: string): readonly Problem[] {
     const containers = running.filter(isContainer)
     if (containers.length === 0 || performance.now() < this.#validUntilMs) return []
     const [mounted, real] = [Map.groupBy(mounts(), ({ point }) => dirname(point)), realpathSync(guests)]
     const found = containers.flatMap(vm => {
       const disks = (mounted.get(mountsOf({ directory: join(real, vm.id) })) ?? [])
         .filter(({ device }) => device.startsWith('/dev/loop'))
-      return diskProblem(vm, disks, node) ?? processProblem(vm, join(guests, vm.id), node) ?? []
+      const directory = join(guests, vm.id)
+      return diskProblem(vm, disks, node) ?? volumeProblem(vm, disks, here, node) ??
+        processProblem(vm, directory, node) ?? setupProblem(vm, directory, node) ?? []
     })
     if (found.length === 0) this.#validUntilMs = performance.now() + VALID_MS
     return found
@@ -48,6 +57,29 @@ function diskProblem (vm: Vm, disks: readonly Mount[], node: string): Problem | 
   const disk = disks.find(({ isWritable }) => !isWritable)
   return disk && impairedGuestProblem(vm, node,
     `${titleOf(disk)} has become read-only; if nobody remounted it, dmesg shows the errors of ${disk.device}`)
+}
+
+/** Any other error than a missing entry is no reason to give the data up. */
+function lacksContent ({ point }: Mount): boolean {
+  try { return lstatSync(contentOf(point), { throwIfNoEntry: false }) === undefined } catch { return false }
+}
+
+function volumeProblem (vm: Vm, disks: readonly Mount[], here: readonly Vm[], node: string): Problem | undefined {
+  const volume = here.filter(isVolume).find(({ name, volumeName, copy }) =>
+    copy === undefined && name === resourceNameOf(volumeName) &&
+    disks.some(disk => basename(disk.point) === `volume-${volumeName}` && lacksContent(disk)))
+  return volume && emptiedVolumeProblem(vm, node, volume)
+}
+
+/** Whether a container has lost something that each start sets up. */
+function setupProblem (vm: Vm, directory: string, node: string): Problem | undefined {
+  const run = readRun({ directory })
+  if (run === null || !isAlive(run)) return undefined
+  const lower = damagedLower({ directory })
+  if (lower !== undefined) return impairedGuestProblem(vm, node, `the files of its image were deleted from ${lower}`)
+  const present = run.routes && routesOf(run.pid)
+  const lost = run.routes?.filter(route => present?.every(({ text }) => text !== route)) ?? []
+  return lost.length === 0 ? undefined : impairedGuestProblem(vm, node, `it has lost its route ${lost.join(' and ')}`)
 }
 
 function processProblem (vm: Vm, directory: string, node: string): Problem | undefined {

@@ -62,9 +62,11 @@ export class GuestNetworks {
 
   get known (): readonly KnownGuest[] {
     const { view } = this.#sources.context()
-    return [...this.#sources.guests()?.all ?? []].flatMap(({ id, fact, move, startedWith }) => {
+    return [...this.#sources.guests()?.all ?? []].flatMap(worker => {
+      const { id, fact, move } = worker
       const row = view.vms.get(id)
       const vm = row === undefined ? 'removed' : readVm(row)
+      const startedWith = worker.isRecordReadable ? worker.startedWith : row?.definition ?? {}
       return typeof vm === 'string' ? [] : [{ vm, fact, move, startedWith }]
     })
   }

@@ -8,6 +8,7 @@ import { randomInt } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import { contains } from '../../shared/network.ts'
+import { contains as covers } from '../../shared/subnet.ts'
 import type { LookupSources } from '../guests/lookup.ts'
 import type { NodeNetworks } from '../networks/node-networks.ts'
 import type { LocalNetwork } from '../networks/plan.ts'
@@ -15,7 +16,8 @@ import { Drops } from '../networks/watch/drops.ts'
 import { Echo } from '../networks/watch/echo.ts'
 import { type NetworkEvent, networkMonitors } from '../networks/watch/events.ts'
 import { type Path, PathProbes } from '../networks/watch/paths.ts'
-import { firewallProblem, repairProblem, tunnelProblems } from '../networks/watch/problems.ts'
+import { firewallProblem, foreignRouteProblem, repairProblem, tunnelProblems } from '../networks/watch/problems.ts'
+import { foreignRoutes, type Route, routesOf } from '../networks/watch/routes.ts'
 
 export const WATCH_MS = 5_000
 /** Events come in bursts. The pause limits the work if another program keeps undoing our repairs. */
@@ -43,6 +45,7 @@ export class NetworkWatch {
   readonly #echoes = new Map<string, Echo>()
   readonly #probes = new PathProbes(randomInt(2 ** 16))
   readonly #drops = new Drops()
+  #routes: readonly Route[] = []
   #signal = AbortSignal.abort()
   #isReacting = false
   #countedMs = -Infinity
@@ -74,6 +77,8 @@ export class NetworkWatch {
       else monitor.stop()
     }
     const spanning = local.filter(({ network, hosts }) => hosts.size > 0 && network.sealed !== true)
+      // Probes would fail in both directions, and the peers would blame the tunnel.
+      .filter(one => !this.#isDiverted(one, context().view.networkNodes.map(({ address }) => address)))
     const wanted = [...Map.groupBy(spanning, ({ tunnel }) => tunnel).values()].flatMap(all => all.slice(0, ECHOES_MAX))
     for (const [address, echo] of this.#echoes) {
       if (echo.state !== 'closed' && wanted.some(one => one.address === address)) continue
@@ -91,6 +96,7 @@ export class NetworkWatch {
 
   /** Call this every `WATCH_MS`. It waits for no repair, which may hang on the very thing that is broken. */
   async round (): Promise<void> {
+    this.#routes = this.#node.local.length === 0 ? [] : routesOf(process.pid) ?? []
     this.follow()
     this.#record(this.#node.resumePrograms(this.#probes.hasFailures))
     if (this.#node.hasLostResolver) this.#notice('devices')
@@ -117,12 +123,27 @@ export class NetworkWatch {
     }
     const { restored, since, untilMs } = this.#repairs
     return [
+      ...this.#node.local.flatMap(one => this.#routeProblem(one) ?? []),
       ...this.#probes.broken.flatMap(path => tunnelProblems(self.name, path, usedOn(self.id, path.peer.id)
         .filter(({ tunnel }) => (tunnel !== '') === path.isEncrypted).map(({ network }) => network.name))),
       ...this.#drops.blocked.flatMap(flow =>
         usedOn(self.id).map(({ network }) => firewallProblem(network.name, self.name, flow))),
       ...performance.now() < untilMs ? [repairProblem(self.name, restored, since)] : []
     ]
+  }
+
+  /** Whether a foreign route covers one of these addresses of a network. */
+  #isDiverted ({ network }: LocalNetwork, addresses: readonly string[]): boolean {
+    return foreignRoutes(network.subnet, this.#routes).some(route => addresses.some(one => covers(route, one)))
+  }
+
+  #routeProblem (local: LocalNetwork): Problem | undefined {
+    const routes = foreignRoutes(local.network.subnet, this.#routes)
+    if (routes.length === 0) return undefined
+    const { self, view: { net, networkNodes } } = this.#sources.context()
+    const guests = [...net.reports.values()].flatMap(report => report.guests ?? [])
+    const used = [...networkNodes.map(({ address }) => address), ...guests.flatMap(({ addresses }) => addresses)]
+    return foreignRouteProblem(local.network.name, self.name, routes, this.#isDiverted(local, used))
   }
 
   /** Without a quorum the log cannot record that a peer has died, so its silence says nothing about the path. */

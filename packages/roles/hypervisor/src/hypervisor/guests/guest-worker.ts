@@ -135,6 +135,12 @@ export class GuestWorker {
     return 'gone'
   }
 
+  /** The loop reports an unreadable record. Work for all guests asks this first, so that only this guest fails. */
+  get isRecordReadable (): boolean {
+    try { return this.#actions.file.present !== undefined } catch { return false }
+  }
+
+  /** @throws if its record is unreadable */
   get startedWith (): Readonly<Record<string, unknown>> { return this.#actions.file.present?.definition ?? {} }
 
   /** Names of its volumes, if it is a replica that still has to shut down. */
@@ -174,6 +180,7 @@ export class GuestWorker {
 
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
+    if (vm !== null) this.#report.name = vm.name
     this.#failed = vm === null ? null : { vm, problem: error.message }
     this.#report.failUnknown(error.message, error instanceof DisksBusyError || error instanceof WaitingError)
     if (vm !== null && isMoving(vm)) {

@@ -3,6 +3,7 @@
  * pauses the containers that use a volume.
  */
 import type { ResourceRow } from '@hivemind/role'
+import { restoreAdvice } from '../../shared/advice.ts'
 import {
   hasNode, isContainer, isMoving, isVolume, readVm, type Vm, type Volume, withDefinition
 } from '../../shared/vm.ts'
@@ -35,7 +36,10 @@ export function expectLocalVolume (
   const isComplete = state === 'stopped' && install === vm.install && origin === vm.moved && received === undefined
   if (worker !== undefined && isOrdered && isComplete) {
     const place = worker.placeOf(vm)
-    return { file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows }
+    return {
+      file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows,
+      ...vm.copy === undefined && { advice: restoreAdvice(vm) }
+    }
   }
   const failure = worker?.report.failure ?? ''
   throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
@@ -70,7 +74,9 @@ export function usersOf (
   return [...here.values()].flatMap(row => {
     const [vm, worker] = [readVm(row), workerOf(row.id)]
     if (typeof vm === 'string' || worker === undefined || !isContainer(vm)) return []
-    const mounts = [vm, withDefinition(vm, worker.startedWith)].flatMap(({ volumes = [] }) => volumes)
+    // A replica keeps its volumes for life, so its record, which may be unreadable, is not needed.
+    const started = vm.replica !== undefined && !worker.isRecordReadable ? vm : withDefinition(vm, worker.startedWith)
+    const mounts = [vm, started].flatMap(({ volumes = [] }) => volumes)
     return mounts.some(({ name }) => names.includes(name)) ? [{ vm, worker }] : []
   })
 }

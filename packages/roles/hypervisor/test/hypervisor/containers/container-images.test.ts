@@ -67,6 +67,13 @@ t.test('a layer without its parent directories keeps their modes and owners', RO
     t.same(found, ['/run d 1777 0', '/run/a d 700 7', '/run/a/b d 755 0', '/run/a/b/c f 755 0'])
 })
 
+t.test('images and layers whose files were deleted are unpacked again', ROOT, async t => {
+  const layers = [tarArchive([{ type: 'file', name: 'bin/program' }])]
+  const before = await bothWays(layers)
+  execFileSync('find', [join(directory, 'unpacked'), '-type', 'f', '-delete'])
+  t.strictSame(await bothWays(layers), before)
+})
+
 t.test('names that are not UTF-8 are unpacked, hidden and copied to a new volume', ROOT, async t => {
   const source = t.testdir({ lower: {}, upper: {}, volume: { data: {} } })
   const layerOf = (name: string, script: string): Buffer =>

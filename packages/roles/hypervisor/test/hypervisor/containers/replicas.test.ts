@@ -24,8 +24,10 @@ import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { until } from '../../../../../../test/support/until.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
+import { readRun, writeRun } from '../../../src/hypervisor/drivers/container/run-record.ts'
 import { countRecentKills } from '../../../src/hypervisor/guests/incidents.ts'
 import { role } from '../../../src/hypervisor/index.ts'
+import { foreignRoutes, routesOf } from '../../../src/hypervisor/networks/watch/routes.ts'
 import { shutDownGuests } from '../../../src/hypervisor/power/shut-down.ts'
 import { canGrowMounted, fileSystemProblem } from '../../../src/hypervisor/volumes/file-system.ts'
 import type { GuestFact } from '../../../src/shared/facts.ts'
@@ -453,4 +455,30 @@ t.test('a replica waits for the service whose network it uses, and follows it wi
     t.has(status('member'), { restarts: 0, problem: '' })
     drop(id)
   }
+})
+
+t.test('lost routes, an emptied image and an emptied volume are named, and the image is unpacked again', async t => {
+  const named = async (cause: RegExp) => await until(String(cause), async () =>
+    (await node.problems()).find(one => one.object === 'vm/harmed' && cause.test(one.cause)))
+  put('rows', { ...volumeDefinition(16), installed: true, install: 1 }, 'volume.rows')
+  await start('harmed', { volumes: [{ name: 'rows', path: '/data' }], container: BRIEF })
+  const place = { directory: join(home, 'guests/harmed') }
+  const run = readRun(place)
+  if (run === null) throw new Error('it has no run record')
+  const ip = (input: string) => execFileSync('nsenter', ['-t', `${run.pid}`, '-n', 'ip', '-batch', '-'], { input })
+  // This node has no networks, so the container gets its routes by hand.
+  ip('link add v up type bridge\na add 10.0.0.1/8 dev v\nr add 10.208.0.0/23 via 10.0.0.254\n')
+  const subnet = { first: 0x0AD0_0000, last: 0x0AD0_03FF, prefix: 22 }
+  const routes = foreignRoutes(subnet, routesOf(run.pid) ?? []).map(({ text }) => text)
+  t.strictSame(routes, ['10.208.0.0/23 via 10.0.0.254 dev v'])
+  writeRun(place, { ...run, routes })
+  ip('r flush table main\n')
+  t.equal((await named(/has lost its route 10.208.0.0\/23/)).type, 'guest-impaired')
+  execFileSync('find', [join(home, 'unpacked-images'), '-type', 'f', '-delete'])
+  await start('next', { container: BRIEF })
+  t.equal(await inside('next', 'cat /etc/group'), 'audio:x:29:')
+  t.equal((await named(/the files of its image were deleted/)).type, 'guest-impaired')
+  rmSync(join(place.directory, 'container/mounts/volume-rows/data'), { recursive: true })
+  t.match(await named(/has lost the directory/), { type: 'disk-deleted', remedy: /volume restore rows --empty rows$/ })
+  t.strictSame((await node.problems()).filter(({ object }) => object === 'vm/next'), [])
 })

@@ -15,9 +15,10 @@ import { cgroupOf } from './cgroup-paths.ts'
 import { isForClient } from './exec/attach.ts'
 import { copyIdleProcess } from './exec/idle-process.ts'
 import { effectiveCheck, servedPorts } from './health/rules.ts'
+import { recordLower } from './images/integrity.ts'
 import { KERNEL_DIRECTORIES, resolveMounts } from './mounts/destinations.ts'
 import { cloneRights, mountPrivate, mountProject } from './mounts/replica.ts'
-import { type ContainerFiles, mountFiles } from './mounts/root.ts'
+import { type ContainerFiles, lowerOf, mountFiles } from './mounts/root.ts'
 import { mountVolumes } from './mounts/volumes.ts'
 import { writeEtc } from './network/etc-files.ts'
 import { findNamespace, ownedGroup } from './network/namespace.ts'
@@ -56,6 +57,8 @@ export async function writeBundle (guest: Guest): Promise<void> {
     binds: [...await mountVolumes(guest, files), ...await mountProject(guest, mounted), ...secret?.binds ?? []],
     hasDiskLimit: sizeOf(vm) > 0, seccomp: isConfined && await hasSeccomp() ? process.arch : null
   })
+  const project = mounted.isCopy || guest.filesImage === undefined ? [] : await lowerOf(guest, guest.filesImage)
+  recordLower(guest, [...mounted.lower, ...project])
   const mounts = resolveMounts(files, config.mounts)
   rmSync(join(bundle, CONFIG), { force: true })
   writeFileSync(join(secret?.directory ?? bundle, CONFIG), configText({ ...config, mounts }))

@@ -7,6 +7,7 @@ import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { isJob, isReplica } from '../../../shared/vm.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../../driver.ts'
+import { routesOf } from '../../networks/watch/routes.ts'
 import { cgroupUsage, limitSwap } from '../../os/cgroups.ts'
 import { MIB, unlessFull } from '../../os/files.ts'
 import { exists, ownEntries } from '../../os/untrusted-paths.ts'
@@ -33,6 +34,7 @@ import {
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
+import { mayChangeRoutes } from './spec/rights.ts'
 import { limitGroups } from './spec/systemd.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
@@ -101,15 +103,19 @@ async function start (guest: Guest): Promise<void> {
     await stop(guest)
     throw error
   }
-  await connect(guest, pid, record)
+  const routes = await connect(guest, pid, record)
   await startContainer(guest, pid)
-  writeRun(guest, { ...record, startedAt: Date.now(), pid, ticks: statOf(pid)?.start ?? '' })
+  writeRun(guest, { ...record, routes, startedAt: Date.now(), pid, ticks: statOf(pid)?.start ?? '' })
 }
 
-async function connect (guest: Guest, pid: number, record: RunRecord): Promise<void> {
-  if (record.networkOwner !== undefined || findNamespace(guest).type !== 'own') return
+/** @returns the routes that it must keep */
+async function connect (guest: Guest, pid: number, record: RunRecord): Promise<RunRecord['routes']> {
+  if (record.networkOwner !== undefined || findNamespace(guest).type !== 'own') return undefined
   await attachLinks(pid, guest.links)
   if (guest.vm.replica?.runtime !== undefined) await redirectResolver(pid, guest.links)
+  // A VPN client changes routes on purpose, and may also be another service that joins this namespace.
+  if (record.networkGroup !== undefined || mayChangeRoutes(guest.vm.replica)) return undefined
+  return routesOf(pid)?.map(({ text }) => text)
 }
 
 async function stop (place: GuestPlace): Promise<void> {

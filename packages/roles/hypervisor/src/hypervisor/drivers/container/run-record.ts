@@ -73,6 +73,8 @@ const record = supervision.extend({
   /** For `app run`: the role process that has started the program for its client, and the program's exit code. */
   attachedBy: z.int().optional(),
   programCode: z.int().optional(),
+  /** The routes that the node gave it, unless the container may change them. */
+  routes: z.array(z.string()).optional(),
   /** How the run before has ended. */
   exit: programFacts.shape.exit
 })

@@ -5,6 +5,7 @@ import { TUNNELED_VXLAN_HEADER, VXLAN_HEADER } from '../plan.ts'
 import { WIREGUARD_HEADER, WIREGUARD_PORT } from '../tunnel.ts'
 import type { Flow } from './drops.ts'
 import type { BrokenPath } from './paths.ts'
+import type { Route } from './routes.ts'
 
 /**
  * Both nodes of a path report the same object, so it is listed once. Guests depend on their networks, and the problems
@@ -35,6 +36,17 @@ export function tunnelProblems (
     }))
   ]
 }
+
+/** @param isInUse - whether a node or guest has an address that the routes cover */
+export const foreignRouteProblem = (
+  network: string, node: string, routes: readonly Route[], isInUse: boolean
+): Problem => ({
+  type: 'network-fails', object: `network/${network}`, severity: isInUse ? 'critical' : 'warning',
+  cause: `network ${network} on ${node}: a more specific route leads a part of its addresses elsewhere: ` +
+    routes.slice(0, 3).map(({ text }) => text).join(', '),
+  remedy: `Find what adds it on ${node}, such as a VPN. Remove it there (ip route delete ${routes[0]?.text}), ` +
+    'or give the guests another subnet.'
+})
 
 const DROPPED: Readonly<Record<Flow, string>> = {
   inside: 'the packets that the node forwards for guests',

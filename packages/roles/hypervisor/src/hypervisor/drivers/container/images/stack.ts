@@ -5,14 +5,14 @@
 import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
-import { run, runSync } from '@hivemind/system'
+import { runSync } from '@hivemind/system'
 import type { ImageLayer } from '../../../driver.ts'
 import { removeTree } from '../../../os/files.ts'
 import { NAME_ENCODING, namesIn, type Path, pathIn } from '../../../os/untrusted-paths.ts'
 import { extractLayer, type Listed } from './extract.ts'
+import { FILES, finishUnpacking, isIntact } from './integrity.ts'
 import { copyAttributes, OPAQUE, remove, WHITEOUT } from './layers.ts'
 
-const FILES = 'files'
 const LINKS_MAX = 30_000
 
 /** This disk cannot have the lower directories of an overlay. */
@@ -22,7 +22,7 @@ export class NoWhiteoutsError extends Error {}
 const pending = new Map<string, Promise<void>>()
 
 /**
- * Unpack the missing layers, each only once however many guests need it.
+ * Unpack the missing and damaged layers, each only once however many guests need it.
  *
  * @returns the directories, the highest first
  */
@@ -31,7 +31,7 @@ export async function stackLayers (layers: readonly ImageLayer[], signal: AbortS
   for (const layer of layers) {
     const { unpacked } = layer
     while (pending.has(unpacked)) await pending.get(unpacked)?.catch(() => {})
-    if (!existsSync(unpacked)) {
+    if (!isIntact(unpacked)) {
       pending.set(unpacked, unpackLayer(layer, stack, signal).finally(() => pending.delete(unpacked)))
       await pending.get(unpacked)
     }
@@ -51,8 +51,7 @@ async function unpackLayer (
     const root = join(partial, FILES)
     const listed = await extractLayer(path, root, signal)
     await adaptToOverlay({ root, listed, whiteout: join(partial, 'whiteout') }, '/', below, false)
-    await run('sync', ['--file-system', partial])
-    renameSync(partial, unpacked)
+    await finishUnpacking(partial, unpacked)
   } catch (error) {
     await removeTree(partial) // The partial layer may have filled the disk.
     throw error

@@ -5,16 +5,16 @@
 import { randomUUID } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { replaceFileSync, run } from '@hivemind/system'
+import { replaceFileSync } from '@hivemind/system'
 import type { ImageFile } from '../../../driver.ts'
 import { type ImageConfig, NO_CONFIG, readImageConfig } from '../../../images/formats/image-config.ts'
 import { findImage } from '../../../images/formats/oci.ts'
 import { removeTree } from '../../../os/files.ts'
 import { findInside, readInside } from '../paths.ts'
 import { extractArchive, extractLayer } from './extract.ts'
+import { FILES, finishUnpacking, isIntact } from './integrity.ts'
 import { addLayer } from './layers.ts'
 
-const FILES = 'files'
 const CONFIG = 'config.json'
 
 /** An image whose files are on this node. They must not be changed. */
@@ -26,10 +26,10 @@ export class UnpackedImages {
 
   constructor (directory: string) { this.#directory = directory }
 
-  /** Null if the image was not unpacked on this node. */
+  /** Null if the image was not unpacked on this node, or was damaged since. */
   find (sha256: string): UnpackedImage | null {
     const path = join(this.#directory, sha256)
-    if (!existsSync(path)) return null
+    if (!isIntact(path) || !statSync(join(path, CONFIG), { throwIfNoEntry: false })?.size) return null
     // Release 0.1.1 wrote fewer fields.
     const config = JSON.parse(readFileSync(join(path, CONFIG), 'utf8')) as Partial<ImageConfig>
     return { files: join(path, FILES), config: { ...NO_CONFIG, ...config } }
@@ -70,8 +70,7 @@ async function unpack (image: ImageFile, to: string, signal: AbortSignal): Promi
     if (image.layers !== undefined) await flatten(image.layers.map(({ path }) => path), partial, signal)
     const json = image.layers === undefined ? await unpackArchive(image.path, partial, signal) : image.config
     replaceFileSync(join(partial, CONFIG), JSON.stringify(readImageConfig(json)))
-    await run('sync', ['--file-system', partial])
-    renameSync(partial, to)
+    await finishUnpacking(partial, to)
   } catch (error) {
     await removeTree(partial) // The partial image may have filled the disk.
     throw error

@@ -29,6 +29,8 @@ export interface ContainerFiles {
   readonly changes: string
   /** Whether the container has a full copy of its image, because its disk supports no overlays. */
   readonly isCopy: boolean
+  /** The directories of its image that its overlay shows. */
+  readonly lower: readonly string[]
 }
 
 export async function createDisk (guest: Guest): Promise<void> {
@@ -85,8 +87,9 @@ export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
   const changes = await mountChanges(guest)
   const copy = join(changes, COPY)
   const isCopy = exists('directory', copy)
-  const path = isCopy ? copy : await mountOverlay(guest, await lowerOf(guest, image), changes)
-  return { path, config, changes, isCopy }
+  const lower = isCopy ? [] : await lowerOf(guest, image)
+  const path = isCopy ? copy : await mountOverlay(guest, lower, changes)
+  return { path, config, changes, isCopy, lower }
 }
 
 /**

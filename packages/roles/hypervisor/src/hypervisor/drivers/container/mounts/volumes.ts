@@ -51,14 +51,14 @@ export async function mountVolume (
 ): Promise<string> {
   const point = volumePointOf(guest, name)
   const volume = await awaitVolume(guest, name)
-  const { file } = volume
+  const { file, advice } = volume
   await withFileLock(file, async () => {
     // The volume may have begun to move while we waited for the lock.
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
     // A failure to grow is ignored here, because the volume's own status reports it.
     await mountFileSystem(file, point, await sizeToMount(volume))
     if (!exists('directory', contentOf(point)))
-      throw new Error(`the volume ${name} has lost the directory of its files`)
+      throw new Error(`the volume ${name} has lost the directory of its files${advice ? `; ${advice}` : ''}`)
     await prepare(point)
   })
   return point

@@ -56,6 +56,11 @@ export function findRights (replica: ReplicaFields | undefined): Rights {
   }
 }
 
+export function mayChangeRoutes (replica: ReplicaFields | undefined): boolean {
+  const { privileged = false, capAdd = [] } = replica?.rights ?? {}
+  return privileged || capAdd.some(name => ['ALL', 'NET_ADMIN', 'SYS_ADMIN'].includes(name))
+}
+
 /** The capabilities that this process can pass on. In a sandbox, even root lacks some. */
 function heldCapabilities (): readonly string[] {
   const [, mask = '0'] = /^CapBnd:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? []
