@@ -5,7 +5,7 @@
  * Roles: deployer, hypervisor.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { commandLineOf, sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
@@ -120,4 +120,27 @@ t.test('a small MTU, a dropping firewall and harmed containers are named, and th
   t.equal(await inside('db', 'touch /data/new && cat /data/marker'), 'orders\n')
   await until('no problems', async () => (await problems()).length === 0, 90_000)
   t.match(await cluster.hivemind('problems', '--since', '1h'), /b has restored/)
+})
+
+t.test('a foreign route, lost routes, an emptied image and an emptied volume are named, and can be cured', async t => {
+  const [bundle = '', other = ''] = ['a', 'b'].map(host => cluster.containers(host)[0])
+  const { pid } = JSON.parse(readFileSync(join(bundle, 'run.json'), 'utf8')) as { pid: number }
+  const subnet = /^(\d+\.\d+)\.(\d+)\.0\/22 dev hn/m.exec(on('a', 'ip route')) ?? []
+  const routes = [0, 2].map(half => `${subnet[1]}.${Number(subnet[2]) + half}.0/23 via ${network.ip('client')}`)
+  for (const route of routes) on('a', `ip r add ${route}`)
+  on('a', `nsenter -t ${pid} -n ip r flush table main`)
+  on('b', `rm -r ${other}/mounts/volume-shop_data/data`)
+  await problem('network-fails', new RegExp(`on a: .*${routes[0]}`))
+  await problem('guest-impaired', /worker.* has lost its route 0\.0\.0\.0\/0 via/)
+  const layers = JSON.parse(readFileSync(join(bundle, 'lower.json'), 'utf8')) as ReadonlyArray<{ path: string }>
+  for (const { path } of layers) on('a', `find ${dirname(path)} -type f -delete`)
+  const { remedy } = await problem('disk-deleted', /shop_data has lost the directory of its files/)
+  await problem('guest-impaired', /worker.* the files of its image were deleted/)
+  t.strictSame((await problems()).filter(({ type }) => type === 'tunnel-fails'), [])
+  for (const route of routes) on('a', `ip r delete ${route}`)
+  await cluster.hivemind(...remedy.replace(/.*: hivemind /, '').split(' '), '--yes')
+  await cluster.hivemind('app', 'restart', 'shop', 'worker')
+  await works()
+  await until('only the replaced volume to be left', async () =>
+    (await problems()).map(({ type }) => type).join() === 'kept-disks', 90_000)
 })
