@@ -20,6 +20,7 @@ t.test('the error of a role that has stopped working names the lost quorum', asy
   const error = new HivemindError({ code: 'HIVE_ROLE_ELSEWHERE', message: 'shop does not work here now' } as never)
   const node = {
     control: () => ({ roles: new Map([['shop', {}]]) }), view: () => ({ degraded: true, degradedReason: 'b is gone' }),
+    clusterStatus: () => ({}),
     roleReach: async () => ({ askAll: () => ({ next: () => Promise.reject(error) }) })
   }
   const call = { node, caller: { token: '' }, params: { name: 'shop', ask: 'list' }, query: { input: '{}', on: 'all' } }
