@@ -110,3 +110,10 @@ t.test('a closed port of hypervisors is a warning, and no refusal', async t => {
   t.strictSame([refusals, warnings.map(text => text.split(';')[0])],
     [[], ['applications will not work on a: UDP 7457 at 10.0.0.1 cannot be reached from b']])
 })
+
+t.test('a taken HTTPS port refuses the first machine, and is a warning on further voters', async t => {
+  const listeners = new Map([[7443, 'x']])
+  const { refusals, warnings } = plan({ named: [...'abcd'].map(name => empty(name, { listeners })) })
+  t.strictSame(refusals, ['a: port 7443 is in use by x'])
+  t.strictSame(warnings.map(text => text.split(',')[0]), ['b: port 7443 is in use by x', 'c: port 7443 is in use by x'])
+})

@@ -93,6 +93,7 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
     .map(({ name }) => name)
   // Two voters are worse than one, so either all seats are filled or none.
   const isFilled = newcomers.length + promotions.length >= seats
+  const seated = isFilled ? nodes : nodes.map(node => node.action === 'join' ? { ...node, isVoter: false } : node)
   const addresses = [...new Set([...members.flatMap(hostsOf), ...nodes.map(({ address }) => address)])].filter(isIP)
   return {
     refusals: [
@@ -100,9 +101,9 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
       ...linkRefusals(nodes, inventory, true),
       ...releaseRefusals(nodes, inventory)
     ],
-    warnings: portWarnings(nodes, links, true),
+    warnings: [...portWarnings(nodes, links, true), ...seated.flatMap(httpsWarnings)],
     notes: nodes.filter(({ action }) => action !== 'keep').flatMap(notesOf),
-    nodes: isFilled ? nodes : nodes.map(node => node.action === 'join' ? { ...node, isVoter: false } : node),
+    nodes: seated,
     promotions,
     firewalls: [...new Set([...named, ...cluster?.machines ?? []])].filter(({ survey }) => survey.hasUfw)
       .map(machine => ({ machine, peers: addresses.filter(address => !machine.survey.addresses.includes(address)) }))
@@ -224,6 +225,13 @@ function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { 
     address === '' && 'it has no IPv4 address, or lacks the package iproute2 that would show it',
     ...ports.map(port => listeners.has(port) && `port ${port} is in use by ${listeners.get(port)}`)
   ].filter(reason => reason !== false)
+}
+
+/** Only the first machine is refused for this, because a context works without the ports of further voters. */
+function httpsWarnings ({ machine: { destination, survey }, action, isVoter }: NodePlan): string[] {
+  const program = survey.listeners.get(API_PORT)
+  if (action !== 'join' || !isVoter || program === undefined) return []
+  return [`${destination}: port ${API_PORT} is in use by ${program}, so a context cannot fall back on this voter`]
 }
 
 export const lacksDisk = (freeBytes: number): string =>
