@@ -24,7 +24,7 @@ export {
 } from './replication/recovery-plan.ts'
 export { bootstrapEntries, type KernelOptions, type StartedKernel, startKernel } from './start.ts'
 export type { EndedGrant, Kernel } from './state.ts'
-export { type ClockStep, readClock, type SteadyClock, startClock } from './steady-clock.ts'
+export { believeStep, type ClockStep, readClock, type SteadyClock, startClock } from './steady-clock.ts'
 export { step } from './step.ts'
 export type * from './tools.ts'
 export { forgingRelays, nextHop } from './upstream/log-relay.ts'

@@ -39,13 +39,19 @@ export function readClock (clock: SteadyClock, wall: number, monotonic: number):
     other = clock.other = { ms, since: monotonic }
     clock.lastStep = { at: wholeMs(monotonic + clock.offset.ms), byMs: ms - clock.offset.ms, used: false }
   }
-  const { offset, lastStep } = clock
+  const { offset } = clock
   if (monotonic - other.since < Math.min(BELIEVED_AFTER_MS, other.since - offset.since))
     return wholeMs(monotonic + offset.ms)
-  clock.offset = other
-  clock.other = null
-  if (lastStep !== null) lastStep.used = true
+  believeStep(clock)
   return wallMs(wall)
+}
+
+/** End the wait for the latest step, if there is one. */
+export function believeStep (clock: SteadyClock): void {
+  if (clock.other === null) return
+  clock.offset = clock.other
+  clock.other = null
+  if (clock.lastStep !== null) clock.lastStep.used = true
 }
 
 /** The monotonic clock has fractions of a millisecond; entries have none. */

@@ -3,7 +3,7 @@
  * that leaves out pauses of this process, and times as text.
  */
 import type { WallMs } from '@hivemind/base'
-import { type ClockStep, readClock, startClock } from '@hivemind/kernel'
+import { believeStep, type ClockStep, readClock, startClock } from '@hivemind/kernel'
 import type { Logger } from './logging.ts'
 
 /** The wall clock as the kernel sees it (kernel/steady-clock.ts). Steps of the system clock are logged. */
@@ -14,6 +14,17 @@ export class WallClock {
   constructor (log: Pick<Logger, 'warn'>) { this.#log = log }
 
   get lastStep (): ClockStep | null { return this.#clock.lastStep }
+
+  /** The step of the system clock that `now` ignores at present. */
+  get doubtedStep (): ClockStep | null { return this.#clock.other === null ? null : this.#clock.lastStep }
+
+  /** Follow a step at once, unless the system clock has stepped again. */
+  believe (step: ClockStep): void {
+    this.now()
+    if (step !== this.doubtedStep) return
+    believeStep(this.#clock)
+    this.#log.warn({ seconds: Math.round(step.byMs / 1_000) }, 'the voters confirm the new time of the system clock')
+  }
 
   now (): WallMs {
     const before = this.#clock.lastStep

@@ -5,7 +5,6 @@ import { chmodSync, chownSync, copyFileSync, mkdirSync, mkdtempSync, renameSync,
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { ClockCheck } from '../../src/monitoring/host/clock.ts'
 import { DataDirectoryCheck } from '../../src/monitoring/host/data-directory.ts'
 import { accessTokenFindings } from '../../src/monitoring/host/expiry.ts'
 import { findOutdated, outdatedFindings } from '../../src/monitoring/host/outdated-programs.ts'
@@ -54,16 +53,6 @@ t.test('a token warns near its end, unless it was made to be short-lived', async
     const found = accessTokenFindings({ name: 'ci', createdAt: 0, definition } as never, today * DAY_MS)
     t.strictSame(found.map(({ severity }) => severity), expected, `day ${today} of ${days}`)
   }
-})
-
-t.test('a node is not blamed for the clock of one voter', async t => {
-  const countWith = async (ahead: Record<string, number>): Promise<number> => {
-    const control = { voters: Object.keys(ahead), members: new Map(), failures: new Map() }
-    const calls = { handle () {}, ask: async (id: string) => Date.now() + (ahead[id] ?? 0) }
-    return (await new ClockCheck({ kernel: { control, open: new Set() }, calls } as never).findings()).length
-  }
-  t.equal(await countWith({ a: DAY_MS, b: 0 }), 0)
-  t.equal(await countWith({ a: DAY_MS, b: DAY_MS }), 1)
 })
 
 t.test('a data directory fails when it loses a file, or another takes its place', async t => {

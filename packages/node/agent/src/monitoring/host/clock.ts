@@ -29,19 +29,25 @@ export function clockFindings (node: string, offsets: readonly ClockOffset[]): r
   }]
 }
 
+/** A voter answers with its system clock, or with the time that its agent believes (`WallClock`). */
+type ClockKind = 'system' | 'steady'
+
 export class ClockCheck {
-  readonly #context: Pick<AgentContext, 'kernel' | 'calls'>
+  readonly #context: Pick<AgentContext, 'kernel' | 'calls' | 'runtime'>
   #offsets: readonly ClockOffset[] = []
   #dueMs = 0
   /** The system time minus the monotonic time at the last comparison. A step of the clock changes it. */
   #originMs = 0
 
-  constructor (context: Pick<AgentContext, 'kernel' | 'calls'>) {
+  constructor (context: Pick<AgentContext, 'kernel' | 'calls' | 'runtime'>) {
     this.#context = context
-    context.calls.handle(CALL, async function * () { yield Date.now() })
+    context.calls.handle(CALL, async function * (kind) {
+      yield kind === 'steady' ? context.runtime.wallClock.now() : Date.now()
+    })
   }
 
   async findings (): Promise<readonly Finding[]> {
+    await this.#confirmStep()
     const originMs = Date.now() - performance.now()
     if (performance.now() >= this.#dueMs || Math.abs(originMs - this.#originMs) > STEP_MS) {
       const offsets = await this.#compare().catch(() => null)
@@ -52,7 +58,20 @@ export class ClockCheck {
     return clockFindings(this.#context.kernel.name, this.#offsets)
   }
 
-  /** Voters with an open connection come first. @throws if one does not answer */
+  /**
+   * A step to the time that most voters believe is a correction, so the agent need not wait it out. Their system clocks
+   * would prove nothing, because a bad time server steps them all.
+   */
+  async #confirmStep (): Promise<void> {
+    const { kernel: { control: { voters }, self }, runtime: { wallClock } } = this.#context
+    const step = wallClock.doubtedStep
+    if (step === null) return
+    const offsetsMs = await Promise.all(voters.filter(id => id !== self)
+      .map(async id => await this.#aheadOf(id, 'steady').catch(() => Infinity)))
+    if (offsetsMs.filter(ms => Math.abs(ms) < STEP_MS).length > voters.length / 2) wallClock.believe(step)
+  }
+
+  /** Voters with an open connection come first. @throws if one does not answer with a time */
   async #compare (): Promise<readonly ClockOffset[]> {
     const { control, self, open } = this.#context.kernel
     const voters = control.voters.filter(id => id !== self && !isUnreachable(control, id))
@@ -60,17 +79,18 @@ export class ClockCheck {
     const allowedMs = this.#offsets.length === 0 ? OFFSET_MS_MAX : OFFSET_MS_MAX / 2
     const offsets: ClockOffset[] = []
     for (const id of voters.slice(0, VOTERS_ASKED)) {
-      const aheadMs = await this.#aheadOf(id)
-      if (!(Math.abs(aheadMs) > allowedMs)) return []
+      const aheadMs = await this.#aheadOf(id, 'system')
+      if (Math.abs(aheadMs) <= allowedMs) return []
       offsets.push({ voter: control.members.get(id)?.name ?? id, aheadMs })
     }
     return offsets
   }
 
   /** The smallest difference that fits the answer, so that a slow answer cannot look like a wrong clock. */
-  async #aheadOf (voter: NodeId): Promise<number> {
+  async #aheadOf (voter: NodeId, kind: ClockKind): Promise<number> {
     const askedAt = Date.now()
-    const theirs = Number(await this.#context.calls.ask(voter, CALL, null, AbortSignal.timeout(ANSWER_MS)))
+    const theirs = await this.#context.calls.ask(voter, CALL, kind, AbortSignal.timeout(ANSWER_MS))
+    if (typeof theirs !== 'number' || !Number.isFinite(theirs)) throw new Error(`the answer of ${voter} is no time`)
     return Math.min(Date.now(), Math.max(askedAt, theirs)) - theirs
   }
 }
