@@ -9,6 +9,7 @@ import { confirm } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { askHolder, withRetries } from '@hivemind/command/roles'
 import { isMisdated, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
+import { MISDATED_TRANSFER } from '../shared/advice.ts'
 
 const ROLE = 'placement'
 const ASK = 'volume-promote'
@@ -24,8 +25,7 @@ function planText (plan: PromotionPlan): string {
   const { from, to, losesAfter, reinstalls } = plan
   const loss = losesAfter === null
     ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
-    : `What was written after ${new Date(losesAfter).toISOString()} ` +
-      `(${ageText(losesAfter)}) is lost. The old copy is kept on ${from || 'its node'}.`
+    : `What was written after ${transferText(losesAfter)} is lost. The old copy is kept on ${from || 'its node'}.`
   return [
     `The standby on ${to} takes the place of ${namesIn(plan)}.`, loss,
     ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]
@@ -112,6 +112,9 @@ export const volumePromote = defineCommand({
     return end.phase === 'done' ? EXIT.ok : EXIT.partial
   }
 })
+
+const transferText = (at: number): string =>
+  at === 0 ? MISDATED_TRANSFER : `${new Date(at).toISOString()} (${ageText(at)})`
 
 const ageText = (at: number): string => isMisdated(at, Date.now())
   ? 'or earlier: that is in the future, so a clock is wrong'

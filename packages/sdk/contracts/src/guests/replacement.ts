@@ -62,8 +62,10 @@ export const replacedField = z.object({
   ...setStamp,
   /** The IDs of its predecessors, the latest first. A node that still runs one of them stops it. */
   ids: z.array(z.string()),
-  /** After an automatic failover: the time up to which the standby had the data. Later writes, until `at`, are lost. */
+  /** After an automatic failover: the time up to which the standby had the data; 0 if a wrong clock hides it. */
   lostAfter: z.int().min(0).max(8e15).optional(),
+  /** The end of the lost period. `at` only orders the sets, and stays in the future once a clock was ahead. */
+  lostUntil: z.int().min(0).max(8e15).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
   last: z.object({ id: z.string(), node: z.string(), fields }).optional()
 })

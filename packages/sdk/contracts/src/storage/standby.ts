@@ -53,7 +53,7 @@ export interface PromotionPlan {
   /** Names of the old node, which is empty if it has left the cluster, and of the new one. */
   readonly from: string
   readonly to: string
-  /** What was written after this time is lost, in milliseconds since 1970; null if nothing is. */
+  /** What was written after this time is lost, in milliseconds since 1970; null if nothing is, 0 if unknown. */
   readonly losesAfter: number | null
   /** How many containers are to run on them. */
   readonly containers: number

@@ -22,6 +22,7 @@ import { isPendingJob } from '../cluster/replicas.ts'
 import { isSameRefusal } from '../guests/revisions.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
 import type { Scorer } from '../scheduler/scoring.ts'
+import { lossBeginOf } from '../standbys/promotion.ts'
 import { lossText } from '../standbys/status.ts'
 import type { PlacementView } from '../view.ts'
 import { type Write, Writes } from '../writes.ts'
@@ -194,8 +195,8 @@ class ReplacementStep {
         else
           this.writes.change(
             row,
-            { replaced: { ...noted, lostAfter } },
-            `it replaces ${name}, and ${lossText(lostAfter, at)}`
+            { replaced: { ...noted, lostAfter, lostUntil: this.#now } },
+            `it replaces ${name}, and ${lossText(lostAfter, this.#now)}`
           )
       } else if (!isSameData || this.#letExpire(old, isLate)) {
         this.writes.remove(old, `${promotion === undefined ? 'a restore' : 'its standby'} replaces it`)
@@ -221,7 +222,8 @@ class ReplacementStep {
   #lostAfter ({ id }: ResourceRow, old: Vm): number | undefined {
     const standby = this.#view.vms.get(id)
     const isAutomatic = this.#view.hosts.get(old.parent)?.fence?.verified !== undefined
-    return isAutomatic && standby !== undefined ? currentFact(standby, this.#view)?.received?.at : undefined
+    const received = isAutomatic && standby !== undefined ? currentFact(standby, this.#view)?.received : undefined
+    return received && lossBeginOf(received.at, old.parent, this.#view, this.#now)
   }
 
   /**

@@ -5,7 +5,7 @@
  * replacements, and `replacements/promotion-step.ts` does the rest.
  */
 import { hash } from 'node:crypto'
-import { nextSetTime, type PromotionMode, type Replaces } from '@hivemind/contracts'
+import { isMisdated, nextSetTime, type PromotionMode, type Replaces } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { definedFields, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
@@ -64,6 +64,13 @@ export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 's
 
 const settingsOf = (volume: Volume): ResourceRow['definition'] =>
   ({ ...definedFields(volume), ...volume.grows === true && { grows: true } })
+
+/**
+ * After which time a failover loses writes; 0 if a wrong clock hides that. The standby may share its clock with this
+ * role, so its time is also compared with that of the failure, which the leader has recorded.
+ */
+export const lossBeginOf = (receivedAt: number, lostNode: string, { members }: PlacementView, now: number): number =>
+  isMisdated(receivedAt, Math.min(now, members.get(lostNode)?.failedAt ?? now)) ? 0 : receivedAt
 
 /** The write that begins a promotion, by making its first standby the head of a new set. */
 export function promotionOrder (

@@ -1,5 +1,5 @@
 /** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
-import { APPLICATION_TAG, BEHIND_INTERVALS, isMisdated } from '@hivemind/contracts'
+import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { MISDATED_TRANSFER, restoreAdvice } from '../../shared/advice.ts'
 import { isVolume, type Vm, type Volume } from '../../shared/vm.ts'
@@ -7,7 +7,7 @@ import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
-import { promotionOf } from './promotion.ts'
+import { lossBeginOf, promotionOf } from './promotion.ts'
 
 export interface StandbyStatus {
   /** Name of its node; empty while it has none. */
@@ -52,20 +52,21 @@ export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<strin
 )
 
 const timeText = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '')
+const lossBeginText = (at: number): string => at === 0 ? MISDATED_TRANSFER : timeText(at)
 
 /** The end is rounded up, so that the period contains every lost write. */
 export const lossText = (from: number, to: number): string =>
-  `has lost what was written between ${timeText(from)} and ${timeText(to + 999)}`
+  `has lost what was written between ${lossBeginText(from)} and ${timeText(to + 999)}`
 
 const LOSS_REPORTED_MS = 86_400_000
 
 /** Nobody has ordered an automatic failover, so nobody has read what it cost. The volume works, hence `info`. */
 export function lostWritesProblems (vm: Vm, now: number): readonly Problem[] {
-  const { at = 0, lostAfter } = vm.replaced ?? {}
+  const { at = 0, lostAfter, lostUntil = at } = vm.replaced ?? {}
   if (lostAfter === undefined || !isVolume(vm) || vm.follows !== undefined) return []
-  return Math.abs(now - at) > LOSS_REPORTED_MS ? [] : [{
-    type: 'writes-lost', object: `vm/${vm.name}`, severity: 'info', since: at,
-    cause: `the volume ${vm.volumeName} has failed over to its standby, and ${lossText(lostAfter, at)}`,
+  return Math.abs(now - lostUntil) > LOSS_REPORTED_MS ? [] : [{
+    type: 'writes-lost', object: `vm/${vm.name}`, severity: 'info', since: lostUntil,
+    cause: `the volume ${vm.volumeName} has failed over to its standby, and ${lossText(lostAfter, lostUntil)}`,
     remedy: 'Repeat those writes. If the old node returns, it keeps the copy that has them: hivemind vm disks'
   }]
 }
@@ -101,7 +102,7 @@ function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView
       : restoreAdvice(volume)
     return { ...about, cause: `${found}, and ${promotion}`, remedy: `${first}${standby} ${last}` }
   }
-  const time = isMisdated(promotion.receivedAt, now) ? MISDATED_TRANSFER : timeText(promotion.receivedAt)
+  const time = lossBeginText(lossBeginOf(promotion.receivedAt, group.node, view, now))
   return {
     ...about, cause: `${found}; its standby is on ${promotion.host.name}`,
     remedy: `${first} lose what was written after ${time}: hivemind volume promote ${name}`

@@ -3,12 +3,14 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
+import { lossBeginOf } from '../../../src/placement/standbys/promotion.ts'
 import { factName } from '../../../src/shared/facts.ts'
 import { FENCE_KIND } from '../../../src/shared/fence.ts'
 import { isStandby, type Standby } from '../../../src/shared/vm.ts'
 import { PROTECTION_FEATURE } from '../../../src/shared/volume.ts'
 import { Cluster } from '../placement-cluster.ts'
 
+const YEAR_MS = 365 * 86_400_000
 const OFFER = { features: [PROTECTION_FEATURE], keptDisks: 0 }
 
 class StandbyCluster extends Cluster {
@@ -135,12 +137,27 @@ t.test('the problem of a lost node suggests a promotion, which reinstalls the co
   await cluster.until(() => cluster.sites === 'a,a')
 })
 
+t.test('a promotion does not date its loss by a clock that was a year ahead', async t => {
+  const cluster = await running(t)
+  cluster.receivedAt += YEAR_MS
+  await cluster.until(() => true)
+  cluster.set('b', { reachable: false })
+  t.match(await cluster.role.ask('volume-promote', { name: 'data' }, { dryRun: true }), { losesAfter: 0 })
+  const view = { members: new Map([['b', { failedAt: Date.now() }]]) } as never
+  t.equal(lossBeginOf(cluster.receivedAt, 'b', view, cluster.receivedAt), 0, 'even if the role has the same clock')
+})
+
 t.test('a failover from a node that the cluster has switched off names each volume and the lost period', async t => {
   const cluster = await running(t)
   cluster.set('b', { reachable: false })
   const definition = { node: 'b', isOff: true, reason: 'it is off', verified: 1 }
   const fence = { id: 'Rfence', kind: FENCE_KIND, name: 'b', parent: '', tags: {}, keys: [], version: 1, definition }
-  cluster.role.apply({ resources: [...cluster.role.resources, fence] })
+  // An earlier restore under a wrong clock moves the stamps of all later sets into the future.
+  const replaced = { set: 'earlier', at: Date.now() + YEAR_MS, ids: [] }
+  const rows = cluster.role.resources.map(row => row.name === 'volume.data'
+    ? { ...row, version: row.version + 1, definition: { ...row.definition, replaced } }
+    : row)
+  cluster.role.apply({ resources: [...rows, fence] })
   await cluster.role.ask('volume-promote', { name: 'data' })
   await cluster.runsOn('c')
   const from = new Date(cluster.receivedAt).toISOString().replace(/\.\d+/, '')

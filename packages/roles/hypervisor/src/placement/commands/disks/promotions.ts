@@ -8,7 +8,7 @@ import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
 import { guestState } from '../../guests/state.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
-import { promotionOf, promotionOrder } from '../../standbys/promotion.ts'
+import { lossBeginOf, promotionOf, promotionOrder } from '../../standbys/promotion.ts'
 import type { PlacementAskContext, PlacementView } from '../../view.ts'
 import { type Asks, WRITE_ONE } from '../asks.ts'
 import { findVolume } from './volumes.ts'
@@ -40,7 +40,7 @@ async function promote (
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
     from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,
-    losesAfter: mode === 'failover' ? promotion.receivedAt : null,
+    losesAfter: mode === 'failover' ? lossBeginOf(promotion.receivedAt, group.node, view, steadyNow()) : null,
     containers: group.guests.filter(isService).length,
     reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && vm.installed).map(vm => vm.name)
   }
