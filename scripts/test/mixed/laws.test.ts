@@ -106,6 +106,8 @@ check(4, [write(10), write(20), settled(60)], {
     'all writes are served, and one that was not acknowledged': [read(10, 20, 21)],
     'the write is newer than the read': [write(95), read(10, 20)],
     'a promotion has announced the loss': [command(30, 0, loss(15)), read(10)],
+    'a promotion admits that it cannot date the loss':
+      [command(30, 0, loss(15).replace(iso(15), 'the last transfer (a wrong clock hides its time)')), read()],
     'a restore has': [command(30, 0, `volume data: 1 files, from the backup of ${iso(15)}`), read(10)],
     'a problem has': [look(30, 'warning', [problem('vm/x', { cause: loss(15) })]), read(10)],
     'the replaced database went on while it was cut off': [command(30, 0, loss(15)), write(40), read(10)]
