@@ -102,8 +102,9 @@ export async function memoryFact (system: SystemReader): Promise<Fact<'memory'>>
 export async function disksFact (system: SystemReader): Promise<Fact<'disks'>> {
   const disks: Fact<'disks'> = []
   for (const name of await system.names('sys/block')) {
+    if (NO_DISK.test(name)) continue // Each container has a loop device, so there may be hundreds.
     const bytes = parseWhole(await system.text(`sys/block/${name}/size`)) * SECTOR_BYTES
-    if (NO_DISK.test(name) || bytes === 0) continue
+    if (bytes === 0) continue
     const rotational = (await system.text(`sys/block/${name}/queue/rotational`))?.trim() === '1'
     disks.push({
       name: cleanText(name),

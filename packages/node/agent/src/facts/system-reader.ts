@@ -37,7 +37,7 @@ export interface SystemReader {
 export const systemAt = (root = '/', readings = readSystemInfo()): SystemReader => ({
   readings,
   async text (path) {
-    const bytes = Buffer.alloc(FILE_BYTES_MAX)
+    const bytes = Buffer.allocUnsafe(FILE_BYTES_MAX)
     try {
       const file = await open(join(root, path))
       try {
