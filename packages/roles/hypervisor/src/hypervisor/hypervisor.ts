@@ -1,6 +1,5 @@
 /** Builds the parts of the role, passes them each change of the cluster, and publishes their facts. */
 
-import { mkdirSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -34,6 +33,7 @@ import { NodeLogs } from './logs/node-logs.ts'
 import { guestMetrics, replicaMetrics } from './metrics.ts'
 import { Directories } from './os/directories.ts'
 import { MIB } from './os/files.ts'
+import { ensureDirectory } from './os/polled-files.ts'
 import { StorageWatch } from './os/storage-watch.ts'
 import { measureStorages, type Storage } from './os/storages.ts'
 import { saveSettings } from './power/shut-down.ts'
@@ -328,7 +328,7 @@ export class Hypervisor {
     const path = given?.path ?? join(this.#directory, 'disks')
     if (given !== undefined) this.#storageWatch.expectAnswer(path)
     this.#directories?.use(given?.path ?? this.#directory)
-    mkdirSync(path, { recursive: true, mode: 0o700 })
+    ensureDirectory(path)
     return { path, isShared: given?.shared ?? false }
   }
 

@@ -296,7 +296,8 @@ export function withDefinition (vm: Vm, definition: Readonly<Record<string, unkn
 }
 
 export const isChangedSince = (definition: Readonly<Record<string, unknown>>, vm: Vm): boolean =>
-  STARTED_WITH.some(field => JSON.stringify(definition[field]) !== JSON.stringify(vm[field]))
+  STARTED_WITH.some(field =>
+    definition[field] !== vm[field] && JSON.stringify(definition[field]) !== JSON.stringify(vm[field]))
 
 /** Rebuild a guest from a saved definition, without a resource. */
 export const restoreVm = (id: string, name: string, definition: Readonly<Record<string, unknown>>): Vm =>

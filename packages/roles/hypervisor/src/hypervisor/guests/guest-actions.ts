@@ -2,7 +2,7 @@
  * Performs the steps that `step.ts` chooses for one guest, and notices a guest that keeps crashing. Each step can be
  * interrupted at any moment, and is safe to repeat.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeExit, type ExitFact } from '../../shared/run-options.ts'
 import { isStandby, startDefinition, type Vm } from '../../shared/vm.ts'
@@ -10,6 +10,7 @@ import { importOf, provision } from '../archives/restore.ts'
 import { backupOf, restoreGuest } from '../backups/restore.ts'
 import type { Driver, Guest, GuestPlace } from '../driver.ts'
 import { unlessFull } from '../os/files.ts'
+import { ensureDirectory } from '../os/polled-files.ts'
 import { readStandby } from '../volumes/standby-record.ts'
 import type { GuestReport } from './guest-report.ts'
 import { recordStart } from './incidents.ts'
@@ -46,8 +47,8 @@ export class GuestActions {
 
   placeOf (vm: Vm): GuestPlace {
     const disks = join(this.#node.storage(vm.storage).path, vm.id)
-    mkdirSync(disks, { recursive: true, mode: 0o700 })
-    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    ensureDirectory(disks)
+    ensureDirectory(this.#directory)
     return { vm, disks, directory: this.#directory }
   }
 

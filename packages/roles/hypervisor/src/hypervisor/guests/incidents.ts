@@ -2,7 +2,6 @@
  * Counts how often a replica was started on this node, and how often one of its processes was killed for memory. The
  * kernel forgets its own count when the container starts again, so the numbers are in a file beside the guest.
  */
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
@@ -12,6 +11,7 @@ import type { GuestPlace } from '../driver.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { countKills, identityOf } from '../os/cgroups.ts'
 import { unlessFull } from '../os/files.ts'
+import { jsonReader } from '../os/polled-files.ts'
 
 type Place = Pick<GuestPlace, 'vm' | 'directory'>
 
@@ -31,13 +31,8 @@ type Incidents = z.output<typeof incidents>
 
 const pathOf = (directory: string): string => join(directory, 'incidents.json')
 
-function read (directory: string): Incidents {
-  try {
-    return incidents.parse(JSON.parse(readFileSync(pathOf(directory), 'utf8')))
-  } catch {
-    return incidents.parse({})
-  }
-}
+const readIncidents = jsonReader(incidents)
+const read = (directory: string): Incidents => readIncidents(pathOf(directory)) ?? incidents.parse({})
 
 const write = (directory: string, counts: Incidents): void =>
   unlessFull(() => replaceFileSync(pathOf(directory), JSON.stringify(counts), { durable: false }))

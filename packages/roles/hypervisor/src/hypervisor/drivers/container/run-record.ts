@@ -6,6 +6,7 @@ import { identityOf, replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
 import type { GuestPlace } from '../../driver.ts'
+import { jsonReader } from '../../os/polled-files.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
 
 export const check = z.object({
@@ -78,16 +79,15 @@ const record = supervision.extend({
   /** How the run before has ended. */
   exit: programFacts.shape.exit
 })
-export type RunRecord = z.output<typeof record>
+export type RunRecord = Readonly<z.output<typeof record>>
 
 type Place = Pick<GuestPlace, 'directory'>
 const pathOf = (place: Place): string => join(bundleOf(place), 'run.json')
 const exitOf = (place: Place): string => join(bundleOf(place), 'exits', containerIdOf(place))
 const outOfMemoryOf = (place: Place): string => join(bundleOf(place), 'oom')
 
-export function readRun (place: Place): RunRecord | null {
-  try { return record.safeParse(JSON.parse(readFileSync(pathOf(place), 'utf8'))).data ?? null } catch { return null }
-}
+const readRecord = jsonReader(record)
+export const readRun = (place: Place): RunRecord | null => readRecord(pathOf(place))
 
 /** The record describes a process, so it need not survive a power cut. */
 export const writeRun = (place: Place, run: RunRecord): void =>
