@@ -32,10 +32,14 @@ export function scaledService (
 export class WaitReporter {
   readonly #answers = new AnswerWindow()
   readonly #cpu = new CpuLoad()
+  #isWithdrawn = false
 
   /** @param pools - the instances that get traffic */
   async report ({ view, publish }: ProxyContext, pools: Pools, tests: InstanceTests): Promise<void> {
-    if (view.scaled === null && !view.isCpuWatched) return publishFacts({ publish }, WAITS, null)
+    const isUnneeded = view.scaled === null && !view.isCpuWatched
+    if (isUnneeded && !this.#isWithdrawn) publishFacts({ publish }, WAITS, null)
+    this.#isWithdrawn = isUnneeded
+    if (isUnneeded) return
     const services = (view.scaled ?? []).map(name => scaledService(name, view, pools, tests))
     const ids = services.flatMap(({ instances }) => instances.map(({ id }) => id))
     const { counts, open } = JSON.parse((await askNginx('PUT', '/waits', JSON.stringify(ids))).text) as WaitCounts

@@ -102,7 +102,7 @@ export class Runner {
     this.#input = input
     if (isGranted) this.#startingUntil = performance.now() + STARTING_MS
     const { signal } = this.#abortController
-    if (isGranted) this.#timetable.start(() => this.#context(this.#input ?? input, signal), signal)
+    if (isGranted) this.#timetable.start(this.#timedContexts(input, signal), signal)
     try {
       const value = this.#tracker.view({ self: this.#host.self, degraded: input.degraded })
       if (this.#view === null || this.#view.value !== value) this.#setView(value)
@@ -336,6 +336,16 @@ export class Runner {
     const { signal } = this.#abortController
     const problem = await this.#role.health(this.#context(this.#input, signal)).catch(locatedMessage)
     if (!signal.aborted) this.#host.emit({ type: 'health', problem })
+  }
+
+  /** Timed runs share a context while nothing changes, because making one costs more than most of them do. */
+  #timedContexts (first: RunnerInput, signal: AbortSignal): () => Context<unknown> {
+    let last: { input: RunnerInput, view: View | null, context: Context<unknown> } | undefined
+    return () => {
+      const [input, view] = [this.#input ?? first, this.#view]
+      if (last?.input !== input || last.view !== view) last = { input, view, context: this.#context(input, signal) }
+      return last.context
+    }
   }
 
   /** @param view - the one that the call is about; by default the present one */

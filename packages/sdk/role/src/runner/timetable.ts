@@ -1,6 +1,5 @@
 /** The timers of a role: its intervals (`every`), its `schedules`, and the alarm that `context.again` sets. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Context } from '../context/context.ts'
 import { keyOf, type TimedWork } from '../definition/timed-work.ts'
 import { roleError } from '../errors.ts'
@@ -15,6 +14,8 @@ const TIMER_MS_MAX = 60_000
 const LATE_MS = 60_000
 const DRIFT_MS_MAX = 1_000
 const RETRY_MS = 10_000
+/** Intervals begin on a grid, so that their runs coincide. Waking up costs an idle process more than most runs do. */
+const GRID_MS = 1_000
 
 export class Timetable {
   readonly #work: readonly TimedWork[]
@@ -35,7 +36,7 @@ export class Timetable {
   start (context: () => Context<unknown>, signal: AbortSignal): void {
     const { emit, lastRuns } = this.#options
     if (lastRuns === undefined) return
-    const options = { context, signal, lastRuns, emit }
+    const options = { context, signal, lastRuns, emit, wakeUps: new WakeUps(signal) }
     this.#ended = this.#ended.then(async () => {
       this.#timers = this.#work.map(work => new Timer(work, options))
       await Promise.all(this.#timers.map(async timer => await timer.run()))
@@ -56,7 +57,37 @@ export class Timetable {
   }
 }
 
+/** Lets all that wait for the same moment share one timer. */
+class WakeUps {
+  readonly #signal: AbortSignal
+  readonly #waiting = new Map<number, { readonly promise: Promise<void>, readonly end: () => void }>()
+
+  constructor (signal: AbortSignal) {
+    this.#signal = signal
+    signal.addEventListener('abort', () => { for (const { end } of this.#waiting.values()) end() }, { once: true })
+  }
+
+  /** @param dueMs - by `performance.now`. @returns false when the role was revoked */
+  async at (dueMs: number): Promise<boolean> {
+    if (!this.#signal.aborted) await (this.#waiting.get(dueMs)?.promise ?? this.#add(dueMs))
+    return !this.#signal.aborted
+  }
+
+  #add (dueMs: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const end = (): void => {
+      clearTimeout(timer)
+      this.#waiting.delete(dueMs)
+      resolve()
+    }
+    const timer = setTimeout(end, Math.max(0, Math.ceil(dueMs - performance.now())))
+    this.#waiting.set(dueMs, { promise, end })
+    return promise
+  }
+}
+
 interface TimerOptions {
+  readonly wakeUps: WakeUps
   readonly context: () => Context<unknown>
   readonly signal: AbortSignal
   readonly lastRuns: LastRuns
@@ -81,8 +112,9 @@ class Timer {
   }
 
   async #runEvery (ms: number): Promise<void> {
-    let dueMs = performance.now() + ms
-    while (await this.#pause(dueMs - performance.now())) {
+    const gridMs = Math.min(ms, GRID_MS)
+    let dueMs = Math.ceil((performance.now() + ms) / gridMs) * gridMs
+    while (await this.#options.wakeUps.at(dueMs)) {
       await this.#runOnce()
       dueMs += Math.max(1, Math.ceil((performance.now() - dueMs) / ms)) * ms
     }
@@ -139,11 +171,7 @@ class Timer {
   }
 
   /** @returns false when the role was revoked */
-  async #pause (ms: number): Promise<boolean> {
-    const { signal } = this.#options
-    await sleep(Math.max(0, ms), undefined, { signal }).catch(() => {})
-    return !signal.aborted
-  }
+  async #pause (ms: number): Promise<boolean> { return await this.#options.wakeUps.at(performance.now() + ms) }
 }
 
 /** Calls a function at a time of the clock. If that is set back, it calls early, since the time may stem from it. */

@@ -148,3 +148,15 @@ t.test('the harness runs an interval or a schedule by its name', async t => {
   await t.rejects(cluster.run('noon'), unknown)
   await cluster.stop()
 })
+
+t.test('intervals that are due together run in one wake-up', async t => {
+  const { run, reached } = calls()
+  const order: string[] = []
+  const noting = (name: string) => (): void => {
+    order.push(name)
+    process.nextTick(() => { order.push('end'); run() })
+  }
+  start(t, timedWorkOf({ a: { ms: 500, run: noting('a') }, b: { ms: 500, run: noting('b') } }, {}))
+  await reached(6)
+  t.match(order.join(), /(a,b|b,a),end,end/)
+})
