@@ -17,9 +17,9 @@ import { whilePaused } from '../drivers/container/pause.ts'
 import type { ImageConfig } from '../images/formats/image-config.ts'
 import { checkSpace, copyToFile, removeTree, usedBytes } from '../os/files.ts'
 import { packFiles, packTree, packTreeInto } from '../os/tar.ts'
-import { isProtected } from '../volumes/btrfs.ts'
 import { contentOf } from '../volumes/driver.ts'
-import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import { formatOf } from '../volumes/formats/recognize.ts'
+import type { VolumeSnapshot } from '../volumes/protected/snapshots.ts'
 
 /** How one tar file is made. */
 interface Capture {
@@ -46,8 +46,9 @@ export async function copyContainer (
     const root = await captureRoot(guest, running.includes(guest), join(directory, ARCHIVE_FILES.root))
     for (const name of volumes) {
       const [point, path] = [await mountVolume(guest, name), join(directory, volumeEntry(name))]
-      if (isProtected(findVolume(guest, name).file)) {
-        const snapshot = await openSnapshot(() => findVolume(guest, name), 'export')
+      const format = formatOf(findVolume(guest, name).file)
+      if (format.snapshots !== null) {
+        const snapshot = await format.snapshots.open(() => findVolume(guest, name), 'export')
         snapshots.push(snapshot)
         captures.push(captureSnapshot(snapshot, path))
       } else captures.push(await captureTree(contentOf(point), path, guest.signal))

@@ -17,6 +17,7 @@ import { packListed, unpackExactly } from '../os/tar.ts'
 import { exists, NAME_ENCODING } from '../os/untrusted-paths.ts'
 import { contentOf, pointOf, volumeFile } from '../volumes/driver.ts'
 import { makeFileSystem, sizeMiBOf } from '../volumes/file-system.ts'
+import { BTRFS } from '../volumes/formats/btrfs.ts'
 import type { VolumeSnapshot } from '../volumes/protected/snapshots.ts'
 import type { Repository } from './repository.ts'
 import { Survey } from './survey.ts'
@@ -86,8 +87,8 @@ export async function saveVolume (
  */
 export async function restoreVolume (repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
   const { signal } = repository.use
-  const format = { sizeMiB: sizeOf(place.vm), isProtected: true }
-  await makeFileSystem(volumeFile(place), format, pointOf(place), async root => {
+  const fileSystem = { sizeMiB: sizeOf(place.vm), format: BTRFS }
+  await makeFileSystem(volumeFile(place), fileSystem, pointOf(place), async root => {
     await forbidLinks(pointOf(place))
     const target = join(root, 'restored')
     const files = join(target, ROOT)

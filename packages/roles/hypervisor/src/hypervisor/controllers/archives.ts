@@ -22,26 +22,26 @@ import { archivesIn, importOf } from '../archives/restore.ts'
 import { earliestNow } from '../clock.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
-import { usersOf, withWorkersIdle } from '../guests/local-volumes.ts'
 import type { GuestLookup } from '../guests/lookup.ts'
-import type { NodeServices } from '../guests/services.ts'
+import type { BaseServices, VolumeFinder } from '../guests/services.ts'
+import { usersOf, withWorkersIdle } from '../guests/volume-users.ts'
 import type { ImageStore } from '../images/image-store.ts'
 import type { ImageFacts } from '../images/sources/import.ts'
 import { MIB } from '../os/files.ts'
 import type { View } from '../view.ts'
-import { isProtected } from '../volumes/btrfs.ts'
 import { sizeMiBOf } from '../volumes/file-system.ts'
+import { isProtected } from '../volumes/formats/recognize.ts'
 
 /** Time for `placement` to define the guest of an archive that was unpacked. */
 const UNCLAIMED_MS = 600_000
 const STARTUP_POLLS = 100
 
 /** The parts of the node that exports and backups use. They are functions, because the state changes during a copy. */
-export interface NodeAccess {
+export interface NodeAccess extends VolumeFinder {
   readonly directory: () => string
   readonly view: () => View
   readonly worker: (id: string) => GuestWorker | undefined
-  readonly services: () => NodeServices
+  readonly services: () => BaseServices
   readonly lookup: GuestLookup
   readonly images: ImageStore
 }
@@ -102,7 +102,8 @@ export class Archives {
 
   async #copy (id: string, directory: string, signal: AbortSignal): Promise<Description> {
     const { vm, worker } = this.#find(id)
-    const { images, driver, log, volume } = this.#node.services()
+    const { images, driver, log } = this.#node.services()
+    const { volume } = this.#node
     const place = worker.placeOf(vm)
     const wanted = driver(vm.driver).imageOf?.(place) ?? vm.image
     const image = wanted === '' ? null : await images.get(wanted, signal, () => {})

@@ -17,7 +17,7 @@ import { routesOf } from '../networks/watch/routes.ts'
 import { isFrozen } from '../os/cgroups.ts'
 import { deletedDiskProblem, emptiedVolumeProblem, impairedGuestProblem } from '../problems.ts'
 import { contentOf } from '../volumes/driver.ts'
-import { deletedFileOf, type Mount, mounts } from '../volumes/file-system.ts'
+import { deletedFileOf, type Mount, mounts } from '../volumes/mounts.ts'
 
 /** How long a look that found nothing holds. A finding is checked again at each call. */
 const VALID_MS = 14_000

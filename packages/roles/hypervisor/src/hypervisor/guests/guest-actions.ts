@@ -90,7 +90,7 @@ export class GuestActions {
     this.#setInstalled(place, 0, { origin: place.vm.moved, copy: '' })
     await driver.deprovision(place)
     if (place.vm.copy?.of !== undefined) {
-      const copiedAt = await this.#node.copyVolume(place, this.#signal)
+      const copiedAt = await this.#node.volumes.copy(place, this.#signal)
       return this.#setInstalled(place, place.vm.install, { copiedAt })
     }
     const backup = backupOf(place.vm)
@@ -175,7 +175,8 @@ export class GuestActions {
     const filesImage = vm.replica?.filesImage
     this.#isConnected = true
     return {
-      ...place, signal: this.#signal, log, volume: this.#node.volume, image: wanted === '' ? null : await get(wanted),
+      ...place, signal: this.#signal, log, volume: this.#node.volumes.find,
+      image: wanted === '' ? null : await get(wanted),
       ...filesImage !== undefined && { filesImage: await get(filesImage) },
       links: await networks.attach(vm, driver.device)
     }

@@ -109,12 +109,12 @@ export class GuestWorker {
     const storage = this.#node.storage(vm.storage)
     const place = this.placeOf(vm)
     const isCurrent = this.#node.isCurrent(vm)
-    if (isVolume(vm) && isCurrent) await this.#node.tendStandbys(place)
+    if (isVolume(vm) && isCurrent) await this.#node.volumes.tendStandbys(place)
     const local = await this.#observe(place, driver)
     const peer = isMoving(vm) ? this.#node.peerOf(vm) : null
     const context: StepContext = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
-      isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.mustUnmount(vm),
+      isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.volumes.mustUnmount(vm),
       peer:
         peer?.fact.move === vm.move && isOfLineage(peer.fact, this.keeper.marks.lineage)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
@@ -206,7 +206,7 @@ export class GuestWorker {
     const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
     const problem = this.#report.problem ||
-      (vm.follows === undefined ? this.#runProblem : this.#node.standbyFailure(vm.id))
+      (vm.follows === undefined ? this.#runProblem : this.#node.volumes.standbyFailure(vm.id))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: completedTransfer(vm, local, context), ...this.#program, ...this.keeper.marks,

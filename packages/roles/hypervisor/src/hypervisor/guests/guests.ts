@@ -29,8 +29,10 @@ export class Guests {
     this.#node = node
     this.#signal = signal
     mkdirSync(directory, { recursive: true, mode: 0o700 })
-    for (const id of readdirSync(directory)) this.#watch(id)
   }
+
+  /** Start a worker for each guest that has a directory. The workers use the services at once. */
+  begin (): void { for (const id of readdirSync(this.#directory)) this.#watch(id) }
 
   /** Resolves when all workers have ended, after the signal was aborted. */
   async ended (): Promise<void> { await Promise.all(this.#work) }

@@ -65,7 +65,30 @@ export interface MovePeer {
   readonly port: number
 }
 
-export interface NodeServices {
+/** What guests ask of the volumes of their node. */
+export interface Volumes {
+  /** @throws unless the volume is complete on this node, and stays there */
+  readonly find: (name: string) => VolumeFile
+  /**
+   * Make the disk of a volume that is a copy, together with the others of its set.
+   *
+   * @returns when the originals were frozen
+   */
+  readonly copy: (place: GuestPlace, signal: AbortSignal) => Promise<number>
+  /** For a volume: finish its promotion if it was a standby, and delete the snapshots that no standby needs. */
+  readonly tendStandbys: (place: GuestPlace) => Promise<void>
+  /** Why the last transfer of a standby has failed; empty if it has not. */
+  readonly standbyFailure: (id: string) => string
+  /** Whether this node is ready for the volumes of a guest that moves here. */
+  readonly arePrepared: (vm: Vm) => boolean
+  /** Whether one of the guest's disks waits to grow or to be converted, for which it must be stopped. */
+  readonly mustUnmount: (vm: Vm) => boolean
+}
+
+export interface VolumeFinder { readonly volume: Volumes['find'] }
+
+/** The services that outlast a run of the role. */
+export interface BaseServices {
   readonly self: string
   readonly images: Images
   readonly networks: Networks
@@ -74,20 +97,6 @@ export interface NodeServices {
   readonly driver: (name: string) => Driver
   /** @throws when the settings do not contain it */
   readonly storage: (name: string) => Storage
-  /** @throws unless the volume is complete on this node, and stays there */
-  readonly volume: (name: string) => VolumeFile
-  /**
-   * Make the disk of a volume that is a copy, together with the others of its set.
-   *
-   * @returns when the originals were frozen
-   */
-  readonly copyVolume: (place: GuestPlace, signal: AbortSignal) => Promise<number>
-  /** For a volume: finish its promotion if it was a standby, and delete the snapshots that no standby needs. */
-  readonly tendStandbys: (place: GuestPlace) => Promise<void>
-  /** Why the last transfer of a standby has failed; empty if it has not. */
-  readonly standbyFailure: (id: string) => string
-  /** Whether this node is ready for the volumes of a guest that moves here. */
-  readonly areVolumesPrepared: (vm: Vm) => boolean
   /** The newest state of a guest in the log; null when it was removed. */
   readonly find: (id: string) => Vm | null
   readonly clusterLog: LogAccess
@@ -98,10 +107,6 @@ export interface NodeServices {
   readonly isUpgradeFinished: () => boolean
   /** @throws unless a guest that names it is on this node */
   readonly secret: (name: string) => Promise<string>
-  /** False while the guest must wait: for its turn after a boot, or for a replica that still has its volumes. */
-  readonly mayStart: (vm: Vm) => boolean
-  /** Whether one of the guest's disks waits to grow or to be converted, for which it must be stopped. */
-  readonly mustUnmount: (vm: Vm) => boolean
   /** What happens with a running guest that no resource describes. */
   readonly unknownGuests: () => 'adopt' | 'warn' | 'ignore'
   readonly shutdownMs: () => number
@@ -109,4 +114,10 @@ export interface NodeServices {
   readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
   /** The fact of a guest, or what it says about a move, has changed. */
   readonly changed: () => void
+}
+
+export interface NodeServices extends BaseServices {
+  readonly volumes: Volumes
+  /** False while the guest must wait. Ask only right before a start, because true uses up its turn. */
+  readonly mayStart: (vm: Vm) => boolean
 }

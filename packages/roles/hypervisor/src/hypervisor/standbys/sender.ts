@@ -9,16 +9,17 @@ import { BEHIND_INTERVALS } from '@hivemind/contracts'
 import { isVolume, type Volume } from '../../shared/vm.ts'
 import type { GuestPlace } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
-import { type PauseUsers, snapshotTogether } from '../guests/local-volumes.ts'
-import type { NodeServices } from '../guests/services.ts'
+import type { NodeServices, VolumeFinder } from '../guests/services.ts'
+import { type PauseUsers, snapshotTogether } from '../guests/volume-users.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { outputOf } from '../os/tar.ts'
 import type { SendStream } from '../transfer/file-server.ts'
 import { type StandbyRequest, ticketHash } from '../transfer/standby-protocol.ts'
 import type { OtherNode } from '../view.ts'
-import { btrfs, expectNoNested, flush, isProtected, SUBVOLUME, type VolumePlace } from '../volumes/btrfs.ts'
+import { btrfs, expectNoNested, flush, SUBVOLUME, type VolumePlace } from '../volumes/btrfs.ts'
 import { FULL_PERCENT, volumeFile } from '../volumes/driver.ts'
 import { percentUsed } from '../volumes/file-system.ts'
+import { isProtected } from '../volumes/formats/recognize.ts'
 import { SPACE_NEEDED } from '../volumes/protected/headroom.ts'
 import { type HeldMount, holdMount } from '../volumes/protected/held-mounts.ts'
 import { parentName, parentsOf, watchParents } from '../volumes/protected/parents.ts'
@@ -26,7 +27,7 @@ import { parentName, parentsOf, watchParents } from '../volumes/protected/parent
 /** A request can arrive before the entry of the log or the ticket that allows it. */
 const WAIT = { limitMs: 3_000, pollMs: 20 } as const
 
-export interface SenderOptions extends Pick<NodeServices, 'self' | 'find' | 'volume' | 'log'> {
+export interface SenderOptions extends VolumeFinder, Pick<NodeServices, 'self' | 'find' | 'log'> {
   readonly guests: Pick<Guests, 'get' | 'all'>
   readonly others: () => readonly OtherNode[]
   readonly pauseUsers: PauseUsers

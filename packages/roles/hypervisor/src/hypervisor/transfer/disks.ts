@@ -14,13 +14,14 @@ import { rebuiltName, uncheckedName } from '../../compat.ts'
 import { MoveRefusedError } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { removeTree } from '../os/files.ts'
-import { packExactly, syncTree, UnpackError, unpackExactly, unpackTree } from '../os/tar.ts'
+import { syncTree, UnpackError, unpackTree } from '../os/tar.ts'
 import { ownEntries } from '../os/untrusted-paths.ts'
-import { isProtected, type VolumePlace } from '../volumes/btrfs.ts'
-import {
-  type Format, makeFileSystem, mountAt, repairFileSystem, unmountAt, withOwnMount
-} from '../volumes/file-system.ts'
-import { receiveSnapshot, sendSnapshot, VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import type { VolumePlace } from '../volumes/btrfs.ts'
+import { makeFileSystem, mountAt, type NewFileSystem } from '../volumes/file-system.ts'
+import { BTRFS } from '../volumes/formats/btrfs.ts'
+import { EXT4, repairFileSystem } from '../volumes/formats/ext4.ts'
+import { formatOf } from '../volumes/formats/recognize.ts'
+import { unmountAt } from '../volumes/mounts.ts'
 import { type FileClient, fetchFile } from './file-client.ts'
 import { type DiskList, type DiskTarget, diskList } from './protocol.ts'
 
@@ -45,7 +46,7 @@ export async function fetchDisks (
     // This node will mount the file of this name, so it is treated as a file system whatever the other node says.
     const target = { path, point: fileSystem.point, signal }
     if (fileSystemMiB !== undefined)
-      await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, isProtected }, target)
+      await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, format: isProtected ? BTRFS : EXT4 }, target)
     else if (fileSystem.mayBeWhole) await fetchWholeFileSystem(client, from, target)
     else {
       throw new MoveRefusedError(`the other node sends ${name} as release 0.1.2 did, and not as files. That has ended ` +
@@ -108,28 +109,20 @@ export async function sendFileSystem (
   const sendAll = async (archive: AsyncGenerator<Buffer, void, void>): Promise<void> => {
     try { await send(archive) } finally { await archive.return() }
   }
-  await withFileLock(file, async () => {
-    if (!isProtected(file)) return await sendAll(packExactly(dirname(file), withOwnMount(file, dirname(file)), signal))
-    const snapshot = await VolumeSnapshot.open(volume, 'move')
-    try {
-      await snapshot.take()
-      await sendAll(sendSnapshot(snapshot, signal))
-    } finally { await snapshot.release() }
-  })
+  await withFileLock(file, async () => await formatOf(file).pack(volume, signal, sendAll))
 }
 
 /** The file gets its name when it is complete. An interrupted copy begins again. */
 async function fetchFileSystem (
-  client: FileClient, source: string, format: Format, { path, point, signal }: FileSystemTarget
+  client: FileClient, source: string, { sizeMiB, format }: NewFileSystem, { path, point, signal }: FileSystemTarget
 ): Promise<void> {
   const made = rebuiltName(path)
   const make = async (sizeMiB: number): Promise<void> => await client.retry(async () =>
-    await makeFileSystem(made, { ...format, sizeMiB }, point, async root => {
-      const unpack = format.isProtected === true ? receiveSnapshot : unpackExactly
-      await unpack(await client.stream(`${source}?tree`), root, signal)
+    await makeFileSystem(made, { sizeMiB, format }, point, async root => {
+      await format.unpack(await client.stream(`${source}?tree`), root, signal)
       ownEntries(root)
     }))
-  await withEnoughRoom(format.sizeMiB, make)
+  await withEnoughRoom(sizeMiB, make)
   await rename(made, path)
   syncDirectory(dirname(path))
 }

@@ -9,9 +9,9 @@
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
-import { protectedSizeMiB } from '../../shared/volume.ts'
 import type { VolumeFile } from '../driver.ts'
 import { MIB } from '../os/files.ts'
+import { mount } from './mounts.ts'
 
 export type VolumePlace = Pick<VolumeFile, 'file' | 'directory'>
 
@@ -32,8 +32,6 @@ export const BTRFS_MOUNT = `loop,${BTRFS_OPTIONS}`
 export const SYSFS = '/sys/fs/btrfs'
 
 const PACKAGES = { 'mkfs.btrfs': 'btrfs-progs', btrfs: 'btrfs-progs', restic: 'restic' }
-/** What statfs(2) counts as used in an empty file system. */
-const EMPTY_BYTES = 6 * MIB
 const EXT4_MAGIC = { at: 0x438, value: 0xEF53 } as const
 /** See `struct btrfs_super_block` in include/uapi/linux/btrfs_tree.h of Linux. */
 const SUPERBLOCK = { at: 0x1_0000, uuid: 0x20, magic: 0x40, totalBytes: 0x70, usedBytes: 0x78, end: 0x80 } as const
@@ -55,10 +53,15 @@ export async function expectProtection (): Promise<void> {
 
 export async function btrfs (...words: readonly string[]): Promise<string> { return (await run('btrfs', words)).stdout }
 
+/** Mount all subvolumes of a protected volume. Without `noatime`, reading a snapshot would copy its metadata. */
+export async function mountTopLevel (file: string, point: string): Promise<void> {
+  await mount('btrfs', `${BTRFS_MOUNT},subvol=/,noatime`, file, point)
+}
+
 /** Run a script that has the top level at `$1`. The mount is in a private namespace, and ends with the script. */
 export async function runMounted (file: string, script: string): Promise<void> {
-  const mount = `mount -t btrfs -o ${BTRFS_MOUNT} "$0" "$1"`
-  await run('unshare', ['--mount', 'sh', '-c', `${mount} && ${script}`, file, dirname(file)], { detached: true })
+  const mounting = `mount -t btrfs -o ${BTRFS_MOUNT} "$0" "$1"`
+  await run('unshare', ['--mount', 'sh', '-c', `${mounting} && ${script}`, file, dirname(file)], { detached: true })
 }
 
 /** Make a file system with one empty subvolume. */
@@ -102,13 +105,4 @@ export function readBtrfs (file: string): Superblock | null {
     totalBytes: Number(block.readBigUInt64LE(SUPERBLOCK.totalBytes)),
     usedBytes: Number(block.readBigUInt64LE(SUPERBLOCK.usedBytes))
   }
-}
-
-/** The file decides, and not the definition: a volume may wait for its conversion, and is never converted back. */
-export const isProtected = (file: string): boolean => readBtrfs(file) !== null
-
-/** The size and usage of a volume as its user sees them, without the headroom for snapshots. */
-export function btrfsFill ({ totalBytes, usedBytes }: BtrfsUsage): { sizeMiB: number, usedPercent: number } {
-  const sizeMiB = protectedSizeMiB(totalBytes / MIB)
-  return { sizeMiB, usedPercent: Math.min(100, Math.round(100 * Math.max(0, usedBytes - EMPTY_BYTES) / MIB / sizeMiB)) }
 }

@@ -13,9 +13,11 @@ import { syncDirectory, syncFile } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import type { GuestPlace } from '../driver.ts'
 import { dataRanges } from '../os/data-ranges.ts'
-import { isProtected } from './btrfs.ts'
 import { pointOf, volumeFile } from './driver.ts'
 import { makeFileSystem, reserveFor, sizeMiBOf } from './file-system.ts'
+import { BTRFS } from './formats/btrfs.ts'
+import { EXT4 } from './formats/ext4.ts'
+import { formatOf } from './formats/recognize.ts'
 import { receiveSnapshot, sendSnapshot, type VolumeSnapshot } from './protected/snapshots.ts'
 
 const CHUNK_BYTES = 4 * 1_048_576
@@ -46,7 +48,7 @@ export class FileCopy {
   /** @param expectWanted - is called for each chunk, and throws to cancel the copy */
   async fill (expectWanted: () => void): Promise<void> {
     expectWanted()
-    if (isProtected(this.original)) throw new Error('its original has just been converted; try again')
+    if (formatOf(this.original) !== EXT4) throw new Error('its original has just been converted; try again')
     // XFS and btrfs can clone the file instantly. A failed clone removes its target, so that is not the reserved file.
     const shared = `${this.#partial}.shared`
     const isShared = await copyFile(this.original, shared, constants.COPYFILE_FICLONE_FORCE).then(
@@ -102,8 +104,8 @@ export class SnapshotCopy {
   /** Call this after the snapshot was taken. */
   async complete (signal: AbortSignal): Promise<void> {
     const { snapshot, place } = this
-    const format = { sizeMiB: sizeMiBOf(snapshot.file), isProtected: true }
-    await makeFileSystem(volumeFile(place), format, pointOf(place), async root =>
+    const fileSystem = { sizeMiB: sizeMiBOf(snapshot.file), format: BTRFS }
+    await makeFileSystem(volumeFile(place), fileSystem, pointOf(place), async root =>
       await receiveSnapshot(Readable.from(sendSnapshot(snapshot, signal)), root, signal))
     await snapshot.release()
   }

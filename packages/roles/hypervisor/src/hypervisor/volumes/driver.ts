@@ -7,15 +7,18 @@ import { needsProtection, type Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
-import { isProtected, type VolumePlace } from './btrfs.ts'
-import {
-  deviceOf, type Fill, fileSystemProblem, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
-} from './file-system.ts'
+import type { VolumePlace } from './btrfs.ts'
+import { unmountConversion } from './conversion.ts'
+import { fileSystemProblem, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf } from './file-system.ts'
+import { BTRFS } from './formats/btrfs.ts'
+import { EXT4 } from './formats/ext4.ts'
+import type { Fill } from './formats/format.ts'
+import { formatOf } from './formats/recognize.ts'
 import { thawLeftOver } from './freeze.ts'
 import { floorProblem } from './growth.ts'
-import { unmountConversion } from './protected/conversion.ts'
+import { deviceOf, unmountAt } from './mounts.ts'
 import { unmountAbandoned } from './protected/held-mounts.ts'
-import { giveUpSnapshots, hasSnapshots, sweepSnapshots } from './protected/snapshots.ts'
+import { giveUpSnapshots, hasSnapshots } from './protected/snapshots.ts'
 import { readStandby } from './standby-record.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
@@ -35,8 +38,8 @@ export const pointOf = ({ directory }: GuestPlace): string => join(directory, 'm
 export async function makeVolume (
   place: GuestPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
 ): Promise<void> {
-  const format = { sizeMiB, isProtected: needsProtection(place.vm) }
-  await makeFileSystem(volumeFile(place), format, pointOf(place), async root => {
+  const format = needsProtection(place.vm) ? BTRFS : EXT4
+  await makeFileSystem(volumeFile(place), { sizeMiB, format }, pointOf(place), async root => {
     mkdirSync(contentOf(root))
     chmodSync(contentOf(root), 0o755) // The mode must not depend on the agent's umask.
     await fill(contentOf(root))
@@ -54,7 +57,7 @@ async function releaseOwnMounts (place: GuestPlace): Promise<void> {
   await unmountAt(pointOf(place))
   await unmountConversion(volumePlaceOf(place))
   await unmountAbandoned(volumePlaceOf(place))
-  if (existsSync(file) && isProtected(file)) await sweepSnapshots(volumePlaceOf(place))
+  if (existsSync(file)) await formatOf(file).snapshots?.sweep(volumePlaceOf(place))
 }
 
 /** Empty if the volume has enough space, or will get more. */
@@ -114,11 +117,10 @@ class VolumeDriver implements Driver {
     const { received } = readStandby(place) ?? {}
     if (received !== undefined) return { ...NONE, isProtected: true, sizeMiB: sizeMiBOf(file), received }
     await thawLeftOver(file, pointOf(place))
-    const idle = { ...NONE, ...isProtected(file) && { isProtected: true } }
-    if (idle.isProtected === true) {
-      // A failure must not keep containers from their data. It is tried again, and the next snapshot reports it.
-      await sweepSnapshots(volumePlaceOf(place)).catch(() => {})
-    }
+    const { snapshots } = formatOf(file)
+    const idle = { ...NONE, ...snapshots !== null && { isProtected: true } }
+    // A failure must not keep containers from their data. It is tried again, and the next snapshot reports it.
+    await snapshots?.sweep(volumePlaceOf(place)).catch(() => {})
     if (moveTo === '') return { ...idle, ...(await this.#measure(place)).found }
     giveUpSnapshots(file, 'the volume moves')
     // `sending` holds the move up until all containers have unmounted the volume. No other one mounts it from now on.

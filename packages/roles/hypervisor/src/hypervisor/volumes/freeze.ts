@@ -8,7 +8,8 @@ import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { type ProgramError, run } from '@hivemind/system'
 import { withFileLock, withFileLocks } from '../os/file-lock.ts'
 import { type Holder, startHolder } from '../os/holder.ts'
-import { deviceOf, mountAt, mountPointOf, unmountAt } from './file-system.ts'
+import { mountAt } from './file-system.ts'
+import { deviceOf, mountPointOf, unmountAt } from './mounts.ts'
 
 /**
  * The script's working directory keeps the file system mounted. It exits with 0 only if the file system stayed frozen

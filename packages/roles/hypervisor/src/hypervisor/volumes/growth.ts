@@ -9,9 +9,10 @@ import type { VolumeFile } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
 import { exists } from '../os/untrusted-paths.ts'
-import {
-  deviceOf, type Fill, fileMiBFor, fileSystemMiB, growsInUse, percentUsed, reserve, sizeMiBFor
-} from './file-system.ts'
+import { fileSystemMiB, percentUsed, reserve } from './file-system.ts'
+import type { Fill } from './formats/format.ts'
+import { formatOf } from './formats/recognize.ts'
+import { deviceOf } from './mounts.ts'
 
 /**
  * From this usage on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart.
@@ -55,7 +56,7 @@ function measureRoom (file: string, sizeMiB: number): { readonly roomMiB: number
   const { bavail, blocks, bsize } = statfsSync(file)
   const keptMiB = floorMiB(blocks * bsize / MIB)
   const fileMiBMax = (bavail * bsize + statSync(file).blocks * 512) / MIB - keptMiB
-  return { keptMiB, roomMiB: sizeMiBFor(file, fileMiBMax) - sizeMiB }
+  return { keptMiB, roomMiB: formatOf(file).sizeMiBFor(fileMiBMax) - sizeMiB }
 }
 
 /** @returns the size to which the file system should grow now; 0 if it need not, or cannot */
@@ -72,7 +73,7 @@ export async function planGrowth (file: string): Promise<number> {
 export async function reserveGrowth (file: string): Promise<number> {
   return await withFileLock(dirname(dirname(file)), async () => {
     const sizeMiB = await planGrowth(file)
-    await reserve(file, fileMiBFor(file, sizeMiB) * MIB)
+    await reserve(file, formatOf(file).fileMiBFor(sizeMiB) * MIB)
     return sizeMiB
   })
 }
@@ -82,7 +83,7 @@ export async function reserveGrowth (file: string): Promise<number> {
  * space when it restarts. Call this inside `withFileLock`.
  */
 export async function sizeToMount ({ file, sizeMiB, grows }: Omit<VolumeFile, 'directory'>): Promise<number> {
-  const canGrow = grows === true && exists('file', file) && (growsInUse(file) || deviceOf(file) === null)
+  const canGrow = grows === true && exists('file', file) && (formatOf(file).growsInUse() || deviceOf(file) === null)
   // Its data must be reachable also if it cannot grow.
   return canGrow ? Math.max(sizeMiB, await reserveGrowth(file).catch(() => 0)) : sizeMiB
 }

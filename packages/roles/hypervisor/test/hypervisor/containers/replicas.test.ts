@@ -16,8 +16,7 @@ import {
 import { hostname, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import {
-  copyStatus, type ObservedReplica,
-  type ReplicaOrder, replicaStatus, startedReplica, stoppedReplica, volumeDefinition
+  copyStatus, type ObservedReplica, type ReplicaOrder, replicaStatus, startedReplica, stoppedReplica, volumeDefinition
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
@@ -29,7 +28,8 @@ import { countRecentKills } from '../../../src/hypervisor/guests/incidents.ts'
 import { role } from '../../../src/hypervisor/index.ts'
 import { foreignRoutes, routesOf } from '../../../src/hypervisor/networks/watch/routes.ts'
 import { shutDownGuests } from '../../../src/hypervisor/power/shut-down.ts'
-import { canGrowMounted, fileSystemProblem } from '../../../src/hypervisor/volumes/file-system.ts'
+import { fileSystemProblem } from '../../../src/hypervisor/volumes/file-system.ts'
+import { canGrowMounted } from '../../../src/hypervisor/volumes/formats/ext4.ts'
 import type { GuestFact } from '../../../src/shared/facts.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 import { shell } from '../../support/container-node.ts'

@@ -89,7 +89,7 @@ async function arrive (
   const services = {
     self: 'B', peerOf: () => ({ fact, host: '127.0.0.1', port: 1 }),
     storage: () => ({ path: directory, isShared: false }),
-    volume: () => { throw new Error('there are no volumes') },
+    volumes: { find: () => { throw new Error('there are no volumes') } },
     transfer: { fetchDisks: step('fetch'), keyFor: async () => Buffer.alloc(32) }
   } as unknown as NodeServices
   const driver = {

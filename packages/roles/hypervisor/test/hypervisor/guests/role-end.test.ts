@@ -10,6 +10,7 @@ t.test('guests stay listed when the role has ended', async t => {
   mkdirSync(join(directory, 'V1'))
   const node = { changed: () => {} } as NodeServices
   const guests = new Guests(directory, node, AbortSignal.abort())
+  guests.begin()
   await guests.ended()
   t.same([...guests.all].map(({ id }) => id), ['V1'])
 })

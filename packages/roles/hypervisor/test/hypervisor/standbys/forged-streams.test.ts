@@ -10,7 +10,9 @@ import { promote } from '../../../src/hypervisor/standbys/standby-file.ts'
 import { Transfer } from '../../../src/hypervisor/standbys/transfer.ts'
 import { protectionProblem } from '../../../src/hypervisor/volumes/btrfs.ts'
 import { pointOf, volume, volumeFile, volumePlaceOf } from '../../../src/hypervisor/volumes/driver.ts'
-import { deviceOf, makeFileSystem } from '../../../src/hypervisor/volumes/file-system.ts'
+import { makeFileSystem } from '../../../src/hypervisor/volumes/file-system.ts'
+import { BTRFS } from '../../../src/hypervisor/volumes/formats/btrfs.ts'
+import { deviceOf } from '../../../src/hypervisor/volumes/mounts.ts'
 import { holdMount } from '../../../src/hypervisor/volumes/protected/held-mounts.ts'
 import { parentName } from '../../../src/hypervisor/volumes/protected/parents.ts'
 import { receiveSnapshot } from '../../../src/hypervisor/volumes/protected/snapshots.ts'
@@ -176,7 +178,7 @@ t.test('the stream of a move opens no file of the node as the source of a clone'
   await t.rejects(
     makeFileSystem(
       volumeFile(next),
-      { sizeMiB: 16, isProtected: true },
+      { sizeMiB: 16, format: BTRFS },
       pointOf(next),
       async root => await receiveSnapshot(Readable.from(cloning(UP + secret)('sent')), root, next.signal)
     ),

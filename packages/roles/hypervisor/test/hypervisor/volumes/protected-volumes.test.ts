@@ -11,13 +11,14 @@ import t from 'tap'
 import { Survey } from '../../../src/hypervisor/backups/survey.ts'
 import type { Guest, VolumeFile } from '../../../src/hypervisor/driver.ts'
 import { MIB } from '../../../src/hypervisor/os/files.ts'
-import { isProtected, protectionProblem, readBtrfs } from '../../../src/hypervisor/volumes/btrfs.ts'
+import { protectionProblem, readBtrfs } from '../../../src/hypervisor/volumes/btrfs.ts'
+import { convertVolume, dropConversion, prepareConversion } from '../../../src/hypervisor/volumes/conversion.ts'
 import { pointOf, volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
-import { deviceOf, growFileSystem, makeFileSystem, sizeMiBOf } from '../../../src/hypervisor/volumes/file-system.ts'
+import { growFileSystem, makeFileSystem, sizeMiBOf } from '../../../src/hypervisor/volumes/file-system.ts'
+import { BTRFS } from '../../../src/hypervisor/volumes/formats/btrfs.ts'
+import { isProtected } from '../../../src/hypervisor/volumes/formats/recognize.ts'
 import { reserveGrowth } from '../../../src/hypervisor/volumes/growth.ts'
-import {
-  convertVolume, dropConversion, prepareConversion
-} from '../../../src/hypervisor/volumes/protected/conversion.ts'
+import { deviceOf } from '../../../src/hypervisor/volumes/mounts.ts'
 import {
   openSnapshot, receiveSnapshot, type VolumeSnapshot
 } from '../../../src/hypervisor/volumes/protected/snapshots.ts'
@@ -73,7 +74,7 @@ async function taken (guest: Guest): Promise<VolumeSnapshot> {
 
 /** Another process of the role, whose code has `module` and `volume`. */
 function startRole (name: string, guest: Guest, code: string): ChildProcess {
-  const path = JSON.stringify(import.meta.resolve(`../../../src/hypervisor/volumes/protected/${name}.ts`))
+  const path = JSON.stringify(import.meta.resolve(`../../../src/hypervisor/volumes/${name}.ts`))
   const head = `const module = await import(${path}), volume = ${JSON.stringify(fileOf(guest))}\n`
   const words = ['--conditions=hivemind-src', '--input-type=module', '-e', head + code]
   return spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'inherit'] })
@@ -129,7 +130,7 @@ t.test('a stream that is damaged or cut leaves no volume', async t => {
   const next = node.next(guest)
   const damaged = Buffer.from(stream.toString('latin1').replace('row', 'cow'), 'latin1')
   for (const bytes of [damaged, stream.subarray(0, -15), Buffer.alloc(0)]) {
-    await t.rejects(makeFileSystem(volumeFile(next), { sizeMiB: 16, isProtected: true }, pointOf(next), async root =>
+    await t.rejects(makeFileSystem(volumeFile(next), { sizeMiB: 16, format: BTRFS }, pointOf(next), async root =>
       await receiveSnapshot(Readable.from([bytes]), root, next.signal)), /btrfs ended with/)
     t.same(readdirSync(next.disks), [])
   }
@@ -181,7 +182,8 @@ t.test('a snapshot is given up before the file is full, and the service gets its
 t.test('a snapshot is deleted when the role is killed, or by the next check if its shell dies too', async t => {
   const guest = await made(16)
   for (const isHolderKilled of [false, true]) {
-    const role = startRole('snapshots', guest, `await (await module.openSnapshot(() => volume, 'backup')).take()
+    const role = startRole('protected/snapshots', guest,
+      `await (await module.openSnapshot(() => volume, 'backup')).take()
       console.log('taken')`)
     await once(role.stdout as Readable, 'data')
     t.not(await inVolume(guest, snapshotsAt), '')

@@ -16,7 +16,7 @@ import {
 import { usedBytes } from '../../os/files.ts'
 import { UnpackError } from '../../os/tar.ts'
 import { ChangedDiskError } from '../../os/untrusted-paths.ts'
-import { freeBytesAt } from '../../volumes/file-system.ts'
+import { freeBytesAt } from '../../volumes/mounts.ts'
 import { shortDefinition } from '../guest-report.ts'
 import type { GuestFile } from '../record.ts'
 import type { MovePeer, NodeServices } from '../services.ts'
@@ -82,7 +82,7 @@ export class Mover {
     const { vm } = place
     if (fact === null) return null
     if (vm.parent !== this.#node.self)
-      return { ...fact, prepared: this.preparation.ready === fact.move && this.#node.areVolumesPrepared(vm) }
+      return { ...fact, prepared: this.preparation.ready === fact.move && this.#node.volumes.arePrepared(vm) }
     const driver = this.#node.driver(vm.driver)
     const image = driver.imageOf?.(place) ?? null
     const told = this.preparation.withNeeds(fact, place, image, this.#isShared(vm))

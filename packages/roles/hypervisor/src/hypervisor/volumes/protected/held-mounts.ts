@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { startHolder } from '../../os/holder.ts'
 import { BTRFS_MOUNT, type VolumePlace } from '../btrfs.ts'
-import { unmountAt } from '../file-system.ts'
+import { unmountAt } from '../mounts.ts'
 
 const PREFIX = 'held-'
 const MOUNTER = `mkdir -m 700 "$3" || exit

@@ -13,8 +13,10 @@ import { DisksBusyError, type Guest, type GuestPlace, type Process, type VolumeF
 import { withFileLock } from '../../../os/file-lock.ts'
 import { exists, namesIn, ownDirectory, pathIn } from '../../../os/untrusted-paths.ts'
 import { contentOf } from '../../../volumes/driver.ts'
-import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf, unmountAt } from '../../../volumes/file-system.ts'
+import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf } from '../../../volumes/file-system.ts'
+import { EXT4 } from '../../../volumes/formats/ext4.ts'
 import { floorProblem, sizeToMount } from '../../../volumes/growth.ts'
+import { unmountAt } from '../../../volumes/mounts.ts'
 import { type BindMount, directoryInside, diskOf, mountsOf } from '../paths.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
@@ -96,7 +98,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
     }
     // mkfs can copy the empty directories of a new container without a mount. Files need cp, to keep all attributes.
     const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
-    await makeFileSystem(file, { sizeMiB }, point, isNew ? disk : copy).catch((cause: Error) => {
+    await makeFileSystem(file, { sizeMiB, format: EXT4 }, point, isNew ? disk : copy).catch((cause: Error) => {
       throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
     })
   }

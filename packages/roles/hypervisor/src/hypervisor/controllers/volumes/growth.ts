@@ -5,19 +5,22 @@
  * when it is urgent. Jobs and containers of `vm define` are never interrupted.
  */
 
+import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
-import { isServiceReplica, isVolume, type Vm } from '../../shared/vm.ts'
-import { resourceNameOf } from '../../shared/volume.ts'
-import { DisksBusyError } from '../driver.ts'
-import { ROOT_FILE, rootOf, volumePointOf } from '../drivers/container/mounts/volumes.ts'
-import type { Guests } from '../guests/guests.ts'
-import type { NodeServices } from '../guests/services.ts'
-import { withFileLock } from '../os/file-lock.ts'
-import { growthProblem } from '../problems.ts'
-import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, isBtrfsAt } from '../volumes/file-system.ts'
-import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from '../volumes/growth.ts'
+import { isServiceReplica, isVolume, type Vm } from '../../../shared/vm.ts'
+import { resourceNameOf } from '../../../shared/volume.ts'
+import { DisksBusyError } from '../../driver.ts'
+import { ROOT_FILE, rootOf, volumePointOf } from '../../drivers/container/mounts/volumes.ts'
+import type { Guests } from '../../guests/guests.ts'
+import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
+import { withFileLock } from '../../os/file-lock.ts'
+import { growthProblem } from '../../problems.ts'
+import { fillAt, growFileSystem } from '../../volumes/file-system.ts'
+import { formatOf, formatOfMount } from '../../volumes/formats/recognize.ts'
+import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from '../../volumes/growth.ts'
+import { deviceOf } from '../../volumes/mounts.ts'
 
 /** The shortest time between two checks. File systems with much free space are checked less often. */
 const POLL_MS = 100
@@ -43,7 +46,7 @@ interface Disk {
 
 interface Attempt { readonly retryAtMs: number, readonly failure: string }
 
-type Node = Pick<NodeServices, 'self' | 'volume' | 'storage' | 'shutdownMs' | 'log'>
+type Node = VolumeFinder & Pick<NodeServices, 'self' | 'storage' | 'shutdownMs' | 'log'>
 
 export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
   ? vm.volumes?.some(({ name }) => resourceNameOf(name) === owner.name) === true
@@ -64,7 +67,6 @@ export class GrowthWatch {
   readonly #node: Node
   readonly #guests: Pick<Guests, 'get' | 'directoryOf'>
   readonly #signal: AbortSignal
-  readonly #growsMounted = canGrowMounted()
   /** By the id of the owner. */
   #disks: ReadonlyMap<string, Disk> = new Map()
   readonly #attempts = new Map<string, Attempt>()
@@ -121,8 +123,10 @@ export class GrowthWatch {
 
   #needsSpace (point: string): boolean {
     try {
-      const fill = fillAt(point)
-      return isDue(fill) && (this.#growsMounted || fill.usedPercent >= URGENT_PERCENT || isBtrfsAt(point))
+      const stats = statfsSync(point)
+      const format = formatOfMount(stats)
+      const fill = format.measureMount(stats)
+      return isDue(fill) && (format.growsInUse() || fill.usedPercent >= URGENT_PERCENT)
     } catch { return false } // Its container does not run.
   }
 
@@ -135,7 +139,7 @@ export class GrowthWatch {
     try {
       const file = this.#fileOf(owner)
       if (deviceOf(file) === null || await planGrowth(file) === 0) return retry('')
-      if (!growsInUse(file)) await this.#takeOffline(disk, file)
+      if (!formatOf(file).growsInUse()) await this.#takeOffline(disk, file)
       await withFileLock(file, async () => await this.#grow(owner))
       return { retryAtMs: 0, failure: '' }
     } catch (error) {

@@ -11,18 +11,17 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { factName, type MoveFact } from '../../shared/facts.ts'
-import { readVm, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type GuestPlace } from '../driver.ts'
-import type { PauseUsers } from '../guests/local-volumes.ts'
-import type { NodeServices } from '../guests/services.ts'
-import { unlessFull } from '../os/files.ts'
-import type { View } from '../view.ts'
-import { isProtected } from '../volumes/btrfs.ts'
-import { FileCopy, SnapshotCopy } from '../volumes/copy.ts'
-import { volumeFile } from '../volumes/driver.ts'
-import { whileFrozen } from '../volumes/freeze.ts'
-import { openSnapshot } from '../volumes/protected/snapshots.ts'
+import { factName, type MoveFact } from '../../../shared/facts.ts'
+import { readVm, type Vm } from '../../../shared/vm.ts'
+import { DisksBusyError, type GuestPlace } from '../../driver.ts'
+import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
+import type { PauseUsers } from '../../guests/volume-users.ts'
+import { unlessFull } from '../../os/files.ts'
+import type { View } from '../../view.ts'
+import { FileCopy, SnapshotCopy } from '../../volumes/copy.ts'
+import { volumeFile } from '../../volumes/driver.ts'
+import { formatOf } from '../../volumes/formats/recognize.ts'
+import { whileFrozen } from '../../volumes/freeze.ts'
 
 const POLL_MS = 20
 /** How long to wait for an original volume, which a role that has just started has not checked yet. */
@@ -31,7 +30,7 @@ const ORIGINAL_MS = 10_000
 type Stage = NonNullable<MoveFact['copying']>
 type Copy = FileCopy | SnapshotCopy
 
-export interface VolumeCopiesOptions extends Pick<NodeServices, 'volume' | 'changed'> {
+export interface VolumeCopiesOptions extends VolumeFinder, Pick<NodeServices, 'changed'> {
   readonly view: () => Pick<View, 'vms' | 'others'>
   readonly pauseUsers: PauseUsers
 }
@@ -52,9 +51,13 @@ export class VolumeCopies {
   /** The running attempts, by the id of their set. */
   readonly #attempts = new Map<string, Attempt>()
   /** How far each copy is, by its id. */
-  readonly #stages = new Map<string, Stage>()
+  readonly #stages: Map<string, Stage>
 
-  constructor (node: VolumeCopiesOptions) { this.#node = node }
+  /** @param before - that of the role's previous run, whose stages other nodes may not have read yet */
+  constructor (node: VolumeCopiesOptions, before?: VolumeCopies) {
+    this.#node = node
+    this.#stages = new Map(before === undefined ? [] : before.#stages)
+  }
 
   /** The stages for the other nodes, which read them in the topic of moves. */
   facts (): Readonly<Record<string, MoveFact>> {
@@ -111,8 +114,9 @@ export class VolumeCopies {
 
   async #begin (place: GuestPlace, signal: AbortSignal): Promise<Copy> {
     const original = await this.#find(place.vm, signal)
-    if (!isProtected(original)) return new FileCopy(original, volumeFile(place))
-    return new SnapshotCopy(await openSnapshot(() => this.#node.volume(place.vm.copy?.of ?? ''), 'copy'), place)
+    const { snapshots } = formatOf(original)
+    if (snapshots === null) return new FileCopy(original, volumeFile(place))
+    return new SnapshotCopy(await snapshots.open(() => this.#node.volume(place.vm.copy?.of ?? ''), 'copy'), place)
   }
 
   /** Pause, freeze and copy. Writes wait only during this part. @returns when the originals were frozen */

@@ -3,16 +3,19 @@
  * old one. So the volume is complete at every moment, and an interrupted conversion begins again.
  */
 import { rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
-import { protectedFileMiB } from '../../../shared/volume.ts'
-import type { VolumeFile } from '../../driver.ts'
-import { withFileLock } from '../../os/file-lock.ts'
-import { MIB } from '../../os/files.ts'
-import { packExactly, unpackExactly } from '../../os/tar.ts'
-import { expectProtection, isProtected, type VolumePlace } from '../btrfs.ts'
-import { deviceOf, makeFileSystem, reserveFor, sizeMiBOf, unmountAt, withOwnMount } from '../file-system.ts'
+import type { VolumeFile } from '../driver.ts'
+import { withFileLock } from '../os/file-lock.ts'
+import { MIB } from '../os/files.ts'
+import { unpackExactly } from '../os/tar.ts'
+import { expectProtection, type VolumePlace } from './btrfs.ts'
+import { makeFileSystem, reserveFor, sizeMiBOf } from './file-system.ts'
+import { BTRFS } from './formats/btrfs.ts'
+import { EXT4 } from './formats/ext4.ts'
+import { formatOf } from './formats/recognize.ts'
+import { deviceOf, unmountAt } from './mounts.ts'
 
 /** This point is mounted and unmounted only under the file's lock, so no file can end up in the bare directory. */
 const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')
@@ -22,7 +25,7 @@ const sizeToConvert = ({ file, sizeMiB }: VolumeFile): number => Math.max(sizeMi
 export async function prepareConversion (volume: VolumeFile): Promise<void> {
   await expectProtection()
   await withFileLock(volume.file, async () =>
-    await reserveFor(volume.file, protectedFileMiB(sizeToConvert(volume)) * MIB))
+    await reserveFor(volume.file, BTRFS.fileMiBFor(sizeToConvert(volume)) * MIB))
 }
 
 /**
@@ -33,11 +36,12 @@ export async function convertVolume (find: () => VolumeFile, signal: AbortSignal
   return await withFileLock(find().file, async () => {
     const volume = find()
     const { file } = volume
-    if (isProtected(file)) return true
+    if (formatOf(file) === BTRFS) return true
     if (deviceOf(file) !== null) return false
-    await makeFileSystem(file, { sizeMiB: sizeToConvert(volume), isProtected: true }, pointOf(volume), async root => {
-      const archive = packExactly(dirname(file), withOwnMount(file, dirname(file)), signal)
-      try { await unpackExactly(Readable.from(archive), root, signal) } finally { await archive.return() }
+    await makeFileSystem(file, { sizeMiB: sizeToConvert(volume), format: BTRFS }, pointOf(volume), async root => {
+      await EXT4.pack(volume, signal, async archive => {
+        try { await unpackExactly(Readable.from(archive), root, signal) } finally { await archive.return() }
+      })
       find() // On a shared storage, another node may have it by now.
     })
     return true

@@ -7,20 +7,20 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
-import type { GuestFact } from '../../shared/facts.ts'
-import { isMoving, isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
-import { DisksBusyError, type VolumeFile } from '../driver.ts'
-import type { Guests } from '../guests/guests.ts'
-import type { NodeServices } from '../guests/services.ts'
-import { conversionProblem } from '../problems.ts'
-import { isProtected } from '../volumes/btrfs.ts'
-import { convertVolume, dropConversion, prepareConversion } from '../volumes/protected/conversion.ts'
-import { RETRY_MS, unmountLimitMs, uses } from './volume-growth.ts'
+import type { GuestFact } from '../../../shared/facts.ts'
+import { isMoving, isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
+import { DisksBusyError, type VolumeFile } from '../../driver.ts'
+import type { Guests } from '../../guests/guests.ts'
+import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
+import { conversionProblem } from '../../problems.ts'
+import { convertVolume, dropConversion, prepareConversion } from '../../volumes/conversion.ts'
+import { isProtected } from '../../volumes/formats/recognize.ts'
+import { RETRY_MS, unmountLimitMs, uses } from './growth.ts'
 
 const POLL_MS = 100
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
-type Node = Pick<NodeServices, 'self' | 'find' | 'volume' | 'shutdownMs' | 'log'>
+type Node = VolumeFinder & Pick<NodeServices, 'self' | 'find' | 'shutdownMs' | 'log'>
 
 interface Conversion {
   readonly volume: Volume

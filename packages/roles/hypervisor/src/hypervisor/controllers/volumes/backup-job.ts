@@ -3,17 +3,17 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { BackupJob, BackupPart } from '@hivemind/contracts'
-import { isMoving, isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
-import { copyMachine } from '../archives/machines.ts'
-import { saveMachine } from '../backups/machines.ts'
-import { type Repository, restoreImage, saveImage } from '../backups/repository.ts'
-import { saveVolume } from '../backups/volumes.ts'
-import type { VolumeFile } from '../driver.ts'
-import { type PauseUsers, snapshotTogether } from '../guests/local-volumes.ts'
-import { removeTree, usedBytes } from '../os/files.ts'
-import { isProtected } from '../volumes/btrfs.ts'
-import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
-import type { NodeAccess } from './archives.ts'
+import { isMoving, isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
+import { copyMachine } from '../../archives/machines.ts'
+import { saveMachine } from '../../backups/machines.ts'
+import { type Repository, restoreImage, saveImage } from '../../backups/repository.ts'
+import { saveVolume } from '../../backups/volumes.ts'
+import type { VolumeFile } from '../../driver.ts'
+import { type PauseUsers, snapshotTogether } from '../../guests/volume-users.ts'
+import { removeTree, usedBytes } from '../../os/files.ts'
+import { isProtected } from '../../volumes/formats/recognize.ts'
+import { openSnapshot, type VolumeSnapshot } from '../../volumes/protected/snapshots.ts'
+import type { NodeAccess } from '../archives.ts'
 
 const POLL_MS = 100
 /** How long a job waits for complete disks. The role may just have started, or the volume may still be being made. */
@@ -72,7 +72,7 @@ export class Job {
 
   #fileOf ({ id, volumeName }: Volume): VolumeFile {
     this.#find(id) // A restore may have given the name to another volume.
-    return this.#node.services().volume(volumeName)
+    return this.#node.volume(volumeName)
   }
 
   /** The first backup of a volume waits for its conversion. */

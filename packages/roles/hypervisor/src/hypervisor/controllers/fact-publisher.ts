@@ -1,0 +1,78 @@
+/** Publishes what other nodes need to know about the guests, moves and networks of this one. */
+
+import type { Context } from '@hivemind/role'
+import { GUESTS, MOVES } from '../../shared/facts.ts'
+import { isMoving, type Vm } from '../../shared/vm.ts'
+import type { Config } from '../config.ts'
+import type { Guests } from '../guests/guests.ts'
+import { adoptionFacts, keptData } from '../guests/kept-guests.ts'
+import type { GuestLookup } from '../guests/lookup.ts'
+import type { ImageStore } from '../images/image-store.ts'
+import type { PeerTransfer } from '../transfer/peer-transfer.ts'
+import { hashFacts, PORT_FACT, PROBES_FACT, type View } from '../view.ts'
+import type { GuestNetworks } from './guest-networks.ts'
+import type { Offer } from './offer.ts'
+import type { NodeVolumes } from './volumes/node-volumes.ts'
+
+/** Changes within this time are published together. */
+const PUBLISH_MS = 20
+/** Each report costs its readers time for every guest in it, so a node with more guests pauses longer between two. */
+const REPORT_PAUSE_MS = { aGuest: 15, most: 1_000 } as const
+/**
+ * How many images other hypervisors learn of. It is more than the log can have, and leaves a third of the topic for
+ * moves.
+ */
+const SHARED_IMAGES_MAX = 320
+
+export interface FactSources {
+  readonly context: () => Context<Config, View>
+  /** Null until the role has started. */
+  readonly run: () => { readonly signal: AbortSignal, readonly guests: Guests, readonly volumes: NodeVolumes } | null
+  readonly vms: () => readonly Vm[]
+  readonly transfer: PeerTransfer
+  readonly images: ImageStore
+  readonly networks: GuestNetworks
+  readonly lookup: GuestLookup
+  readonly offer: Offer
+}
+
+export class FactPublisher {
+  readonly #node: FactSources
+  #timer: NodeJS.Timeout | null = null
+  #publishedMs = -Infinity
+
+  constructor (node: FactSources) { this.#node = node }
+
+  /** Publish soon, because something has changed. */
+  schedule (): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = null
+      this.#publishedMs = performance.now()
+      const run = this.#node.run()
+      if (run !== null && !run.signal.aborted) this.#publish(run.guests, run.volumes)
+    }, this.#nextReportMs())
+  }
+
+  #publish (guests: Guests, volumes: NodeVolumes): void {
+    const { context, transfer, images, networks, lookup, offer } = this.#node
+    const { publish, observe, log, self } = context()
+    try {
+      publish(MOVES, {
+        [PORT_FACT]: transfer.port, ...hashFacts('images', images.announced(SHARED_IMAGES_MAX)),
+        [PROBES_FACT]: networks.watch.answering, ...volumes.facts(), ...guests.moves(lookup.snapshotting)
+      })
+      publish(GUESTS, { ...guests.facts(), ...adoptionFacts(guests.all) })
+      offer.followKeptDisks(context())
+      observe({ ...guests.observations(), ...keptData(guests.all, self.id) })
+      networks.publish()
+    } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
+  }
+
+  #nextReportMs (): number {
+    const vms = this.#node.vms()
+    // A moving guest may be paused until the other node has read the report.
+    if (vms.some(isMoving)) return PUBLISH_MS
+    const pauseMs = Math.min(REPORT_PAUSE_MS.most, vms.length * REPORT_PAUSE_MS.aGuest)
+    return Math.max(PUBLISH_MS, this.#publishedMs + pauseMs - performance.now())
+  }
+}

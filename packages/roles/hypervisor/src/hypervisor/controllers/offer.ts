@@ -1,0 +1,83 @@
+/** The *offer* tells `placement` what this node has for guests. */
+
+import { availableParallelism, totalmem } from 'node:os'
+import type { Context } from '@hivemind/role'
+import { replicaFeatures } from '../../compat.ts'
+import { HYPERVISORS, type HypervisorFact, storageProblemKey } from '../../shared/facts.ts'
+import { LAYERS_FEATURE } from '../../shared/image.ts'
+import { RUN_OPTIONS } from '../../shared/run-options.ts'
+import type { Config } from '../config.ts'
+import type { RuncProgram } from '../drivers/container/runc.ts'
+import type { Drivers } from '../drivers/drivers.ts'
+import type { GuestWorker } from '../guests/guest-worker.ts'
+import { countKept } from '../guests/kept-guests.ts'
+import type { ImageStore } from '../images/image-store.ts'
+import { MIB } from '../os/files.ts'
+import type { View } from '../view.ts'
+import type { GuestNetworks } from './guest-networks.ts'
+import type { NodeStorages } from './node-storages.ts'
+
+/** The offer must fit into one fact. It may omit images, because `placement` only prefers nodes that have one. */
+const OFFERED_IMAGES_MAX = 80
+
+const runsReplicas = ({ here }: View): boolean =>
+  [...here.values()].some(({ definition }) => 'replica' in definition && definition['wanted'] === 'running')
+
+export const offeredMiB = ({ reservedMiB }: Config): number => Math.max(0, Math.floor(totalmem() / MIB) - reservedMiB)
+
+export interface OfferSources {
+  readonly view: () => View
+  readonly workers: () => Iterable<GuestWorker>
+  readonly storages: NodeStorages
+  readonly drivers: Drivers
+  readonly runc: RuncProgram
+  readonly images: ImageStore
+  readonly networks: GuestNetworks
+}
+
+export class Offer {
+  readonly #node: OfferSources
+  #storageProblems: ReadonlyMap<string, string> = new Map()
+  #keptCount = 0
+  #runsReplicas = false
+
+  constructor (node: OfferSources) { this.#node = node }
+
+  /** Why storages were left out of the last offer, by their names. */
+  get storageProblems (): ReadonlyMap<string, string> { return this.#storageProblems }
+
+  /** Publish again if a change of the cluster has outdated the offer. */
+  followView (view: View, context: Context<Config, View>): void {
+    const isUpgradeNews = view.net.isUpgraded !== context.before?.net.isUpgraded
+    if (isUpgradeNews || runsReplicas(view) !== this.#runsReplicas) this.publish(context)
+  }
+
+  /** Publish again if the number of kept disks has changed. */
+  followKeptDisks (context: Context<Config, View>): void {
+    if (countKept(this.#node.workers(), this.#node.view()) !== this.#keptCount) this.publish(context)
+  }
+
+  publish ({ config, publish }: Context<Config, View>): void {
+    const { view, workers, drivers, runc, images, networks } = this.#node
+    const { storages, failures } = this.#node.storages.measure()
+    this.#storageProblems = failures
+    this.#keptCount = countKept(workers(), view())
+    this.#runsReplicas = runsReplicas(view())
+    const replicas = replicaFeatures(view().net.isUpgraded)
+    const offer: HypervisorFact = {
+      cpus: availableParallelism(),
+      memoryMiB: offeredMiB(config),
+      storages,
+      drivers: [...drivers.working],
+      features: [LAYERS_FEATURE, RUN_OPTIONS, ...replicas, ...drivers.features, ...networks.features],
+      problems: {
+        ...drivers.problems,
+        ...Object.fromEntries([...failures].map(([name, why]) => [storageProblemKey(name), why]))
+      },
+      ports: networks.ports, adopts: config.unknownGuests === 'adopt', runc: runc.fact,
+      keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
+      images: [...images.announced(OFFERED_IMAGES_MAX)], receipts: [...images.receipts]
+    }
+    publish(HYPERVISORS, { node: offer })
+  }
+}

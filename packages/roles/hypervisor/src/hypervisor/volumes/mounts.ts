@@ -1,0 +1,77 @@
+/** Mounts and loop devices, as the kernel shows them. */
+
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { run } from '@hivemind/system'
+
+export async function mount (type: string, options: string, file: string, point: string): Promise<void> {
+  mkdirSync(point, { recursive: true, mode: 0o700 })
+  await run('mount', ['-t', type, '-o', options, file, point])
+}
+
+/** Removing the directory also ends the copies of the mount in other mount namespaces. */
+export async function unmountAt (point: string): Promise<void> {
+  if (!existsSync(point)) return
+  while (isMounted(point)) await run('umount', [point])
+  rmdirSync(point)
+}
+
+/** It ends with a newline, and is empty for a device without a file. */
+function backingFileOf (device: string): string {
+  try { return readFileSync(join('/sys/block', basename(device), 'loop/backing_file'), 'utf8') } catch { return '' }
+}
+
+/** The former path of a loop device's file, if that was deleted. */
+export const deletedFileOf = (device: string): string | undefined =>
+  /^(.*) \(deleted\)\n$/.exec(backingFileOf(device))?.[1]
+
+/** The loop device of a file; null if nobody uses it. */
+export function deviceOf (file: string): string | null {
+  if (!existsSync(file)) return null
+  const real = `${realpathSync(file)}\n`
+  const found = readdirSync('/sys/block').find(name => backingFileOf(name) === real)
+  return found === undefined ? null : `/dev/${found}`
+}
+
+export interface Mount { readonly device: string, readonly point: string, readonly isWritable: boolean }
+
+/** Devices, and where they are mounted. */
+export function mounts (): readonly Mount[] {
+  return readFileSync('/proc/self/mounts', 'utf8').split('\n').map(line => {
+    const [device = '', point = '', , options = ''] = line.split(' ')
+    return {
+      // After an error, newer kernels keep `rw` for ext4, and add an option.
+      device, isWritable: !/(^|,)(ro|emergency_ro|shutdown)(,|$)/.test(options),
+      point: point.replace(/\\(\d{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)))
+    }
+  })
+}
+
+/** One of the places where a file is mounted. */
+export function mountPointOf (file: string): string | undefined {
+  const device = deviceOf(file)
+  return mounts().find(one => one.device === device)?.point
+}
+
+function deviceAt (point: string): string | undefined {
+  if (!existsSync(point)) return undefined
+  const real = realpathSync(point)
+  return mounts().find(one => one.point === real)?.device
+}
+
+export const isMounted = (point: string): boolean => deviceAt(point) !== undefined
+
+/** 0 while nothing is mounted there. */
+export function freeBytesAt (point: string): number {
+  if (!isMounted(point)) return 0
+  const { bfree, bsize } = statfsSync(point)
+  return bfree * bsize
+}
+
+/** The bytes written to the device that is mounted there, including those of its earlier users; 0 without a device. */
+export function writtenBytesAt (point: string): number {
+  const device = deviceAt(point)
+  if (device === undefined) return 0
+  // See Documentation/block/stat.rst of Linux.
+  return Number(readFileSync(join('/sys/block', basename(device), 'stat'), 'utf8').trim().split(/ +/)[6]) * 512
+}
