@@ -6,6 +6,7 @@ import { type PlacementView, trackPlacement } from '../../packages/roles/hypervi
 import { NETWORKS_FEATURE } from '../../packages/roles/hypervisor/src/shared/exposure.ts'
 import { RUN_OPTIONS } from '../../packages/roles/hypervisor/src/shared/run-options.ts'
 import { PROTECTION_FEATURE } from '../../packages/roles/hypervisor/src/shared/volume.ts'
+import { expectOneState } from '../../packages/roles/hypervisor/test/support/records.ts'
 
 export const VOLUMES = ['data', 'wal', 'files']
 export const NAMES = VOLUMES.map(name => `volume.shop_${name}`)
@@ -29,7 +30,9 @@ export class PlacedModel extends Model {
     tracker.apply({
       members: { put: members, drop: [] }, resources: { put: resources, drop: [] }, feeds: { put: offers, drop: [] }
     })
-    return tracker.view({ self, degraded: false })
+    const view = tracker.view({ self, degraded: false })
+    for (const vm of view.vms.values()) expectOneState(vm)
+    return view
   }
 
   pick<One> (all: readonly One[]): One { return all[Math.floor(this.random() * all.length)] as One }

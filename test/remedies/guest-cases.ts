@@ -19,7 +19,7 @@ import { placementProblems, problemOf } from '../../packages/roles/hypervisor/sr
 import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
 import { failedPromotion, lostWritesProblems } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
-import { readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'
+import { type Replica, readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'
 import { casesOf, dryRun, type Raised } from './case.ts'
 import { CONTAINER, type Site } from './site.ts'
 
@@ -46,12 +46,12 @@ const ON_NODES = casesOf('hypervisor', [
     values: { 'NODE': 'a', 'PORT:PORT': '8100:8000' }, options: dryRun('vm migrate'),
     async compute (site) {
       const [replica, volume] = [await vmOf(site, 'shop.web.1.1'), await vmOf(site, 'volume.shop_jobs')]
-      const guests = [replica, { ...volume, grows: true }, undefined]
+      const guests = [replica, { ...volume as Volume, grows: true }, undefined]
         .map(vm => ({ name: vm?.name ?? 'box', vm, shouldRun: true, failure: 'no space is left' }))
       return [
         ...hypervisorProblems(guests, new Map([['san', 'it is not mounted']]), 'a'),
         ...[replica, { name: 'box' }].map(vm => refusedPortProblem(vm, 'a', 'a program has it')),
-        memoryKillProblem(replica, 'a', 1, 0)
+        memoryKillProblem(replica as Replica, 'a', 1, 0)
       ]
     }
   },

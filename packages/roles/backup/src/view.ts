@@ -20,16 +20,21 @@ import {
   defineTopic,
   GUEST_KINDS,
   GUEST_TOPICS,
+  type LifeRecord,
+  lifeOf,
+  membershipOf,
   needsAdmin,
   newestBackupFirst,
   PROTECTED_VOLUMES,
   publishersOf,
   readFacts,
   readRows,
+  reasonsAgainst,
   restoredFrom,
   serviceSpec,
   VOLUME_DRIVER,
-  volumeResourceName
+  volumeResourceName,
+  wasEverPlaced
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import * as z from 'zod'
@@ -44,9 +49,8 @@ export const REPOSITORY = defineKind('hivemind-backup-repository', {
 
 // The fields that this role needs of the kinds and facts of others.
 const GUEST = defineKind(GUEST_KINDS.guest, {
-  driver: z.string().optional(), backup: backupSchedule.optional(), installed: z.boolean().default(false),
-  placed: z.int().default(0), restored: restoredFrom.optional(), image: z.string().optional(),
-  replica: z.unknown().optional(), copy: z.unknown().optional(), replaces: z.unknown().optional()
+  driver: z.string().optional(), backup: backupSchedule.optional(), restored: restoredFrom.optional(),
+  image: z.string().optional(), replica: z.unknown().optional(), copy: z.unknown().optional()
 })
 const KERNEL = defineKind(GUEST_KINDS.image, { format: z.literal('kernel'), sha256: z.string() })
 const APP = defineKind('hivemind-app', { wanted: z.int(), serving: z.int(), preview: z.object({}).optional() })
@@ -121,6 +125,10 @@ export const hasData = ({ parts }: BackupRecord): boolean => parts.some(({ type 
 export const newestWith = ({ backups }: Subject, part: string): Backup | undefined =>
   backups.find(({ parts }) => parts.some(({ name }) => name === part))
 
+/** Data that is only out of reach stays on the schedule, so that its missing backups are noticed. */
+const needsBackups = (record: LifeRecord): boolean =>
+  reasonsAgainst(record, 'backup').every(code => code === 'moving' || (code === 'no-node' && wasEverPlaced(record)))
+
 const logged = ({ id, name, version, changedIndex = 0 }: ResourceRow): Logged => ({ id, name, version, changedIndex })
 
 export function selectView ({ resources, members, feeds, lineage = '', capabilities = [] }: RoleState): BackupView {
@@ -178,16 +186,16 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
 
 function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<string>, subject: SubjectNamed): void {
   const kernels = new Map(readRows(KERNEL, resources).map(({ row, definition }) => [row.name, definition.sha256]))
-  for (const { row: { id, name: rowName, parent: node, tags }, definition } of readRows(GUEST, resources)) {
-    const { driver, backup, installed, placed, restored, image, replica, copy, replaces } = definition
+  for (const { row, definition } of readRows(GUEST, resources)) {
+    const { id, name: rowName, parent: node, tags } = row
+    const { driver, backup, restored, image, replica, copy } = definition
     const app = tags[APPLICATION_TAG]
-    if (restored !== undefined && replaces !== undefined) {
+    if (restored !== undefined && membershipOf(lifeOf(row)) !== undefined) {
       subject(restored.subject).restoring.push(restored.snapshot)
       subject(restored.subject).hosts.push(node)
     }
     if (replica !== undefined && app !== undefined) subject(`app/${app}`).hosts.push(node)
-    const hasDisks = installed && (node !== '' || placed > 0)
-    if (backup === undefined || !hasDisks || copy !== undefined || replaces !== undefined) continue
+    if (backup === undefined || copy !== undefined || !needsBackups(lifeOf(row))) continue
     const isVolume = driver === VOLUME_DRIVER
     const name = isVolume ? rowName.replace(volumeResourceName(''), '') : rowName
     // The tag is not enough: operators can set it, and a volume that has left the file must not hold up the others.

@@ -127,7 +127,7 @@ t.test('a backup that is being restored does not expire, and nothing is pruned m
   const [snapshot = ''] = world.stored
   world.put('vm', 'volume.new', {
     parent: 'a',
-    definition: { restored: { subject: SHOP, snapshot, at: 0 }, replaces: {} }
+    definition: { restored: { subject: SHOP, snapshot, at: 0 }, replaces: { set: 'abc', at: 1, name: 'volume.data' } }
   })
   await passDays(world, 3)
   t.same([world.recorded.includes(snapshot), world.stored.length], [true, 1 + 4 * 2])

@@ -20,6 +20,14 @@ export * from './guests/replica.ts'
 export * from './guests/replica-status.ts'
 export * from './guests/restore.ts'
 export * from './kind.ts'
+export * from './life-cycle/permissions.ts'
+export {
+  addedField, diskFields, diskProperties, keepingFields, type LifeRecord, lifeOf, type Membership, type PromotionMode,
+  type Replaced, relationFields, type StateFields
+} from './life-cycle/record.ts'
+export * from './life-cycle/reports.ts'
+export * from './life-cycle/state.ts'
+export * from './life-cycle/transitions.ts'
 export * from './network/address.ts'
 export * from './network/address-range.ts'
 export * from './network/certificate.ts'

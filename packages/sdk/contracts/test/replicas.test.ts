@@ -22,7 +22,7 @@ t.test('the phase of a replica follows from its order and its fact', async t => 
     [{ ...STOPPED, exit: { run: 1, code: 0, outcome: 'finished' } }, undefined, 'ended']
   ] as const
   for (const [definition, fact, phase] of table) {
-    const found = replicaStatus({ id: 'R1', parent: 'a', definition }, fact && { r1: fact })
+    const found = replicaStatus({ id: 'R1', name: 'web', parent: 'a', definition }, fact && { r1: fact })
     t.equal(found.phase, phase, JSON.stringify([definition, fact]))
   }
 })

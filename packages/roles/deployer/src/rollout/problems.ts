@@ -1,7 +1,7 @@
 /**
  * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
  */
-import { GUEST_KINDS, GUEST_TOPICS, isStranded } from '@hivemind/contracts'
+import { GUEST_KINDS, GUEST_TOPICS, isMoving, isStranded, lifeOf } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { ServiceVersion } from '../state/applications.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
@@ -104,8 +104,8 @@ function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Pr
   const hangs = passed === 0 && plan.replicas.some(one => one.health === 'unhealthy' || healingRestartsOf(one) > 0)
   if (!rollout.clock.hasLasted(`missing ${rollout.name} ${name}`, LIMITS_MS.missing) && !hangs) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
-  const isMoving = replica?.phase !== 'unknown' && Boolean(replica?.row.definition['moveTo'])
-  const isDown = passed === 0 && !isMoving && next.leaving.every(({ phase }) => phase !== 'running')
+  const moves = replica !== undefined && replica.phase !== 'unknown' && isMoving(lifeOf(replica.row))
+  const isDown = passed === 0 && !moves && next.leaving.every(({ phase }) => phase !== 'running')
   const remedy = remedyFor(target, replica, rollout)
   const replaced = next.leaving.find(({ health }) => health === 'unhealthy')
   const origin = replaced === undefined ? '' : `${replaced.row.name} fails its health check; `

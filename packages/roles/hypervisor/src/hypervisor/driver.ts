@@ -3,13 +3,15 @@
  *
  * Every function can be interrupted at any moment, also by the end of this process, and is then called again: it finds
  * out what is done and does the rest. Guests must not depend on this process, and must go on when it ends.
+ *
+ * `V` is what a driver sees of a guest's resource. A team's driver sees all of it; see `own-driver.ts` for ours.
  */
 
 import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Endpoint } from '@hivemind/system'
 import type { GuestFact } from '../shared/facts.ts'
 import type { ProgramFacts } from '../shared/run-options.ts'
-import type { Vm } from '../shared/vm.ts'
+import type { PublishedVm } from '../shared/vm.ts'
 
 /** A network interface of a guest, for which the node is prepared. */
 export interface GuestLink {
@@ -60,8 +62,8 @@ export interface VolumeFile {
   readonly advice?: string
 }
 
-export interface Guest {
-  readonly vm: Vm
+export interface Guest<V = PublishedVm> {
+  readonly vm: V
   /** The directory for the disks. It exists, is empty before `provision`, and may be shared with other nodes. */
   readonly disks: string
   /** An existing directory for sockets, logs and all else that belongs to a run on this node. */
@@ -79,7 +81,7 @@ export interface Guest {
 }
 
 /** A guest with its directories, which are known before its image and networks are prepared. */
-export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
+export type GuestPlace<V = PublishedVm> = Pick<Guest<V>, 'vm' | 'disks' | 'directory'>
 
 /** What a driver finds out about the process and the disk of a guest. */
 export interface Process {
@@ -132,23 +134,23 @@ export class WaitingError extends Error {}
 
 export type Machine = Readonly<Record<string, number>>
 
-export interface LiveMigration {
+export interface LiveMigration<V = PublishedVm> {
   /**
    * Receive a guest: make its disks, listen, and return the TCP ports. The guest is `incoming`, and `held` when it is
    * complete. It never resumes by itself.
    */
-  readonly receive: (guest: Guest, key: Buffer, machine?: Machine) => Promise<Readonly<Record<string, number>>>
+  readonly receive: (guest: Guest<V>, key: Buffer, machine?: Machine) => Promise<Readonly<Record<string, number>>>
   /** What `receive` must know of a guest that runs, besides its definition. */
-  readonly machineOf?: (place: GuestPlace) => Machine
+  readonly machineOf?: (place: GuestPlace<V>) => Machine
   /**
    * Send a running guest. Resolves when the guest is complete at the other node, and `held` here. If this throws, the
    * guest keeps running here. A call after an interruption continues the migration, or begins it again. A guest that
    * was `held` once never resumes by itself.
    */
-  readonly send: (guest: Guest, to: Peer, say?: (progress: string) => void) => Promise<void>
+  readonly send: (guest: Guest<V>, to: Peer, say?: (progress: string) => void) => Promise<void>
 }
 
-export interface Driver {
+export interface Driver<V = PublishedVm> {
   /** What connects its guests to a network. */
   readonly device: 'tap' | 'veth'
   /** Why this node cannot run such guests, and what to do; null when it can. */
@@ -156,55 +158,55 @@ export interface Driver {
   /** What its guests can ask for on this node. */
   readonly features?: () => Promise<readonly string[]>
   /** Make the disks of a new installation. They count as complete when this resolves. */
-  readonly provision: (guest: Guest) => Promise<void>
+  readonly provision: (guest: Guest<V>) => Promise<void>
   /** Delete the disks, so that nothing can be read from them. */
-  readonly deprovision: (place: GuestPlace) => Promise<void>
+  readonly deprovision: (place: GuestPlace<V>) => Promise<void>
   /**
    * SHA-256 of the image that these disks need, whatever the definition says by now; null for none. Absent if they
    * never need one.
    */
-  readonly imageOf?: (place: Pick<GuestPlace, 'disks'>) => string | null
+  readonly imageOf?: (place: Pick<GuestPlace<V>, 'disks'>) => string | null
   /**
    * The file among the disks that may contain a file system which this node mounts, and its mount point during a move.
    * A move sends the files in it, and never the file system itself.
    */
-  readonly fileSystem?: { readonly name: string, readonly pointOf: (place: GuestPlace) => string }
+  readonly fileSystem?: { readonly name: string, readonly pointOf: (place: GuestPlace<V>) => string }
   /** Look at disks that have arrived from another node. @throws when they could lead to other files of this one */
-  readonly checkDisks?: (place: GuestPlace) => void
+  readonly checkDisks?: (place: GuestPlace<V>) => void
   /** Do slow preparations on the target of a move, while the guest still runs elsewhere and has no disks here. */
-  readonly prepare?: (guest: Guest) => Promise<void>
+  readonly prepare?: (guest: Guest<V>) => Promise<void>
   /** Write what the guest is started with. */
-  readonly define: (guest: Guest) => Promise<void>
+  readonly define: (guest: Guest<V>) => Promise<void>
   /** Remove what `define` has written. */
-  readonly undefine: (place: GuestPlace) => Promise<void>
+  readonly undefine: (place: GuestPlace<V>) => Promise<void>
   /** Resolves when the guest runs. */
-  readonly start: (guest: Guest) => Promise<void>
+  readonly start: (guest: Guest<V>) => Promise<void>
   /** End the guest by force. Resolves when it has ended. */
-  readonly stop: (place: GuestPlace) => Promise<void>
+  readonly stop: (place: GuestPlace<V>) => Promise<void>
   /** Ask the guest to shut down, without waiting for that. */
-  readonly shutdown: (place: GuestPlace) => Promise<void>
+  readonly shutdown: (place: GuestPlace<V>) => Promise<void>
   /** Let a `held` guest continue. */
-  readonly resume: (place: GuestPlace) => Promise<void>
-  readonly status: (place: GuestPlace) => Promise<Process>
+  readonly resume: (place: GuestPlace<V>) => Promise<void>
+  readonly status: (place: GuestPlace<V>) => Promise<Process>
   /** Time after which `status` should be called again, if that is sooner than usual. */
-  readonly nextLookMs?: (place: Pick<GuestPlace, 'directory'>) => number | undefined
+  readonly nextLookMs?: (place: Pick<GuestPlace<V>, 'directory'>) => number | undefined
   /** Whether something else than its own process uses the disks, as a container does with a volume. */
-  readonly isInUse?: (place: GuestPlace) => boolean
+  readonly isInUse?: (place: GuestPlace<V>) => boolean
   /** Open the console, which takes writes as typed input. It ends with the guest; closing it leaves the guest alone. */
-  readonly console: (place: GuestPlace) => Promise<GuestConsole>
+  readonly console: (place: GuestPlace<V>) => Promise<GuestConsole>
   /** The files with the guest's output, also while it is stopped. The driver limits their size. */
-  readonly output?: (place: Pick<GuestPlace, 'directory'>) => OutputFiles
+  readonly output?: (place: Pick<GuestPlace<V>, 'directory'>) => OutputFiles
   /** Run a program in a guest that runs. */
-  readonly execute?: (place: GuestPlace, request: ProgramRequest) => Program
+  readonly execute?: (place: GuestPlace<V>, request: ProgramRequest) => Program
   /** Run the program of a guest that waits for its client. */
-  readonly attach?: (place: GuestPlace, terminal: TerminalSize | undefined) => Program
+  readonly attach?: (place: GuestPlace<V>, terminal: TerminalSize | undefined) => Program
   /** The CPU time and memory that the guest uses; null when it does not run. */
-  readonly usage?: (place: Pick<GuestPlace, 'vm' | 'directory'>) => Usage | null
+  readonly usage?: (place: Pick<GuestPlace<V>, 'vm' | 'directory'>) => Usage | null
   /** Where the guest listens for TCP. */
-  readonly listeners?: (place: Pick<GuestPlace, 'directory'>) => readonly Endpoint[]
+  readonly listeners?: (place: Pick<GuestPlace<V>, 'directory'>) => readonly Endpoint[]
   /** Absent if guests must be stopped to be moved. */
-  readonly migration?: LiveMigration
-  readonly snapshots?: Snapshots
+  readonly migration?: LiveMigration<V>
+  readonly snapshots?: Snapshots<V>
 }
 
 export interface Snapshot { readonly name: string, readonly createdAt: string, readonly bytes: number }
@@ -213,13 +215,13 @@ export interface Snapshot { readonly name: string, readonly createdAt: string, r
  * Copies of all disks at one moment. They are in directories in `disks`, so they move with the guest. Only one snapshot
  * of a guest is changed at a time.
  */
-export interface Snapshots {
+export interface Snapshots<V = PublishedVm> {
   /** This also works while the guest runs. */
-  readonly create: (place: GuestPlace, name: string) => Promise<void>
+  readonly create: (place: GuestPlace<V>, name: string) => Promise<void>
   /** This works only while the guest is stopped. */
-  readonly restore: (place: GuestPlace, name: string) => Promise<void>
-  readonly remove: (place: GuestPlace, name: string) => Promise<void>
-  readonly list: (place: GuestPlace) => Promise<readonly Snapshot[]>
+  readonly restore: (place: GuestPlace<V>, name: string) => Promise<void>
+  readonly remove: (place: GuestPlace<V>, name: string) => Promise<void>
+  readonly list: (place: GuestPlace<V>) => Promise<readonly Snapshot[]>
 }
 
 export interface TerminalSize { readonly rows: number, readonly columns: number }
@@ -264,14 +266,3 @@ export interface Program {
 }
 
 export type ReportProgress = (progress: string) => void
-
-/** A guest on this node, with all that is needed to change its snapshots. */
-export interface SnapshotGuest {
-  readonly place: GuestPlace
-  readonly startedWith: Readonly<Record<string, unknown>>
-  readonly snapshots: Snapshots
-  /** Ids of the guests of the node whose snapshots are being changed. They do not begin to move meanwhile. */
-  readonly snapshotting: Set<string>
-  /** Tell the guest's worker that its files have changed. */
-  readonly wake: () => void
-}

@@ -1,7 +1,7 @@
 /** What the guests of this node use, and what has happened to its replicas. Pure. */
 import { counter, gauge, type Metric } from '@hivemind/role'
 import type { GuestFact } from '../shared/facts.ts'
-import type { Vm } from '../shared/vm.ts'
+import type { Declared } from '../shared/vm.ts'
 import type { Usage } from './driver.ts'
 import { MIB } from './os/files.ts'
 
@@ -13,7 +13,7 @@ export const guestMetrics = (guests: ReadonlyArray<readonly [name: string, Usage
 ]
 
 export interface CountedReplica {
-  readonly vm: Pick<Vm, 'name' | 'memoryMiB' | 'replica'>
+  readonly vm: Pick<Declared, 'name' | 'memoryMiB' | 'replica'>
   readonly fact: Pick<GuestFact, 'allRestarts' | 'memoryKills'> | null
 }
 

@@ -1,8 +1,10 @@
 /** What fails on this node: its guests, their disks and networks, and its storages. Pure. */
+
+import { hasDisks } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
-import { isVolume, type Vm, type Volume } from '../shared/vm.ts'
+import { isStandby, isVolume, type Replica, type Vm, type Volume } from '../shared/vm.ts'
 import { MIB } from './os/files.ts'
 import { NEARLY_FULL_PERCENT } from './os/storages.ts'
 
@@ -24,9 +26,9 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
 
 /** @param sharedMiB - what the node's replicas without a limit have together */
 export function memoryKillProblem (
-  { name, replica, memoryMiB }: Vm, node: string, kills: number, sharedMiB: number
+  { name, replica, memoryMiB }: Replica, node: string, kills: number, sharedMiB: number
 ): Problem {
-  const { service, application, sharesMemory = false } = replica ?? {}
+  const { service, application, sharesMemory = false } = replica
   const bound = sharesMemory
     ? `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`
     : `its limit is ${formatSize(memoryMiB * MIB)}`
@@ -62,7 +64,7 @@ export const hypervisorProblems = (
 ): readonly Problem[] => [
   ...guests
     // One failed transfer is harmless. `placement` reports the standby when it is behind.
-    .filter(({ failure, vm }) => failure !== '' && !(vm?.follows !== undefined && vm.installed))
+    .filter(({ failure, vm }) => failure !== '' && !(vm !== undefined && isStandby(vm) && hasDisks(vm)))
     .map(
       ({ name, vm, shouldRun, failure }): Problem => ({
         type: 'guest-fails',

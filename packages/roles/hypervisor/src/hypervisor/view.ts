@@ -5,7 +5,7 @@
  * rebuilt. What other nodes report about their guests, keys and services changes often and matters only to the
  * networks, so it has a tracker of its own.
  */
-import { BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport } from '@hivemind/contracts'
+import { BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport, movesTo } from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
 } from '@hivemind/role'
@@ -17,7 +17,7 @@ import {NETWORK_KIND,
   type Network, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
-import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
+import { declared, readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 
 /** Another node with the role. */
 export interface OtherNode {
@@ -163,7 +163,7 @@ class ViewTracker implements StateTracker<View> {
 function isHereOrIncoming (row: ResourceRow, self: string): boolean {
   if (row.parent === self) return true
   const vm = readVm(row)
-  return typeof vm !== 'string' && vm.moveTo === self
+  return typeof vm !== 'string' && movesTo(vm, self)
 }
 
 /** Besides moves, the topic has facts about the node itself: its port, its probes, its images and its tickets. */
@@ -267,5 +267,6 @@ class TrackedLog {
 }
 
 /** The resources that a guest needs, in the form `image/debian`. */
-export const neededNames = ({ image, networks }: Vm): readonly string[] =>
-  [...new Set([`${IMAGE_KIND}/${image}`, ...networks.map(({ network }) => `${NETWORK_KIND}/${network}`)])]
+export const neededNames = (vm: Vm): readonly string[] => [...new Set([
+  `${IMAGE_KIND}/${declared(vm).image}`, ...declared(vm).networks.map(({ network }) => `${NETWORK_KIND}/${network}`)
+])]

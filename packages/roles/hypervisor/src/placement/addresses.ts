@@ -10,7 +10,7 @@ import type { ResourceRow } from '@hivemind/role'
 import { supportsGuestNetworks } from '../compat.ts'
 import type { Network, NodeAddress } from '../shared/network.ts'
 import { addressOf, numberOf } from '../shared/subnet.ts'
-import type { NetworkCard, Vm } from '../shared/vm.ts'
+import { declared, type NetworkCard, type Vm } from '../shared/vm.ts'
 import type { PlacementView } from './view.ts'
 
 /** A network card as the log stores it. An unassigned address is absent, because an empty one would be a unique key. */
@@ -41,7 +41,7 @@ export class AddressAssigner {
   get last (): LastAddresses { return [...this.#last] }
 
   assign (view: AddressView): Assignment {
-    const incomplete = [...view.vms.values()].filter(vm => vm.networks.some(isIncomplete))
+    const incomplete = [...view.vms.values()].map(declared).filter(vm => vm.networks.some(isIncomplete))
     const missing = missingNodes(view)
     const removed = view.nodeAddresses.filter(({ network, node }) =>
       !view.members.has(node) || !view.networks.some(({ id }) => id === network))
@@ -88,15 +88,17 @@ const isIncomplete = ({ address, mac }: NetworkCard): boolean => address === '' 
 
 /** Whether the cards differ from those in the log. They may not, if a network is full or unknown. */
 const isNew = (vm: Vm | undefined, cards: readonly Card[]): boolean =>
-  cards.some(({ address = '', mac }, index) =>
-    vm?.networks[index]?.address !== address || vm.networks[index]?.mac !== mac)
+  cards.some(({ address = '', mac }, index) => {
+    const stored = vm && declared(vm).networks[index]
+    return stored?.address !== address || stored.mac !== mac
+  })
 
 /** The hypervisors that lack an address in a VXLAN with guests. Each needs one to reach those guests. */
 function missingNodes (
   { vms, hosts, networks, nodeAddresses }: AddressView
 ): ReadonlyArray<{ readonly network: Network, readonly node: string }> {
   const inUse = new Set<string>()
-  for (const vm of vms.values()) for (const { network } of vm.networks) inUse.add(network)
+  for (const vm of vms.values()) for (const { network } of declared(vm).networks) inUse.add(network)
   const present = new Set(nodeAddresses.map(({ network, node }) => `${network} ${node}`))
   return networks.filter(({ name, bridge }) => bridge === '' && inUse.has(name)).flatMap(network =>
     [...hosts]
@@ -113,7 +115,7 @@ class UsedAddresses {
     for (const { guests } of hosts.values())
       for (const { kept } of guests.values()) for (const address of kept?.addresses ?? []) this.#add(address)
     for (const vm of vms.values()) {
-      for (const { address, mac } of vm.networks) {
+      for (const { address, mac } of declared(vm).networks) {
         this.#add(address)
         this.#macs.add(mac)
       }
@@ -174,5 +176,5 @@ export const vmKeys = ({ keys, definition }: Pick<ResourceRow, 'keys' | 'definit
 }
 
 /** The network cards of a guest as the log stores them: without empty fields, which would count as unique keys. */
-export const storedCards = ({ networks }: Vm): ReadonlyArray<Partial<Card>> =>
-  networks.map(card => Object.fromEntries(Object.entries(card).filter(([, value]) => value !== '')))
+export const storedCards = (vm: Vm): ReadonlyArray<Partial<Card>> =>
+  declared(vm).networks.map(card => Object.fromEntries(Object.entries(card).filter(([, value]) => value !== '')))

@@ -5,6 +5,8 @@
  * standbys, and one revision for each guest. Every change names the version that it is based on. The log refuses an
  * outdated change, and the next pass decides again.
  */
+
+import { membershipOf, permits } from '@hivemind/contracts'
 import { type ResourceRow, type RoleFact, type Sleep, steadyNow, type WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
@@ -16,7 +18,7 @@ import { Fencing } from './fencing/fencing.ts'
 import { guardedHosts } from './fencing/policy.ts'
 import { FailedMoves } from './guests/failed-moves.ts'
 import { reviseWithGroup } from './guests/group-revisions.ts'
-import { explainRevision, type Revision } from './guests/revisions.ts'
+import { explainRevision, type Revision, targetOf } from './guests/revisions.ts'
 import { guestState } from './guests/state.ts'
 import { automaticAdoptions } from './kept/unknown-guests.ts'
 import { stepReplacements } from './replacements/step.ts'
@@ -62,9 +64,8 @@ export class Placement {
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
-      // Replacements and standbys were handled above. A new container waits until its volumes are switched, because it
-      // would otherwise go to the node of the old volumes.
-      if (vm.replaces !== undefined || isStandby(vm) || (!hasNode(vm) && awaitsSwitch(vm, view))) continue
+      // A new container would go to the node of the old volumes, if it did not wait for their switch.
+      if (!permits(vm, 'tend') || (!hasNode(vm) && awaitsSwitch(vm, view))) continue
       const due = reviseWithGroup(vm, view, capacity)
       if (due !== null && yieldsToPromotion(vm, due, view)) continue
       const revision = this.#failedMoves.allow(vm, due, context.again)
@@ -73,9 +74,9 @@ export class Placement {
       if (row === undefined || (revision === null && networks === undefined)) continue
       const explanation = explainRevision(vm, revision ?? NO_REVISION, view)
       decisions.push({ row, revision: revision ?? NO_REVISION, networks, explanation })
-      const node = revision?.parent ?? revision?.change.moveTo ?? ''
+      const node = targetOf(revision ?? NO_REVISION)
       if (node !== vm.parent) capacity.add(node, vm)
-      if (revision?.change.moveTo) capacity.move(vm)
+      if (revision?.type === 'begin-move') capacity.move(vm)
     }
     await write(decisions, context)
     context.report(`${view.vms.size} guests on ${view.hosts.size} nodes${problem}`)
@@ -88,7 +89,7 @@ export class Placement {
  */
 function hasTimers ({ view, config }: PlacementContext): boolean {
   const isTimed = (vm: Vm): boolean => !guestState(vm, view).isSettled || vm.problem !== '' ||
-    vm.replaces !== undefined || vm.standbySeconds !== undefined || isStandby(vm)
+    membershipOf(vm) !== undefined || vm.standbySeconds !== undefined || isStandby(vm)
   return view.fences.length > 0 || guardedHosts(view, config.fence).length > 0 || [...view.vms.values()].some(isTimed)
 }
 
@@ -136,7 +137,7 @@ function * runningFirst (vms: Iterable<Vm>): Generator<Vm, void, void> {
   yield * stopped
 }
 
-const NO_REVISION: Revision = { change: {}, reason: 'it has its addresses' }
+const NO_REVISION: Revision = { type: 'note', change: {}, reason: 'it has its addresses' }
 
 /** This comes before the guests are placed, so that a node has joined a network when its first guest starts. */
 async function writeNodeAddresses ({ added, removed }: Assignment, context: PlacementContext): Promise<void> {

@@ -2,12 +2,14 @@
  * The problems that `placement` reports to monitoring, above all guests without a node and guests that do not reach
  * their desired state. If a guest fails on its node, the role `hypervisor` reports that instead. Pure.
  */
+
+import { type Membership, volumeStateOf } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { hasNode, type Vm } from '../shared/vm.ts'
 import { keptProblems } from './cluster/kept-disks.ts'
 import { currentFact, isDeparting } from './cluster/nodes.ts'
-import { DISKS_LOST, NOT_MOVED, WAITS_TO_LEAVE } from './guests/revisions.ts'
+import type { Reason } from './guests/reasons.ts'
 import { guestState } from './guests/state.ts'
 import { discardObstacle, type Listed } from './kept/discard-advice.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
@@ -33,28 +35,36 @@ export const placementProblems = (view: PlacementView, now: number, listed: List
   }))
 ]
 
-const restoreProblem = ({ replaces, follows, problem }: Vm): Problem | null => problem === '' ? null : {
-  type: 'restore-waits', object: `vm/${replaces?.name}`,
-  severity: replaces?.head?.phase === 'switching' ? 'critical' : 'warning',
-  cause: `the ${follows === undefined ? 'restore' : 'promotion'} of ${replaces?.name} waits: ${problem}`,
+const restoreProblem = ({ name, head }: Membership, kind: 'restore' | 'promotion', obstacle: string): Problem => ({
+  type: 'restore-waits', object: `vm/${name}`, severity: head?.phase === 'switching' ? 'critical' : 'warning',
+  cause: `the ${kind} of ${name} waits: ${obstacle}`,
   remedy: 'It goes on by itself once that is solved.' +
-    (follows === undefined ? ' To give it up, repeat its command with --cancel.' : '')
-}
+    (kind === 'restore' ? ' To give it up, repeat its command with --cancel.' : '')
+})
 
 export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | null {
-  if (vm.replaces !== undefined) return restoreProblem(vm)
-  if (vm.follows !== undefined || setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
+  const state = volumeStateOf(vm)
+  switch (state.name) {
+    case 'replacement': return vm.problem === '' ? null : restoreProblem(state.set, 'restore', vm.problem)
+    case 'promoting': return vm.problem === '' ? null : restoreProblem(state.set, 'promotion', vm.problem)
+    case 'standby': return null
+    default: return orderProblem(vm, view, now)
+  }
+}
+
+function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null {
+  if (setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
   const { name, wanted } = vm
-  const { state, node, problem, isSettled } = guestState(vm, view)
+  const { state, node, problem, code, isSettled } = guestState(vm, view)
   // A replica without a node is only a warning: its predecessor may still serve, which only the deployer knows.
   const isSuccessor = vm.type === 'replica' && state === 'placing'
   const about = {
-    object: `vm/${name}`, remedy: remedyFor(vm, problem, view),
+    object: `vm/${name}`, remedy: remedyFor(vm, code, view),
     severity: wanted === 'running' && state !== 'running' && !isSuccessor ? 'critical' : 'warning'
   } as const
   const host = view.hosts.get(vm.parent)
   const isAbsent = host?.reachable === false
-  const isLost = isAbsent || problem === DISKS_LOST
+  const isLost = isAbsent || code === 'disks-lost'
   // `standbyProblems` reports this as `volume-lost`.
   if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null
   if (state === 'placing')
@@ -62,13 +72,13 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   const fact = currentFact(vm, view)
   if (!hasNode(vm) || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
   const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000
-  const why = problem === WAITS_TO_LEAVE ? '' : problem
+  const why = code === 'waits-to-leave' ? '' : problem
   if (why === '' && !isSlow) return null
   // A volume never runs, so its wanted state says nothing.
   const found = vm.type === 'volume' ? `is on ${node}`
     : isSettled ? `is ${state} on ${node}` : `should be ${wanted}, and is ${state}`
   // A move that was given up has done no harm, unless the guest has to leave.
-  const isPast = isSettled && why.startsWith(NOT_MOVED) && host?.reachable === true && !isDeparting(host)
+  const isPast = isSettled && code === 'move-failed' && host?.reachable === true && !isDeparting(host)
   return {
     ...about, ...isPast && { severity: 'info' },
     type: 'not-as-ordered', cause: `${titleOf(vm)} ${found}${why && `: ${why}`}`,
@@ -76,10 +86,10 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   }
 }
 
-function remedyFor (vm: Vm, problem: string, { hosts }: PlacementView): string {
+function remedyFor (vm: Vm, code: Reason['code'], { hosts }: PlacementView): string {
   const host = hosts.get(vm.parent)
   if (host?.reachable === false) return `Bring ${host.name} back. For its state: ${showCommand(vm)}`
-  if (vm.type === 'volume' && problem === DISKS_LOST) return `Its node cannot come back, so ${restoreAdvice(vm)}`
+  if (vm.type === 'volume' && code === 'disks-lost') return `Its node cannot come back, so ${restoreAdvice(vm)}`
   return vm.type === 'replica' || vm.type === 'volume'
     ? `See its state: ${showCommand(vm)}`
     : `See its state (${showCommand(vm)}), and where it fits: hivemind vm place ${vm.name} --explain`

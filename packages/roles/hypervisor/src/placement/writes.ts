@@ -2,19 +2,24 @@
  * Collects the writes of one step of `replacements/` or `standbys/`. Each write names the version that was read, so the
  * log refuses it if it is outdated. Pure.
  */
-import type { GuestRow } from '@hivemind/contracts'
+import { type GuestRow, hasDisks, type LifeRecord, membershipOf, wipeDisks } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
-import type { Vm } from '../shared/vm.ts'
+import type { Vm, VmChange } from '../shared/vm.ts'
+import type { Card } from './addresses.ts'
 import { currentFact } from './cluster/nodes.ts'
 import { mountedBy, setsIn } from './cluster/replacement-sets.ts'
 import type { PlacementView } from './view.ts'
 
-type Definition = ResourceRow['definition']
+/** A change as the log stores it: a field that is undefined is removed, and a card may lack its addresses. */
+export type RowChange = { readonly [Field in Exclude<keyof VmChange, 'networks'>]?: VmChange[Field] | undefined } &
+  { readonly networks?: readonly Card[] | undefined }
+
+/** What a write may change besides the definition. */
+type Envelope = Partial<Pick<ResourceRow, 'name' | 'parent' | 'tags' | 'keys'>>
 
 export interface Write { readonly name: string, readonly fact: RoleFact & WriteOptions }
 
-/** @param change - a field that is undefined is removed */
-export function changeOf (row: ResourceRow, change: Definition): RoleFact {
+export function changeOf (row: ResourceRow, change: RowChange): RoleFact {
   const { id, version: from, name, tags, parent, keys } = row
   const fields = Object.entries({ ...row.definition, ...change }).filter(([, value]) => value !== undefined)
   const body = { id, from, name, tags, parent, keys, definition: Object.fromEntries(fields) }
@@ -36,7 +41,7 @@ export class Writes {
     this.#byId.set(row.id, { name: row.name, fact: { type: 'resource-created', body, reason, cause } })
   }
 
-  change (vm: Pick<Vm, 'id'>, change: Definition, reason: string, more: Partial<ResourceRow> = {}): void {
+  change (vm: Pick<Vm, 'id'>, change: RowChange, reason: string, more: Envelope = {}): void {
     this.add(vm, reason, row => changeOf({ ...row, ...more }, change))
   }
 
@@ -48,10 +53,10 @@ export class Writes {
   /**
    * Order the node to delete the disks. A later call removes the resource, once they are gone or the node is silent.
    */
-  wipe (vm: Pick<Vm, 'id' | 'parent' | 'installed'>, reason: string): void {
+  wipe (vm: LifeRecord, reason: string): void {
     const fact = currentFact(vm, this.#view)
     const isEmpty = fact === undefined || fact.kept !== undefined || (fact.install === 0 && fact.state === 'stopped')
-    if (vm.installed) this.change(vm, { installed: false, problem: '' }, reason)
+    if (hasDisks(vm)) this.change(vm, { ...wipeDisks(), problem: '' }, reason)
     else if (isEmpty) this.remove(vm, reason)
   }
 
@@ -60,7 +65,7 @@ export class Writes {
     const row = this.#view.rows.get(id)
     if (row === undefined || this.#byId.has(id)) return
     const vm = this.#view.vms.get(id)
-    const names = [row.name, vm?.replaces?.name ?? '', ...vm === undefined ? [] : mountedBy(vm)]
+    const names = [row.name, ...vm === undefined ? [] : [membershipOf(vm)?.name ?? '', ...mountedBy(vm)]]
     const { head } = setsIn(this.#view).find(set => names.some(name => set.names.has(name))) ?? {}
     this.#byId.set(id, { name: row.name, fact: { cause: (head?.row ?? row).changedIndex, ...factOf(row), reason } })
   }

@@ -2,7 +2,7 @@
  * How messages name a resource of the kind `vm`, and which commands they suggest. Users know a replica through its
  * application and a volume by its own name, and most `vm` commands refuse both. Pure.
  */
-import { APPLICATION_TAG } from '@hivemind/contracts'
+import { APPLICATION_TAG, permits } from '@hivemind/contracts'
 import type { Vm, Volume } from './vm.ts'
 
 type Named = Pick<Vm, 'name' | 'replica'> & { readonly volumeName?: string }
@@ -12,7 +12,7 @@ export const titleOf = ({ name, replica, volumeName }: Named): string =>
 
 export function showCommand (vm: Vm): string {
   if (vm.type === 'replica') return `hivemind app show ${vm.replica.application}`
-  const isListed = vm.type === 'volume' && (vm.follows ?? vm.replaces ?? vm.copy) === undefined
+  const isListed = vm.type === 'volume' && permits(vm, 'order') && vm.copy === undefined
   return isListed ? `hivemind volume show ${vm.volumeName}` : `hivemind vm show ${vm.name}`
 }
 

@@ -6,7 +6,7 @@
  */
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import type { Vm } from './vm.ts'
+import { declared, type Vm } from './vm.ts'
 
 export const FENCE_KIND = 'fence'
 
@@ -35,5 +35,5 @@ export function readFence ({ id, definition }: ResourceRow): Fence | string {
 }
 
 /** Whether a guest starts on another node when its node is lost. */
-export const mayRestartElsewhere = ({ whenLost }: Pick<Vm, 'whenLost'>, isShared: boolean): boolean =>
-  whenLost === 'restart' && isShared
+export const mayRestartElsewhere = (vm: Vm, isShared: boolean): boolean =>
+  declared(vm).whenLost === 'restart' && isShared

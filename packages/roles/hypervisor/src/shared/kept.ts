@@ -1,5 +1,5 @@
 /**
- * The fields and facts that describe kept disks.
+ * The facts that describe kept disks.
  *
  * A node keeps disks when the log does not know their guest, or knows it in another state, for example after `vm
  * undefine` or a restore of the cluster. The node leaves such disks unchanged, and publishes what `placement` needs to
@@ -8,17 +8,6 @@
 import { randomBytes } from 'node:crypto'
 import { deflateSync, inflateSync } from 'node:zlib'
 import * as z from 'zod'
-
-/** The fields of the kind `vm` by which a node decides whether the log describes its disks. */
-export const keepingFields = {
-  stamp: z.string().max(64).optional()
-    .describe('Random name of the installation: after a restore, its number may be given to another one.'),
-  made: z.int().min(0).optional()
-    .describe('Number of the last installation that was complete. A node that lacks its disks makes no new ones.'),
-  adopted: z.string().max(128).optional().describe('Names its last adoption. Other copies of its disks are kept.'),
-  removed: z.int().min(0).optional()
-    .describe('The version of this resource that `vm undefine` removes: only then its disks expire.')
-} as const
 
 export const newStamp = (): string => randomBytes(6).toString('hex')
 

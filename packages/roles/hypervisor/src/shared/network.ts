@@ -7,7 +7,7 @@ import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { NETWORK_DEFAULTS } from '../network-defaults.ts'
 import { addressOf, numberOf, parseSubnet, type Subnet } from './subnet.ts'
-import type { NetworkCard, Vm } from './vm.ts'
+import { declared, type NetworkCard, type Vm } from './vm.ts'
 
 export const NETWORK_KIND = GUEST_KINDS.network
 
@@ -113,7 +113,8 @@ export const resolverAddress = ({ gateway, subnet }: Network): string => gateway
  *
  * @returns undefined unless that route leads through the guest's node
  */
-export function routedCard ({ networks: cards }: Vm, networks: readonly Network[]): NetworkCard | undefined {
+export function routedCard (vm: Vm, networks: readonly Network[]): NetworkCard | undefined {
+  const { networks: cards } = declared(vm)
   const networkOf = (card: NetworkCard): Network | undefined => networks.find(({ name }) => name === card.network)
   const card = cards.find(one => (networkOf(one)?.gateway ?? '') !== '')
   return card !== undefined && networkOf(card)?.bridge === '' ? card : undefined

@@ -1,5 +1,5 @@
 /** The processors that virtual machines on x86 can have. Pure. */
-import type { Vm } from './vm.ts'
+import type { Machine } from './vm.ts'
 
 export interface Processor {
   /** QEMU's name of the model. It includes the version, without which its meaning depends on the machine type. */
@@ -38,8 +38,9 @@ export const PROCESSOR_NAMES = Object.keys(PROCESSORS) as ReadonlyArray<keyof ty
 export const BEST = 'best'
 
 /** The processor that a machine starts with. Empty means that of release 0.1.1, which every hypervisor has. */
-export const processorOf = ({ processor = BEST, commonProcessor = '' }: Pick<Vm, 'processor' | 'commonProcessor'>) =>
-  processor === BEST ? commonProcessor : processor
+export const processorOf = (
+  { processor = BEST, commonProcessor = '' }: Pick<Machine, 'processor' | 'commonProcessor'>
+): string => processor === BEST ? commonProcessor : processor
 
 /** The features by which a node offers a processor, and UEFI firmware. */
 export const processorFeature = (name: string): string => `processor ${name}`

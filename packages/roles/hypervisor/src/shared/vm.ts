@@ -3,17 +3,18 @@
  *
  * The log stores four things under this kind, because they are placed, moved and kept in the same way: machines,
  * containers, replicas and volumes. `readVm` parses a record once into the tagged union `Vm`. Its `type` is derived,
- * and is never stored.
+ * and is never stored. The object has all fields of the record, because teams' drivers and scorers get it. Its type
+ * shows only those of its variant, and hides the life cycle, which `life-cycle/` of the contracts interprets.
  */
 import {
-  backupSchedule, type Follows, followsField, GUEST_KINDS, programExit, type ReplicaFields, replacedField,
-  replacesField, replicaFields, restoredFrom, standbySeconds, volumeCopy
+  addedField, backupSchedule, diskFields, diskProperties, GUEST_KINDS, keepingFields, type LifeRecord, linkOf,
+  programExit, type ReplicaFields, relationFields, replicaFields, restoredFrom, type StandbyRecord,
+  type StateChange, type StateFields, standbySeconds,volumeCopy
 } from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { importedFrom } from './archive.ts'
 import { exposureFields, exposureProperties } from './exposure.ts'
-import { keepingFields } from './kept.ts'
 import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
 import { VOLUME_DRIVER, volumeMount, volumeNameOf } from './volume.ts'
 
@@ -44,13 +45,8 @@ const networkCard = z.object({
 })
 export type NetworkCard = z.output<typeof networkCard>
 
-/**
- * A field that a later release has added. A team may already use that name for its own data, such as `backup: true`. So
- * a value of another shape is ignored, and does not make the resource invalid.
- */
-const added = <Field extends z.ZodType>(field: Field) => field.optional().catch(undefined)
-
-const fields = z.object({
+/** The fields that users define. */
+const settings = z.object({
   driver: word.default('qemu').describe('`qemu`, `container`, or a driver of your own.'),
   image: z.string().max(63).default('').describe('Name of an `image` resource.'),
   cpus: z.int().min(1).max(1_024).default(1).describe('Number of CPUs.'),
@@ -67,14 +63,21 @@ const fields = z.object({
     .describe('For containers: variables besides those of the image.'),
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   ...runFields,
-  backup: added(backupSchedule).describe('For a volume or a virtual machine: how often it is backed up.'),
-  standbySeconds: added(standbySeconds).describe('For a volume: how often a copy on another node gets its changes.'),
+  backup: addedField(backupSchedule).describe('For a volume or a virtual machine: how often it is backed up.'),
+  standbySeconds: addedField(standbySeconds).describe(
+    'For a volume: how often a copy on another node gets its changes.'
+  ),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
     .describe('Selector: only nodes with these tags can have it.'),
   whenLost: z.enum(['wait', 'restart']).default('wait')
-    .describe('What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off.'),
+    .describe('What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off.')
+})
+export type VmSettings = z.output<typeof settings>
+
+const fields = z.object({
+  ...settings.shape,
 
   // The desired state. Orders are counters instead of commands, so a node that sees an order twice carries it out once.
   wanted: z.enum(['running', 'stopped']).default('stopped').describe('Whether it should run.'),
@@ -83,22 +86,10 @@ const fields = z.object({
   commonProcessor: z.string().max(31).optional()
     .describe('The best processor that all hypervisors had when that start was ordered; by default a Westmere.'),
   force: z.boolean().default(false).describe('Whether it is stopped without asking it to shut down.'),
-  install: z.int().min(0).default(0)
-    .describe('Number of the wanted installation, whose disks are made afresh from the image.'),
-  installed: z.boolean().default(false).describe('Whether it has disks. With `false` they are wiped.'),
-  placed: z.int().min(0).default(0)
-    .describe('Number of the last installation that a node was given: its disks exist somewhere, also if that node has left.'),
-  moveTo: z.string().default('').describe('Id of the node that it moves to; empty for none.'),
-  move: z.int().min(0).default(0).describe('Number of the last move.'),
-  moved: z.int().min(0).default(0)
-    .describe('Number of the last move that is complete: the node before it deletes its copy.'),
+  ...diskFields,
   imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
-  restored: added(restoredFrom).describe('The backup that its first installation comes from.'),
-  replaces: added(replacesField).describe('During a restore: the resource whose name it takes once it is filled.'),
-  replaced: added(replacedField).describe('After a restore: the resources whose place it has taken.'),
-  follows: added(followsField).describe('Makes a volume the standby of another, which only `placement` changes.'),
-  resumes: added(z.boolean()).describe('Whether it is stopped only until a restore has switched its volumes.'),
-  followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
+  restored: addedField(restoredFrom).describe('The backup that its first installation comes from.'),
+  ...relationFields,
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
     .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.'),
@@ -114,45 +105,68 @@ const fields = z.object({
   grows: z.boolean().optional().describe('For a replica or volume: whether its disk grows before it is full.'),
   copy: volumeCopy.optional().describe('Makes a volume a copy for the clone of an application, which ends with that.')
 })
-export type VmFields = z.output<typeof fields>
-/** As in the log: fields with a default may be absent. */
-export type VmDefinition = z.input<typeof fields>
+type VmFields = Omit<z.output<typeof fields>, keyof StateFields>
 
-interface VmRecord extends VmFields {
-  readonly id: string
-  readonly name: string
-  /** Id of the node that it is on; empty for none. */
-  readonly parent: string
-  readonly tags: Readonly<Record<string, string>>
-}
+/** The fields to write. Those of the life cycle can only come from a transition. */
+export type VmChange = Partial<VmFields> & StateChange
+
+/** A node runs the same loop for all variants, so a volume has `wanted` and `run` too, and stays stopped. */
+type CommonField =
+  | 'driver' | 'disks' | 'storage' | 'hint' | 'nodeTags' | 'wanted' | 'run' | 'force' | 'problem' | 'task'
+  | 'imported' | 'restored' | 'replaced' | 'secret'
+type GuestField = 'image' | 'cpus' | 'memoryMiB' | 'networks' | 'whenLost' | 'stopSeconds' | keyof typeof exposureFields
+type MachineField = GuestField | 'processor' | 'commonProcessor' | 'firmware' | 'userData' | 'backup'
+type ContainerField = GuestField | 'command' | 'environment' | 'volumes' | keyof typeof runFields
+/** Any `Vm` can be asked whether it has one of these. In the other variants, their type is undefined. */
+type Feature = 'replica' | 'volumes' | 'copy' | 'grows' | 'backup' | 'standbySeconds'
+
+type Variant<Own extends keyof VmFields> = LifeRecord & Pick<ResourceRow, 'tags'> &
+  Pick<VmFields, CommonField | Own> & Partial<Record<Exclude<Feature, Own>, undefined>>
 
 /** A guest of QEMU, or of a team's own driver. */
-export interface Machine extends VmRecord { readonly type: 'machine' }
+export interface Machine extends Variant<MachineField> { readonly type: 'machine' }
 /** A container that a person has defined. */
-export interface Container extends VmRecord { readonly type: 'container' }
+export interface Container extends Variant<ContainerField> { readonly type: 'container' }
 /** A container of an application, which only the deployer changes. */
-export interface Replica extends VmRecord { readonly type: 'replica', readonly replica: ReplicaFields }
+export interface Replica extends Variant<ContainerField | 'replica' | 'ready' | 'exit' | 'grows'> {
+  readonly type: 'replica'
+  readonly replica: ReplicaFields
+}
 /** A disk that containers mount. It never runs. */
-export interface Volume extends VmRecord {
+export interface Volume extends Variant<'backup' | 'standbySeconds' | 'grows' | 'copy'> {
   readonly type: 'volume'
   /** The name that containers and commands use. The name of the resource has a prefix before it. */
   readonly volumeName: string
 }
 /** The copy of a volume on another node. No container can mount it. */
-export interface Standby extends Volume { readonly follows: Follows }
+export type Standby = Volume & StandbyRecord
 export type Vm = Machine | Container | Replica | Volume
 
-/** Derive the type of a record. Call it again after changing the name or the driver. */
-export function classify (record: VmRecord): Vm {
+/**
+ * A `Vm` with the settings of all variants. The log accepts each setting for each variant, and `vm` commands accept a
+ * volume. So the code that validates, shows or reserves what a record says must not go by its type.
+ */
+export type Declared = Vm & VmFields
+export const declared = (vm: Vm): Declared => vm as Declared
+
+/** The whole record, as teams' drivers and scorers get it. */
+export type PublishedVm = Declared & StateFields
+
+/** Derive the type of a record. */
+function classify (record: Pick<ResourceRow, 'id' | 'name' | 'parent' | 'tags'> & VmFields): Declared {
   const { driver, replica } = record
-  if (driver === VOLUME_DRIVER) return { ...record, type: 'volume', volumeName: volumeNameOf(record) }
-  if (replica !== undefined) return { ...record, type: 'replica', replica }
-  return { ...record, type: driver === 'container' ? 'container' : 'machine' }
+  if (driver === VOLUME_DRIVER) return { ...record, type: 'volume', volumeName: volumeNameOf(record) } as Declared
+  if (replica !== undefined) return { ...record, type: 'replica' } as Declared
+  return { ...record, type: driver === 'container' ? 'container' : 'machine' } as Declared
 }
+
+/** A guest or volume as it will be after a write. */
+export const withChange = (vm: Vm, change: VmChange, parent = vm.parent): Declared =>
+  classify({ ...declared(vm), ...change, parent })
 
 export const isVolume = (vm: Vm): vm is Volume => vm.type === 'volume'
 
-export const isStandby = (vm: Vm): vm is Standby => vm.type === 'volume' && vm.follows !== undefined
+export const isStandby = (vm: Vm): vm is Standby => vm.type === 'volume' && linkOf(vm) !== undefined
 
 /** A guest is anything that can run: a machine, a container or a replica. */
 export const isGuest = (vm: Vm): vm is Exclude<Vm, Volume> => vm.type !== 'volume'
@@ -170,17 +184,13 @@ export const isServiceReplica = (vm: Vm): boolean => vm.type === 'replica' && !v
 /** A guest or volume has no node until `placement` assigns one, and again after its node has left the cluster. */
 export const hasNode = ({ parent }: Pick<Vm, 'parent'>): boolean => parent !== ''
 
-/** Whether a move to another node is ordered, and is neither complete nor cancelled. */
-export const isMoving = ({ moveTo }: Pick<Vm, 'moveTo'>): boolean => moveTo !== ''
-
 export const QEMU_DRIVER = 'qemu'
 
 /** Only machines of QEMU have a processor, firmware and backups. Other machines have a team's own driver. */
 export const isQemuMachine = ({ driver }: Vm): boolean => driver === QEMU_DRIVER
 
 /** Backups and standbys are made from snapshots, so a volume that has either of them needs btrfs. */
-export const needsProtection = ({ backup, standbySeconds, follows }: Vm): boolean =>
-  (backup ?? standbySeconds ?? follows) !== undefined
+export const needsProtection = (vm: Vm): boolean => (vm.backup ?? vm.standbySeconds ?? linkOf(vm)) !== undefined
 
 /** Whether it is a volume with btrfs. */
 export const isProtected = (vm: Vm): boolean => isVolume(vm) && (needsProtection(vm) || vm.restored !== undefined)
@@ -232,13 +242,7 @@ export const vmSchema = {
     wanted: { type: 'string', enum: ['running', 'stopped'] },
     run: count,
     force: { type: 'boolean' },
-    install: count,
-    placed: count,
-    installed: { type: 'boolean' },
-    moveTo: text,
-    move: count,
-    moved: count,
-    followed: count,
+    ...diskProperties,
     imported: { type: 'object' },
     problem: text,
     task: text
@@ -272,36 +276,35 @@ const STARTED_WITH = [
   'storage'
 ] as const satisfies ReadonlyArray<keyof VmFields>
 
-/** The fields that users define. In `fields`, they are those before `wanted`. */
-const DEFINED = Object.keys(fields.shape).slice(0, Object.keys(fields.shape).indexOf('wanted')) as Array<keyof VmFields>
+const DEFINED = settings.keyof().options
 
 /** The definition of a guest without its orders, and without the state that `placement` records. */
 export const definedFields = (vm: Vm): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(DEFINED.flatMap(field => vm[field] === undefined ? [] : [[field, vm[field]]]))
+  Object.fromEntries(DEFINED.map(field => [field, declared(vm)[field]]).filter(([, value]) => value !== undefined))
 
 export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> => ({
-  ...Object.fromEntries(STARTED_WITH.map(field => [field, vm[field]])),
+  ...Object.fromEntries(STARTED_WITH.map(field => [field, declared(vm)[field]])),
   // A change of this field applies at once. It is recorded only for a node that shuts down, and cannot read the log.
-  ...vm.stopSeconds === undefined ? {} : { stopSeconds: vm.stopSeconds }
+  ...declared(vm).stopSeconds === undefined ? {} : { stopSeconds: declared(vm).stopSeconds }
 })
 
 /** A guest as it was started. Fields that the definition lacks are as they are now. */
-export function withDefinition (vm: Vm, definition: Readonly<Record<string, unknown>>): Vm {
+export function withDefinition (vm: Vm, definition: Readonly<Record<string, unknown>>): Declared {
   const started = fields.parse(definition)
   // An optional field that the record lacks was unset at the start. An empty record, however, tells nothing.
   const isKnown = Object.keys(definition).length > 0
   const known = STARTED_WITH
     .filter(field => definition[field] !== undefined || (isKnown && started[field] === undefined))
-  return classify({ ...vm, ...Object.fromEntries(known.map(field => [field, started[field]])) })
+  return withChange(vm, Object.fromEntries(known.map(field => [field, started[field]])))
 }
 
 export const isChangedSince = (definition: Readonly<Record<string, unknown>>, vm: Vm): boolean =>
-  STARTED_WITH.some(field =>
-    definition[field] !== vm[field] && JSON.stringify(definition[field]) !== JSON.stringify(vm[field]))
+  STARTED_WITH.some(field => definition[field] !== declared(vm)[field] &&
+    JSON.stringify(definition[field]) !== JSON.stringify(declared(vm)[field]))
 
 /** Rebuild a guest from a saved definition, without a resource. */
-export const restoreVm = (id: string, name: string, definition: Readonly<Record<string, unknown>>): Vm =>
+export const restoreVm = (id: string, name: string, definition: Readonly<Record<string, unknown>>): Declared =>
   classify({ ...fields.parse(definition), id, name, parent: '', tags: {} })
 
 /** A guest that nobody has defined yet, with the defaults. */
-export const newVm = (name: string): Vm => restoreVm('', name, {})
+export const newVm = (name: string): Declared => restoreVm('', name, {})

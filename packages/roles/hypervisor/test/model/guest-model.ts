@@ -8,13 +8,14 @@ import { reviseVm } from '../../src/placement/guests/revisions.ts'
 import { ClusterCapacity } from '../../src/placement/scheduler/rank.ts'
 import type { Host, PlacementView } from '../../src/placement/view.ts'
 import type { GuestFact, MoveFact } from '../../src/shared/facts.ts'
-import { classify, restoreVm, type Vm } from '../../src/shared/vm.ts'
+import { type PublishedVm, restoreVm } from '../../src/shared/vm.ts'
+import { expectOneState, type StoredChange, storedVm } from '../support/records.ts'
 import { EMPTY_OFFER, isOver, Node, type Running, SHARED_OFFER, type Storage } from './model-node.ts'
 
 export type Random = () => number
 export class Model {
   readonly nodes: readonly Node[]
-  vm: Vm
+  vm: PublishedVm
   /** Writes to the disk of the present installation. */
   data = 0
   readonly problems: string[] = []
@@ -38,7 +39,7 @@ export class Model {
     this.#random = random
     this.#isLive = isLive
     this.#isShared = isShared
-    this.vm = restoreVm('v', 'web', this.#isShared ? { whenLost: 'restart' } : {})
+    this.vm = storedVm(restoreVm('v', 'web', this.#isShared ? { whenLost: 'restart' } : {}))
     const shared: Storage = { disk: null, install: 0 }
     this.nodes = ['a', 'b', 'c'].map(id => new Node(id, this.vm, this.#isShared ? shared : { disk: null, install: 0 }))
   }
@@ -47,12 +48,12 @@ export class Model {
   get parent (): Node | undefined { return this.nodes.find(({ id }) => id === this.vm.parent) }
 
   /** The lineage of the log that contains this state. */
-  lineageOf (_vm: Vm): string { return '' }
+  lineageOf (_vm: PublishedVm): string { return '' }
   /** Whether a node carries out what its log says. */
   follows (_node: Node): boolean { return true }
 
   /** @returns the content of new disks */
-  blank (node: Node, vm: Vm): number {
+  blank (node: Node, vm: PublishedVm): number {
     if (vm.install <= this.#used) this.problems.push(`${node.id} installs it again`)
     this.data = 0
     return 0
@@ -62,9 +63,10 @@ export class Model {
 
   say (text: string): void { this.trace.push(text) }
 
-  order (change: Partial<Vm>): void {
+  order (change: StoredChange): void {
     this.say(`order ${JSON.stringify(change)}`)
-    this.vm = classify({ ...this.vm, ...change })
+    this.vm = storedVm(this.vm, change)
+    expectOneState(this.vm)
   }
 
   #hosts (): ReadonlyMap<string, Host> {
@@ -102,7 +104,8 @@ export class Model {
     const revision = reviseVm(vm, view, new ClusterCapacity(view))
     if (revision !== null) {
       this.say(`placement: ${JSON.stringify(revision)}`)
-      this.vm = classify({ ...vm, ...revision.change, parent: revision.parent ?? vm.parent })
+      this.vm = storedVm(vm, { ...revision.change, parent: revision.parent ?? vm.parent })
+      expectOneState(this.vm)
     }
     for (const { id, isReachable, fact } of this.nodes) {
       if (!isReachable) continue
@@ -209,7 +212,7 @@ export class Model {
     }
   }
 
-  * #send (node: Node, vm: Vm, peer: Node, attempt: number): Generator<void, void, void> {
+  * #send (node: Node, vm: PublishedVm, peer: Node, attempt: number): Generator<void, void, void> {
     const { running } = node
     if (running === null) return
     // What was interrupted begins again, and the guest runs meanwhile.
@@ -242,7 +245,7 @@ export class Model {
     return running.process
   }
 
-  * #copy (action: 'receive' | 'fetch', node: Node, vm: Vm, peer: Node): Generator<void, void, void> {
+  * #copy (action: 'receive' | 'fetch', node: Node, vm: PublishedVm, peer: Node): Generator<void, void, void> {
     const { record } = node
     if (this.#isShared && action === 'fetch') {
       // It has ended while it was received, or its disks are not here.

@@ -6,7 +6,8 @@
 import { NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
 import { type Binding, bind, bindingName, type Disks, judgeDisks } from '../../src/hypervisor/guests/kept/verdict.ts'
 import { adoptionOrder } from '../../src/placement/kept/adoption.ts'
-import { classify, type Vm } from '../../src/shared/vm.ts'
+import type { PublishedVm } from '../../src/shared/vm.ts'
+import { expectOneState, type StoredChange, storedVm } from '../support/records.ts'
 import { Model, type Random } from './guest-model.ts'
 import type { Node, Running, Storage } from './model-node.ts'
 
@@ -20,13 +21,13 @@ export class HistoryModel extends Model {
   isGuarded = true
   readonly #random: Random
   readonly #isShared: boolean
-  readonly #entries = new WeakMap<Vm, Entry>()
+  readonly #entries = new WeakMap<PublishedVm, Entry>()
   #entry: Entry = { lineage: '0', version: 0, isAbsent: false }
-  readonly #past: Vm[] = []
+  readonly #past: PublishedVm[] = []
   readonly #writes: Write[] = []
   readonly #tips = new Set<number>()
   readonly #condemnedStamps = new Set<string | undefined>()
-  readonly #bound = new Map<Storage, { readonly binding: Binding, readonly saved: Vm }>()
+  readonly #bound = new Map<Storage, { readonly binding: Binding, readonly saved: PublishedVm }>()
   readonly #followed = new Map<Node, string>()
   /** How often each node has joined. */
   readonly #joins = new Map<Node, number>()
@@ -45,9 +46,10 @@ export class HistoryModel extends Model {
     this.#entry = { ...this.#entry, version: this.#entry.version + 1, ...change }
     this.#entries.set(this.vm, this.#entry)
     this.#past.push(this.vm)
+    expectOneState(this.vm)
   }
 
-  override lineageOf (vm: Vm): string { return this.#entries.get(vm)?.lineage ?? '' }
+  override lineageOf (vm: PublishedVm): string { return this.#entries.get(vm)?.lineage ?? '' }
 
   override place (): void {
     const before = this.vm
@@ -57,7 +59,7 @@ export class HistoryModel extends Model {
   }
 
   /** An installation or a wipe is an order for the disks that the log describes. */
-  override order (change: Partial<Vm>): void {
+  override order (change: StoredChange): void {
     if (this.#entry.isAbsent) return
     const { installed, stamp } = this.vm
     if (installed && (change.installed === false || change.install !== undefined)) {
@@ -69,7 +71,7 @@ export class HistoryModel extends Model {
     this.#note()
   }
 
-  override blank (_node: Node, { stamp }: Vm): number {
+  override blank (_node: Node, { stamp }: PublishedVm): number {
     return this.#writes.push({ stamp, isCondemned: this.#condemnedStamps.has(stamp) }) - 1
   }
 
@@ -180,7 +182,7 @@ export class HistoryModel extends Model {
       (vm.wanted === 'running' || !parent.isReachable) && parent.storage.install > 0
     if (isParentBusy || (this.#isShared && nodes.some(isInWay))) return false
     const order = adoptionOrder(kept, known.saved, this.#entry.isAbsent ? undefined : vm, lineage)
-    this.vm = classify({ ...known.saved, ...order, stamp: known.binding.stamp, parent: node.id })
+    this.vm = storedVm(known.saved, { ...order, stamp: known.binding.stamp, parent: node.id })
     this.say(`adopt on ${node.id}: ${JSON.stringify(order)}`)
     this.#note({ isAbsent: false })
     Object.assign(this.#writes[node.disk?.data ?? -1] ?? {}, { stamp: known.binding.stamp })

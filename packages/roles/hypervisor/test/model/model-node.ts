@@ -2,7 +2,7 @@
 
 import { completedTransfer, type LocalGuest, moveFactOf, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import type { GuestFact, MoveFact } from '../../src/shared/facts.ts'
-import type { Vm } from '../../src/shared/vm.ts'
+import type { PublishedVm } from '../../src/shared/vm.ts'
 
 interface Disk { install: number, data: number }
 export interface Running {
@@ -37,7 +37,7 @@ export class Node {
   refused = 0
   sentTo = 0
   /** The order as this node has it. */
-  vm: Vm
+  vm: PublishedVm
   work: Generator<void, void, void> | null = null
   fact: GuestFact | undefined
   move: MoveFact | null = null
@@ -45,7 +45,7 @@ export class Node {
   readonly heard = new Map<string, MoveFact | null>()
   isReachable = true
 
-  constructor (id: string, vm: Vm, storage: Storage) {
+  constructor (id: string, vm: PublishedVm, storage: Storage) {
     this.id = id
     this.vm = vm
     this.storage = storage
@@ -85,5 +85,5 @@ export const EMPTY_OFFER = {
 export const SHARED_OFFER = { ...EMPTY_OFFER, storages: { local: { freeMiB: 9_999, shared: true } } }
 
 /** Whether a node has learned that a step of a move is not wanted any more. */
-export const isOver = ({ move, wanted }: Vm, { vm }: Node): boolean =>
+export const isOver = ({ move, wanted }: PublishedVm, { vm }: Node): boolean =>
   vm.moveTo === '' || vm.move !== move || vm.wanted !== wanted

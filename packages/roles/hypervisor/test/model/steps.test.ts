@@ -9,6 +9,7 @@ import { Preparation } from '../../src/hypervisor/guests/moves/preparation.ts'
 import { type LocalGuest, nextStep, type StepContext } from '../../src/hypervisor/guests/step.ts'
 import { restoreVm } from '../../src/shared/vm.ts'
 import { replicaOf } from '../placement/replica-order.ts'
+import { storedVm } from '../support/records.ts'
 import { Model } from './guest-model.ts'
 import { disturb, turn } from './model-events.ts'
 import { randomFrom } from './random.ts'
@@ -63,11 +64,11 @@ t.test('a guest that was received for a move that did not happen starts from its
   } as const
   const context = { self: 'b', isLive: true, isShared: true, isCurrent: true, peer: null, refused: 0 }
   t.equal(nextStep(vm, local, context).action, 'stop')
-  t.equal(nextStep({ ...vm, moved: 1 }, local, context).action, 'resume')
+  t.equal(nextStep(storedVm(vm, { moved: 1 }), local, context).action, 'resume')
 })
 
 t.test("a team's own field with the name of a later one leaves its guest usable", async t => {
-  const { backup, replaces } = restoreVm('v', 'web', { backup: true, replaces: 'old-web' })
+  const { backup, replaces } = storedVm(restoreVm('v', 'web', { backup: true, replaces: 'old-web' }))
   t.same([backup, replaces], [undefined, undefined])
 })
 

@@ -5,7 +5,7 @@
 import { defineRole, type ResourceRow, trackResources } from '@hivemind/role'
 import * as z from 'zod'
 import { factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact } from '../../src/shared/facts.ts'
-import { readVm, VM_KIND } from '../../src/shared/vm.ts'
+import { type PublishedVm, readVm, VM_KIND } from '../../src/shared/vm.ts'
 
 const OFFER: HypervisorFact = {
   cpus: 128, memoryMiB: 4_194_304, storages: { local: { freeMiB: 67_108_864, shared: false } }, drivers: ['qemu'],
@@ -13,7 +13,7 @@ const OFFER: HypervisorFact = {
 }
 
 function factOf (row: ResourceRow, self: string): Partial<GuestFact> | null {
-  const vm = readVm(row)
+  const vm = readVm(row) as PublishedVm | string
   if (typeof vm === 'string' || vm.parent !== self) return null
   const install = vm.installed ? vm.install : 0
   return vm.wanted === 'running' ? { state: 'running', install, run: vm.run } : { state: 'stopped', install }

@@ -3,6 +3,7 @@ import t from 'tap'
 import { FailedMoves } from '../../src/placement/guests/failed-moves.ts'
 import { factName } from '../../src/shared/facts.ts'
 import { newVm } from '../../src/shared/vm.ts'
+import { storedVm } from '../support/records.ts'
 import { Cluster } from './placement-cluster.ts'
 
 const web = { names: ['web'] }
@@ -45,7 +46,7 @@ t.test('a move that has failed is forgotten after ten minutes', async t => {
   for (const clock of [Date, performance]) t.capture(clock, 'now', () => nowMs)
   const [moves, wakes] = [new FailedMoves(), [] as number[]]
   const revise = (move: number) =>
-    moves.allow({ ...newVm('web'), move, problem: 'it did not move: no space' }, null, at => wakes.push(at))
+    moves.allow(storedVm(newVm('web'), { move, problem: 'it did not move: no space' }), null, at => wakes.push(at))
   t.equal(revise(1), null)
   t.same(wakes, [601_000])
   nowMs = 601_000

@@ -3,7 +3,8 @@ import type { FeedRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import { role } from '../../src/placement/index.ts'
 import { factName, GUESTS, HYPERVISORS } from '../../src/shared/facts.ts'
-import { readVm, } from '../../src/shared/vm.ts'
+import { type PublishedVm, readVm } from '../../src/shared/vm.ts'
+import { storedVm } from '../support/records.ts'
 
 export const OFFER = {
   cpus: 8, memoryMiB: 8_192, drivers: ['qemu', 'container', 'hivemind-volume'], keepRemovedDays: 7,
@@ -34,7 +35,7 @@ export class Cluster {
     const row = this.rows.find(one => one.name === name)
     const vm = row === undefined ? 'missing' : readVm(row)
     if (typeof vm === 'string') throw new Error(`${name}: ${vm}`)
-    return vm
+    return storedVm(vm)
   }
 
   /** Let all reachable nodes do what the log says, and tell it. */
@@ -53,7 +54,7 @@ export class Cluster {
   }
 
   #factsOf (node: string): Record<string, unknown> {
-    const facts = this.rows.map(row => readVm(row)).flatMap(vm => {
+    const facts = this.rows.map(row => readVm(row) as PublishedVm | string).flatMap(vm => {
       if (typeof vm === 'string' || (vm.parent !== node && vm.moveTo !== node)) return []
       const install = vm.installed ? vm.install : 0
       const exchanged = vm.moveTo === '' ? {} : { exchanged: `files-${vm.move}` }

@@ -9,25 +9,26 @@ import { placementProblems } from '../../src/placement/problems.ts'
 import type { Host, PlacementView } from '../../src/placement/view.ts'
 import { startAdvice, whereAdvice } from '../../src/shared/advice.ts'
 import { factName, type GuestFact, hypervisorFact } from '../../src/shared/facts.ts'
-import { classify, newVm, type Vm } from '../../src/shared/vm.ts'
+import { newVm, type PublishedVm } from '../../src/shared/vm.ts'
+import { storedVm } from '../support/records.ts'
 import { Cluster, OFFER } from './placement-cluster.ts'
 
 const NOW = 3_600_000
-const VM: Vm = { ...newVm('web'), id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 }
+const VM = storedVm(newVm('web'), { id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 })
 
-function viewOf (vm: Partial<Vm>, fact: Partial<GuestFact>, over: Partial<Host>): PlacementView {
+function viewOf (vm: Partial<PublishedVm>, fact: Partial<GuestFact>, over: Partial<Host>): PlacementView {
   const host: Host = {
     id: 'a', name: 'a', reachable: true, isDraining: false, tags: {}, fence: null, offer: hypervisorFact.parse(OFFER),
     guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
   }
   return {
-    vms: new Map([[VM.id, classify({ ...VM, ...vm })]]),
+    vms: new Map([[VM.id, storedVm(VM, vm)]]),
     hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
     invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
   }
 }
 
-const CASES: ReadonlyArray<readonly [string, Partial<Vm>, Partial<GuestFact>, Partial<Host>, RegExp]> = [
+const CASES: ReadonlyArray<readonly [string, Partial<PublishedVm>, Partial<GuestFact>, Partial<Host>, RegExp]> = [
   ['a guest that runs', {}, {}, {}, /^$/],
   ['one that starts', {}, { state: 'starting', since: NOW - 60_000 }, {}, /^$/],
   ['one whose image takes long', {}, { state: 'installing' }, {}, /^$/],
@@ -91,7 +92,7 @@ t.test('a report of progress does not count as a failure', async t => {
 })
 
 t.test('errors about a replica name its application, and those about a guest a vm command', async t => {
-  const replica = classify({ ...VM, driver: 'container', replica: { application: 'shop', service: 'web' } as never })
+  const replica = storedVm(VM, { driver: 'container', replica: { application: 'shop', service: 'web' } as never })
   t.same([startAdvice(replica), whereAdvice(replica)],
     ['see why: hivemind app show shop', 'hivemind app show shop shows where it is'])
   t.same([startAdvice(VM), whereAdvice(VM)],

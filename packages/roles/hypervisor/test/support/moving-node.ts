@@ -1,8 +1,8 @@
 /** Moves the disks of stopped guests between two directories, over a real connection and with the checks of a node. */
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Driver, Guest } from '../../src/hypervisor/driver.ts'
 import { fetchChecked } from '../../src/hypervisor/guests/moves/mover.ts'
+import type { Driver, Guest } from '../../src/hypervisor/own-driver.ts'
 import type { OfferedDisks } from '../../src/hypervisor/transfer/file-server.ts'
 import { PeerTransfer } from '../../src/hypervisor/transfer/peer-transfer.ts'
 import { volumeFile } from '../../src/hypervisor/volumes/driver.ts'

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { GuestPlace } from '../../src/hypervisor/driver.ts'
+import type { GuestPlace } from '../../src/hypervisor/own-driver.ts'
 import { volumeFile } from '../../src/hypervisor/volumes/driver.ts'
 
 type Place = Pick<GuestPlace, 'disks' | 'directory'>

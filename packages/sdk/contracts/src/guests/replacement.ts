@@ -8,7 +8,10 @@
  * The log changes one resource at a time. So only the head of a set has its phase, and the head is created first and
  * renamed last: one write decides whether a whole set takes effect or none of it does.
  */
-import * as z from 'zod'
+import {
+  type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
+} from '../life-cycle/record.ts'
+import { advanceSet, enterSet, firstInstallation, type SetHead } from '../life-cycle/transitions.ts'
 import { GUEST_KINDS } from './replica.ts'
 
 type Definition = Readonly<Record<string, unknown>>
@@ -24,66 +27,19 @@ export interface GuestRow {
   readonly changedIndex?: number | undefined
 }
 
-const fields = z.record(z.string(), z.unknown())
-const setStamp = {
-  /** Twelve random hexadecimal digits. */
-  set: z.string().max(32),
-  /** When it was ordered, in milliseconds since 1970. A later set supersedes an earlier one. */
-  at: z.int().min(0)
-}
-
-/** A failover takes standbys as they are. A switchover first fetches the last changes of their volumes. */
-const promotionMode = z.enum(['failover', 'switchover'])
-export type PromotionMode = z.output<typeof promotionMode>
-
-/** The field `replaces`, which makes a resource a replacement until it has taken over its name. */
-export const replacesField = z.object({
-  ...setStamp,
-  /** The name of the resource whose place it takes. That need not exist. */
-  name: z.string().max(128),
-  /** The fields that it gets only with that name, such as addresses, which two guests cannot share. */
-  fields: fields.optional(),
-  head: z.object({
-    count: z.int().min(1),
-    /** From `switching` on, the set cannot be cancelled, unless it is tentative. */
-    phase: z.enum(['filling', 'switching', 'cancelled']),
-    /** When it entered the phase `switching`. */
-    since: z.int().min(0).optional(),
-    /** Set if the members are standbys. */
-    promotion: promotionMode.optional(),
-    /** Set while a switchover lacks its last transfer: the time at which `placement` cancels it. */
-    tentativeUntil: z.int().min(0).optional()
-  }).optional()
-})
-export type Replaces = z.output<typeof replacesField>
-
-/** The field `replaced`, in which a resource remembers its predecessors once it has taken over their name. */
-export const replacedField = z.object({
-  ...setStamp,
-  /** The IDs of its predecessors, the latest first. A node that still runs one of them stops it. */
-  ids: z.array(z.string()),
-  /** After an automatic failover: the time up to which the standby had the data; 0 if a wrong clock hides it. */
-  lostAfter: z.int().min(0).max(8e15).optional(),
-  /** The end of the lost period. `at` only orders the sets, and stays in the future once a clock was ahead. */
-  lostUntil: z.int().min(0).max(8e15).optional(),
-  /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
-  last: z.object({ id: z.string(), node: z.string(), fields }).optional()
-})
-export type Replaced = z.output<typeof replacedField>
-
 /** The stamp in `replaced` of a volume whose predecessors all had the same data. */
 export const NO_RESTORE = { set: '', at: 0 } as const
 
 export const replacedIn = (row: GuestRow | undefined): Replaced | undefined =>
   replacedField.optional().safeParse(row?.definition['replaced']).data
 
-export interface Replacement<Row extends GuestRow = GuestRow> { readonly row: Row, readonly replaces: Replaces }
+export interface Replacement<Row extends GuestRow = GuestRow> { readonly row: Row, readonly membership: Membership }
 
 export interface ReplacementSet<Row extends GuestRow = GuestRow> {
   readonly id: string
   readonly at: number
   /** A set without a head counts as cancelled. */
-  readonly phase: NonNullable<Replaces['head']>['phase']
+  readonly phase: SetHead['phase']
   readonly promotion: PromotionMode | undefined
   readonly isTentative: boolean
   readonly head: Replacement<Row> | undefined
@@ -95,18 +51,17 @@ export interface ReplacementSet<Row extends GuestRow = GuestRow> {
 
 /** @returns the oldest first */
 export function replacementSets<Row extends GuestRow> (rows: readonly Row[]): ReadonlyArray<ReplacementSet<Row>> {
-  const all = rows.filter(({ kind, definition }) => kind === GUEST_KINDS.guest && 'replaces' in definition)
-    .flatMap(row => {
-      const replaces = replacesField.safeParse(row.definition['replaces']).data
-      return replaces === undefined ? [] : [{ row, replaces }]
-    })
-  return [...Map.groupBy(all, ({ replaces }) => replaces.set)].map(([id, found]): ReplacementSet<Row> => {
-    const head = found.find(({ replaces }) => replaces.head !== undefined)
-    const { phase = 'cancelled', promotion, tentativeUntil } = head?.replaces.head ?? {}
+  const all = rows.filter(({ kind }) => kind === GUEST_KINDS.guest).flatMap(row => {
+    const membership = membershipIn(row)
+    return membership === undefined ? [] : [{ row, membership }]
+  })
+  return [...Map.groupBy(all, ({ membership }) => membership.set)].map(([id, found]): ReplacementSet<Row> => {
+    const head = found.find(({ membership }) => membership.head !== undefined)
+    const { phase = 'cancelled', promotion, tentativeUntil } = head?.membership.head ?? {}
     return {
-      id, head, at: head?.replaces.at ?? 0, phase, promotion, isTentative: tentativeUntil !== undefined,
+      id, head, at: head?.membership.at ?? 0, phase, promotion, isTentative: tentativeUntil !== undefined,
       members: found.toSorted((one, other) => Number(one === head) - Number(other === head)),
-      names: new Set(found.map(({ replaces }) => replaces.name))
+      names: new Set(found.map(({ membership }) => membership.name))
     }
   }).sort((one, other) => one.at - other.at || (one.id < other.id ? -1 : 1))
 }
@@ -116,11 +71,11 @@ export function replacementSets<Row extends GuestRow> (rows: readonly Row[]): Re
  *
  * @throws if the switch has begun
  */
-export function cancelledReplacement ({ definition }: Pick<GuestRow, 'definition'>): Definition {
-  const replaces = replacesField.safeParse(definition['replaces']).data
-  if (replaces?.head === undefined || replaces.head.phase === 'switching')
+export function cancelledReplacement (row: GuestRow): Definition {
+  const membership = membershipIn(row)
+  if (membership?.head === undefined || membership.head.phase === 'switching')
     throw new Error('the restore is taking effect already; when it has ended, go back with --undo')
-  return { ...definition, replaces: { ...replaces, head: { ...replaces.head, phase: 'cancelled' } } }
+  return { ...row.definition, ...advanceSet(membership, { phase: 'cancelled' }) }
 }
 
 /** A resource as it is to be after a restore. Without a parent, `placement` chooses its node. */
@@ -153,15 +108,14 @@ export function replacementRows (
     const { first = [], later = [] } = Object.groupBy(entries, ([field]) =>
       DEFERRED.includes(field) ? 'later' : 'first'
     )
-    const replaces: Replaces = {
+    const membership: Membership = {
       set, at, name, fields: Object.fromEntries(later),
       ...index === 0 && { head: { count: drafts.length, phase: 'filling' } }
     }
-    const installation = { installed: true, install: 1, placed: Number(parent !== '') }
     return {
       id: id ?? `R${set}${index.toString(16).padStart(4, '0')}`, kind: GUEST_KINDS.guest, parent, tags, keys: [],
       name: `${name.slice(0, 110)}.new-${set.slice(0, 6)}`,
-      definition: { ...installation, ...Object.fromEntries(first), replaces }
+      definition: { ...firstInstallation(parent), ...Object.fromEntries(first), ...enterSet(membership) }
     }
   })
 }
@@ -205,7 +159,7 @@ export function restoreStatus<Row extends GuestRow> (
     return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
   }
   const reports = set.members.filter(({ row }) => problemOf(row) !== '')
-    .map(({ row, replaces }) => `${replaces.name}: ${problemOf(row)}`)
+    .map(({ row, membership }) => `${membership.name}: ${problemOf(row)}`)
   const progress = reports.find(text => text.includes(RESTORE_PROGRESS)) ?? ''
   const failure = reports.find(text => !text.includes(RESTORE_PROGRESS)) ?? ''
   const obstacle = String(set.head?.row.definition['problem'] || failure)

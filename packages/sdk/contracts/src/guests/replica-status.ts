@@ -1,6 +1,9 @@
 /** What the log and the hypervisors say about a replica. Pure. */
 import * as z from 'zod'
+import { type LifeRecord, lifeOf } from '../life-cycle/record.ts'
+import { hasDisks, wasEverPlaced } from '../life-cycle/state.ts'
 import type { Topic } from '../topic.ts'
+import type { GuestRow } from './replacement.ts'
 
 /** `guests` has a fact for each guest, under its ID in lower case. `hypervisors` has the one fact `node`. */
 export const GUEST_TOPICS = { guests: 'guests', hypervisors: 'hypervisors' } as const
@@ -33,7 +36,7 @@ export const HYPERVISOR_OFFERS: Topic<Offer, Offer> =
 /** The fields of a guest's definition that say what the log wants. */
 const ordered = z.object({
   wanted: z.string().default('stopped'), run: z.int().default(0), problem: z.string().default(''),
-  installed: z.boolean().default(false), placed: z.int().default(0), exit: programExit.optional(),
+  exit: programExit.optional(),
   networks: z.array(z.object({ address: z.string().default('') })).default([])
 })
 /** The fields of a node's fact that say what the guest really does. */
@@ -72,7 +75,7 @@ export interface ObservedReplica {
   readonly problem: string
 }
 
-interface Row { readonly id: string, readonly parent: string, readonly definition: unknown }
+type Row = Pick<GuestRow, 'id' | 'name' | 'parent' | 'definition'>
 
 /** @param facts - what the replica's node publishes on the topic `guests`; undefined if it does not report */
 export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>> | undefined): ObservedReplica {
@@ -81,7 +84,7 @@ export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>
   const fact = reported.safeParse(facts?.[row.id.toLowerCase()]).data
   const exit = [order.exit, fact?.exit].find(one => one?.run === order.run)
   return {
-    phase: order.exit?.run === order.run ? 'ended' : phaseOf(row, order, fact, facts !== undefined),
+    phase: order.exit?.run === order.run ? 'ended' : phaseOf(lifeOf(row), order, fact, facts !== undefined),
     address: order.networks[0]?.address ?? '', health: fact?.health, exit, restarts: fact?.restarts ?? 0,
     wasHealthy: fact?.wasHealthy, allRestarts: fact?.allRestarts, memoryKills: fact?.memoryKills,
     problem: fact?.problem || order.problem, ...fact?.listeners && { listeners: fact.listeners }
@@ -89,11 +92,11 @@ export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>
 }
 
 function phaseOf (
-  { parent }: Row, { wanted, run, installed, placed }: z.output<typeof ordered>,
+  record: LifeRecord, { wanted, run }: z.output<typeof ordered>,
   fact: z.output<typeof reported> | undefined, isReporting: boolean
 ): ObservedReplica['phase'] {
-  if (parent === '') return placed === 0 ? 'placing' : 'lost'
-  if (!installed) return 'lost'
+  if (record.parent === '') return wasEverPlaced(record) ? 'lost' : 'placing'
+  if (!hasDisks(record)) return 'lost'
   if (!isReporting || fact?.state === 'unknown') return 'unknown'
   // A node that has just begun has not looked at all its guests yet.
   if (fact === undefined) return run === 0 ? 'preparing' : 'unknown'

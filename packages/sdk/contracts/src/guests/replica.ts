@@ -6,6 +6,7 @@
 import * as z from 'zod'
 import { containerSpec, type ServiceSpec, serviceDraft, serviceRights } from '../applications/application.ts'
 import { runtimeOptions } from '../applications/runtime-options.ts'
+import { firstInstallation } from '../life-cycle/transitions.ts'
 
 export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image' } as const
 
@@ -116,7 +117,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     networks: order.networks.map(network => ({ network })), services: order.services,
     volumes: volumes.map(({ name, path, readOnly, external }) =>
       ({ name: external ? name : order.volumeName(name), path, readOnly })),
-    replica, secret: secret || undefined, installed: true, install: 1, wanted: 'stopped', run: 0
+    replica, secret: secret || undefined, ...firstInstallation(), wanted: 'stopped', run: 0
   })
 }
 

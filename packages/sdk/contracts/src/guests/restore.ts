@@ -4,6 +4,9 @@
  */
 import * as z from 'zod'
 import { readRows } from '../kind.ts'
+import { lifeOf } from '../life-cycle/record.ts'
+import { hasDisks, wasEverPlaced } from '../life-cycle/state.ts'
+import { returnToDisks } from '../life-cycle/transitions.ts'
 import {
   BACKUP_RECORD, type BackupPart, type BackupRecord, isMisdated, newestBackupFirst, PROTECTED_VOLUMES
 } from '../storage/backup.ts'
@@ -84,7 +87,7 @@ export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition
 
 /** Whether the disks of a volume or machine are on a node that is gone or unreachable. */
 export const isStranded = (row: GuestRow | undefined, isReachable: (node: string) => boolean): boolean =>
-  row?.definition['installed'] === true && Number(row.definition['placed']) > 0 && !isReachable(row.parent)
+  row !== undefined && hasDisks(lifeOf(row)) && wasEverPlaced(lifeOf(row)) && !isReachable(row.parent)
 
 export interface UndoTerms {
   /** Ids of the reachable nodes that say that they keep the disks of a resource. */
@@ -113,7 +116,5 @@ export function undoDraft (
     throw new Error(`the earlier data of ${name} was discarded, or its node is away; hivemind vm disks shows what ` +
       'nodes keep. Nothing was changed')
   }
-  const { install } = last.fields
-  const definition = { ...settings, ...last.fields, placed: install, made: install, adopted: `undo/${set}` }
-  return { id: last.id, name, tags, parent, definition }
+  return { id: last.id, name, tags, parent, definition: { ...settings, ...returnToDisks(last.fields, set) } }
 }

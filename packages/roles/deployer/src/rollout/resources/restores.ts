@@ -4,7 +4,8 @@
  * one that had data, and deletes the temporary copies that `app restore --as` makes. Pure.
  */
 import {
-  cancelledReplacement, GUEST_KINDS, type RestoreStatus, replacedIn, restoreStatus, type ServiceSpec
+  cancelledReplacement, GUEST_KINDS, hasDisks, lifeOf, type RestoreStatus,replacedIn, restoreStatus,
+  type ServiceSpec, wipeDisks
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -92,7 +93,7 @@ const isTemporaryCopy = (application: Application): boolean =>
 
 /** The next step in deleting a volume: its node wipes the data first, and then the resource is removed. */
 export function deleteVolume (row: ResourceRow, reason: string, snapshot: Snapshot): readonly Operation[] {
-  if (row.definition['installed'] === true) return [patch(row, { installed: false }, reason)]
+  if (hasDisks(lifeOf(row))) return [patch(row, wipeDisks(), reason)]
   const { install = 0, state = 'stopped' } = diskReportOf(row, snapshot) ?? {}
   return install === 0 && state !== 'wiping' ? [remove(row, reason)] : []
 }

@@ -8,7 +8,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type ApplicationSettings, isUdp, PRIVATE_NETWORKS, type Purge, ROUTE, type RouteGroup, TCP_IDLE_SECONDS
+  type ApplicationSettings, isMoving, isUdp, lifeOf, PRIVATE_NETWORKS, type Purge, ROUTE, type RouteGroup,
+  TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { supportsHolds } from '../../compat.ts'
@@ -180,12 +181,12 @@ function holdsRequests (route: ResourceRow, claims: Claims, rollout: RolloutStat
   const target = claims.find(isOfTarget)?.version ?? (rollout.isTrial ? version : undefined)
   if (!supportsHolds(rollout.snapshot.view) || target === undefined || target.replicas === 0) return false
   const live = claims.flatMap(({ plan }) => plan.replicas.filter(({ isLive }) => isLive))
-  if (rollout.awaitsSwitch(target) || live.some(one => yielding.has(one) || isMoving(one))) return true
+  if (rollout.awaitsSwitch(target) || live.some(one => yielding.has(one) || isOnTheMove(one))) return true
   return route.definition['hold'] === true && !isServed(route, rollout) &&
     !rollout.clock.hasLasted(`hold ${route.id}`, LIMITS_MS.gate)
 }
 
-const isMoving = ({ row }: Replica): boolean => Boolean(row.definition['moveTo'])
+const isOnTheMove = ({ row }: Replica): boolean => isMoving(lifeOf(row))
 
 function isServed (route: ResourceRow, { snapshot }: RolloutState): boolean {
   const { instance } = snapshot.routeStatus(route)

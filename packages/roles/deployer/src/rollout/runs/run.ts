@@ -5,7 +5,7 @@
  * replaced. The change to `running` names one guest, and only that one is ever started. The guest is removed after the
  * result is recorded. So a new holder neither repeats a run nor forgets one.
  */
-import { GUEST_KINDS, stoppedReplica } from '@hivemind/contracts'
+import { GUEST_KINDS, isMoving, lifeOf, stoppedReplica, wasEverToldToMove } from '@hivemind/contracts'
 import { type Run, runName, shortReason } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { volumeResource } from '../../state/names.ts'
@@ -81,11 +81,15 @@ function recordStart (run: RecordedRun, { row, node, release }: Replica, { clock
  * being drained. But it must not be moving, because a move ends a job for good.
  */
 const isUsable = (guest: Replica, rollout: RolloutState): boolean =>
-  guest.isPinned ? guest.phase !== 'lost' && !guest.row.definition['move'] : nodeLossCause(guest, rollout) === undefined
+  guest.isPinned
+    ? guest.phase !== 'lost' && !wasEverToldToMove(lifeOf(guest.row))
+    : nodeLossCause(guest, rollout) === undefined
 
 function movingVolume ({ spec }: ServiceVersion, { name: app, snapshot }: RolloutState): string {
-  const moving = spec.volumes
-    .find(one => snapshot.find(GUEST_KINDS.guest, volumeResource(app, one))?.definition['moveTo'])
+  const moving = spec.volumes.find(one => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, one))
+    return row !== undefined && isMoving(lifeOf(row))
+  })
   return moving === undefined ? '' : `its volume ${moving.name} moves to another node`
 }
 

@@ -1,5 +1,8 @@
 /** Orders the copies of the volumes for a clone, each on the node of its original, and waits for them. Pure. */
-import { copyStatus, GUEST_KINDS, type VolumeCopy, volumeDefinition, volumeResourceName } from '@hivemind/contracts'
+import {
+  copyStatus, firstInstallation, GUEST_KINDS, hasDisks, lifeOf, permits, type VolumeCopy, volumeDefinition,
+  volumeResourceName
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { TAGS, volumeResource } from '../../state/names.ts'
 import { listOf } from '../../state/snapshot.ts'
@@ -44,16 +47,16 @@ function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: ap
       const mayCopy = mounts[0].external === true || row?.tags[TAGS.app] === app
       return { name, mounts, original: mayCopy ? row : undefined }
     })
-  const unsettled = missing.find(({ original }) => original?.definition['installed'] === true &&
-    (original.parent === '' || Boolean(original.definition['moveTo'])))?.original
+  const unsettled = missing.flatMap(({ original }) => original ?? [])
+    .find(row => hasDisks(lifeOf(row)) && !permits(lifeOf(row), 'mount'))
   if (unsettled !== undefined) return waiting(`the volume ${nameOf(unsettled)} moves, or has lost its node`)
   const operations = missing.map(({ name, mounts, original }) => {
-    const { disks, storage = 'local', installed, grows } = original?.definition ?? {}
+    const { disks, storage = 'local', grows } = original?.definition ?? {}
     const sizeMiB = Math.max(...[...mounts, ...listOf<{ sizeMiB?: number }>(disks)].map(one => one.sizeMiB ?? 0))
     // If the original has no disk yet, the clone gets an empty volume on any node.
-    const from = installed === true ? original : undefined
+    const from = original !== undefined && hasDisks(lifeOf(original)) ? original : undefined
     const definition = {
-      ...volumeDefinition(sizeMiB || undefined, String(storage)), ...from && { installed: true, install: 1, placed: 1 },
+      ...volumeDefinition(sizeMiB || undefined, String(storage)), ...from && firstInstallation(from.parent),
       ...grows === true && { grows },
       copy: { set, count: originals.size, freezeSeconds, ...from && { of: nameOf(from) } } satisfies VolumeCopy
     }

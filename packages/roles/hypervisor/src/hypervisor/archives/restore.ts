@@ -1,11 +1,12 @@
 /** Installs an imported guest or volume from the archive that its node has unpacked. */
 import { createReadStream, existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { isFirstInstallation } from '@hivemind/contracts'
 import { volumeEntry } from '../../shared/archive.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { sizeOf } from '../../shared/volume.ts'
-import type { Driver, Guest } from '../driver.ts'
 import { unpackTree } from '../os/tar.ts'
+import type { Driver, Guest } from '../own-driver.ts'
 import { withEnoughRoom } from '../transfer/disks.ts'
 import { makeVolume } from '../volumes/driver.ts'
 import { restoreMachine } from './machines.ts'
@@ -14,7 +15,7 @@ import { restoreMachine } from './machines.ts'
 export const archivesIn = (main: string): string => join(main, 'archives')
 
 /** Only the first installation comes from the archive. Later ones begin with the image, as for any guest. */
-export const importOf = ({ imported, install }: Vm): Vm['imported'] => install === 1 ? imported : undefined
+export const importOf = (vm: Vm): Vm['imported'] => isFirstInstallation(vm) ? vm.imported : undefined
 
 /** Make the disks of a new installation. */
 export async function provision (guest: Guest, driver: Driver): Promise<void> {

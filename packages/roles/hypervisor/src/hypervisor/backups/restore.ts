@@ -2,11 +2,12 @@
  * Installs a volume or machine from the backup that its field `restored` names. An interrupted restore begins again.
  */
 import { join } from 'node:path'
-import { RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
+import { hasDisks, isFirstInstallation, RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { isQemuMachine, isVolume, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type GuestPlace, type ReportProgress } from '../driver.ts'
+import { DisksBusyError, type ReportProgress } from '../driver.ts'
 import { removeTree } from '../os/files.ts'
+import type { GuestPlace } from '../own-driver.ts'
 import { pointOf } from '../volumes/driver.ts'
 import { writtenBytesAt } from '../volumes/mounts.ts'
 import { restoreDisks } from './machines.ts'
@@ -20,7 +21,7 @@ const STALL_MINUTES = 15
 const SHOWN_BYTES_MIN = 16 * 1_048_576
 
 /** Only the first installation comes from the backup. Later ones are empty, or begin with the image. */
-export const backupOf = ({ restored, install }: Vm): RestoredFrom | undefined => install === 1 ? restored : undefined
+export const backupOf = (vm: Vm): RestoredFrom | undefined => isFirstInstallation(vm) ? vm.restored : undefined
 
 /** What a restore reads from the cluster: the password of the repository, and whether the guest is still wanted. */
 interface Cluster {
@@ -44,7 +45,7 @@ export async function restoreGuest (
   let writtenBefore = 0
   const look = (): void => {
     const now = node.find(vm.id)
-    if (now?.parent !== vm.parent || !now.installed || backupOf(now)?.snapshot !== snapshot)
+    if (now?.parent !== vm.parent || !hasDisks(now) || backupOf(now)?.snapshot !== snapshot)
       throw new DisksBusyError('its restore was called off')
     // The used space would not show progress, because restic allocates a whole file before it downloads any of it.
     const written = writtenBytesAt(pointOf(place))

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { hasDisks } from '@hivemind/contracts'
 import { type ActionContext, type Ask, defineAsk } from '@hivemind/role'
 import { formatSize, syncFile } from '@hivemind/system'
 import * as z from 'zod'
@@ -55,7 +56,7 @@ export const exportAction = (archives: Archives) => ({
       throw new Error('an admin must name a directory: hivemind role update hypervisor --set exports.directory=PATH')
     const isNamed = matcherOf(name)
     const named = [...view.vms.values()].map(readVm)
-      .flatMap(vm => typeof vm === 'string' || isVolume(vm) || !isNamed(vm.name) || !vm.installed ? [] : [vm])
+      .flatMap(vm => typeof vm === 'string' || isVolume(vm) || !isNamed(vm.name) || !hasDisks(vm) ? [] : [vm])
     if (named.length === 0) throw new Error(`there is no guest "${name}" with disks`)
     const here = named.filter(({ parent }) => parent === self.id)
     const failures: string[] = []

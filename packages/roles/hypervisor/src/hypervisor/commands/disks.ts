@@ -4,10 +4,11 @@ import { join } from 'node:path'
 import { type Ask, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { withDefinition } from '../../shared/vm.ts'
-import type { GuestPlace, Snapshot, SnapshotGuest } from '../driver.ts'
+import type { Snapshot } from '../driver.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { MIB } from '../os/files.ts'
 import { checkRoomForCopy } from '../os/storages.ts'
+import type { GuestPlace, SnapshotGuest } from '../own-driver.ts'
 
 const snapshot = z.string().min(1).max(63)
 

@@ -5,14 +5,16 @@ import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { REPLICA_DEFAULTS } from '@hivemind/contracts'
+import {
+  expectNotKept, hasDisks, keepsDisks, matchesInstallation, REPLICA_DEFAULTS, refusalText, whyRefused
+} from '@hivemind/contracts'
 import { syncFile } from '@hivemind/system'
 import PQueue from 'p-queue'
 import {
   ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description, volumeEntry
 } from '../../shared/archive.ts'
 import {
-  definedFields, isContainer, isGuest, isMoving, isQemuMachine, isVolume, readVm, restoreVm, type Vm
+  definedFields, isContainer, isGuest, isQemuMachine, isReplica, isVolume, readVm, restoreVm, type Vm
 } from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { notArchive, packArchive, unpackArchive } from '../archives/archive-file.ts'
@@ -54,7 +56,7 @@ export interface Unpacked { readonly id: string, readonly guest: ArchivedGuest, 
 
 /** An imported container always has a memory limit, for which the estimate of a replica would be far too low. */
 const definitionOf = (vm: Vm): Description['definition'] =>
-  definedFields(vm.replica?.sharesMemory === true ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
+  definedFields(isReplica(vm) && vm.replica.sharesMemory ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
 
 /** A protected volume can hold more than its size, in the room for its snapshots. */
 const neededMiB = (file: string, archive: string): number =>
@@ -91,11 +93,11 @@ export class Archives {
     const node = this.#node.services()
     if (vm === null || worker === undefined || vm.parent !== node.self || !node.isCurrent(vm))
       throw new Error(`${vm?.name ?? id} is not on this node; hivemind vm list shows where it is`)
-    if (isMoving(vm)) throw new Error(`${vm.name} moves to another node; try again when it is there`)
-    if (!vm.installed || worker.fact?.install !== vm.install || worker.fact.state === 'unknown')
-      throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
-    if (worker.fact.kept !== undefined)
-      throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
+    const refusal = whyRefused(vm, 'snapshot')
+    if (refusal !== null) throw new Error(refusal)
+    if (!hasDisks(vm) || !matchesInstallation(vm, worker.fact) || worker.fact?.state === 'unknown')
+      throw new Error(refusalText(vm, 'no-disk'))
+    expectNotKept(vm.name, worker.fact, 'export')
     if (isContainer(vm) || isQemuMachine(vm)) return { vm, worker }
     throw new Error(isVolume(vm) ? 'a volume is exported with its container' : `the driver ${vm.driver} has no export`)
   }
@@ -105,7 +107,7 @@ export class Archives {
     const { images, driver, log } = this.#node.services()
     const { volume } = this.#node
     const place = worker.placeOf(vm)
-    const wanted = driver(vm.driver).imageOf?.(place) ?? vm.image
+    const wanted = driver(vm.driver).imageOf?.(place) ?? place.vm.image
     const image = wanted === '' ? null : await images.get(wanted, signal, () => {})
     let volumes = this.#volumesOf(vm)
     const createdAt = new Date().toISOString()
@@ -129,7 +131,7 @@ export class Archives {
       })
     }
     const now = this.#node.lookup.find(id)
-    if (now?.install !== vm.install || !now.installed) throw new Error(`${vm.name} was wiped while it was copied`)
+    if (!keepsDisks(vm, now)) throw new Error(`${vm.name} was wiped while it was copied`)
     const about = { name: vm.name, tags: vm.tags, definition: definitionOf(vm), volumes, instance: instanceOf(vm) }
     return { format: 1, createdAt, ...about, ...content }
   }
@@ -141,7 +143,7 @@ export class Archives {
       const row = rows.find(one => one.name === resourceNameOf(name))
       const volume = row === undefined ? 'missing' : readVm(row)
       if (typeof volume === 'string') throw new Error(`there is no volume "${name}"`)
-      return volume.installed ? [{ name, sizeMiB: sizeOf(volume) }] : []
+      return hasDisks(volume) ? [{ name, sizeMiB: sizeOf(volume) }] : []
     })
   }
 
@@ -197,7 +199,7 @@ export class Archives {
       const path = join(this.#directory, name)
       if (this.#busy.has(name) || !existsSync(path)) continue
       const users = imports.filter(vm => importOf(vm)?.id === name)
-      if (users.some(({ id, installed }) => installed && this.#node.worker(id)?.fact?.install !== 1)) continue
+      if (users.some(vm => hasDisks(vm) && this.#node.worker(vm.id)?.fact?.install !== 1)) continue
       // Volumes are defined before their container.
       const isDone = users.some(vm => isGuest(vm))
       if (isDone || earliestNow() - statSync(path).mtimeMs > UNCLAIMED_MS) await rm(path, { recursive: true })

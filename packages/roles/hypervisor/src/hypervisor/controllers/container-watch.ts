@@ -6,7 +6,7 @@ import { lstatSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Problem } from '@hivemind/role'
 import { isStopped } from '@hivemind/system'
-import { isContainer, isVolume, type Vm } from '../../shared/vm.ts'
+import { declared, isContainer, isVolume, type Vm } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { damagedLower } from '../drivers/container/images/integrity.ts'
@@ -83,7 +83,7 @@ function setupProblem (vm: Vm, directory: string, node: string): Problem | undef
 }
 
 function processProblem (vm: Vm, directory: string, node: string): Problem | undefined {
-  if (isFrozen(cgroupOf({ vm, directory })) && !isPausedByRole({ directory }))
+  if (isFrozen(cgroupOf({ vm: declared(vm), directory })) && !isPausedByRole({ directory }))
     return impairedGuestProblem(vm, node, 'it is frozen, because something has paused its control group')
   return isStopped(readRun({ directory })?.pid ?? 0)
     ? impairedGuestProblem(vm, node, 'it is frozen, because a signal has stopped its main process')

@@ -1,8 +1,9 @@
 /** Publishes what other nodes need to know about the guests, moves and networks of this one. */
 
+import { isMoving } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { GUESTS, MOVES } from '../../shared/facts.ts'
-import { isMoving, type Vm } from '../../shared/vm.ts'
+import type { Vm } from '../../shared/vm.ts'
 import type { Config } from '../config.ts'
 import type { Guests } from '../guests/guests.ts'
 import { adoptionFacts, keptData } from '../guests/kept-guests.ts'

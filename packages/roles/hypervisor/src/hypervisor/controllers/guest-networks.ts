@@ -4,11 +4,11 @@
  * Disabling the role removes only the networks that no guest uses.
  */
 
-import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
+import { GUEST_NETWORKS, isMoving, nodesOf, publishFacts } from '@hivemind/contracts'
 import { type Problem, SERVICES } from '@hivemind/role'
 import { findProgram } from '@hivemind/system'
 import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
-import { isMoving, readVm, type Vm } from '../../shared/vm.ts'
+import { type Declared, declared, readVm } from '../../shared/vm.ts'
 import type { LookupSources } from '../guests/lookup.ts'
 import { type NetworkState, NodeNetworks } from '../networks/node-networks.ts'
 import { offeredPorts, readNodePorts } from '../networks/node-ports.ts'
@@ -67,14 +67,14 @@ export class GuestNetworks {
       const row = view.vms.get(id)
       const vm = row === undefined ? 'removed' : readVm(row)
       const startedWith = worker.isRecordReadable ? worker.startedWith : row?.definition ?? {}
-      return typeof vm === 'string' ? [] : [{ vm, fact, move, startedWith }]
+      return typeof vm === 'string' ? [] : [{ vm: declared(vm), fact, move, startedWith }]
     })
   }
 
   get present (): readonly PresentGuest[] { return presentGuests(this.known, this.#sources.context().self.id) }
 
   /** The guests that run here and stay, with the networks that they were started with. */
-  get running (): readonly Vm[] {
+  get running (): readonly Declared[] {
     return this.present.flatMap(({ vm, isConfirmed }) => isConfirmed && !isMoving(vm) ? vm : [])
   }
 
@@ -135,12 +135,12 @@ export class GuestNetworks {
   /** Plan again only when the inputs have changed, because listing the sockets of a busy node is slow. */
   #planForwards (isRepair: boolean): void {
     const { self, view: { networks }, config: { lowPorts = [] } } = this.#sources.context()
-    const withPorts = (guests: ReadonlyArray<{ readonly vm: Vm }>): readonly Vm[] =>
+    const withPorts = (guests: ReadonlyArray<{ readonly vm: Declared }>): readonly Declared[] =>
       guests.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
     const known = this.known
     const publishing = withPorts(presentGuests(known, self.id))
     const idle = withPorts(known)
-      .filter(({ id, parent, moveTo }) => [parent, moveTo].includes(self.id) && !publishing.some(vm => vm.id === id))
+      .filter(one => nodesOf(one).includes(self.id) && !publishing.some(vm => vm.id === one.id))
     const text = JSON.stringify([publishing, idle, networks, lowPorts])
     if (!isRepair && text === this.#plannedFor) return
     if (publishing.length + idle.length === 0) this.#forwards = NO_FORWARDS

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isReplica, type Vm } from '../../shared/vm.ts'
+import { declared, isGuest, isReplica, type Vm } from '../../shared/vm.ts'
 import { cgroupOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { countRecentKills, recordKill } from '../guests/incidents.ts'
@@ -47,7 +47,7 @@ const sum = (numbers: Iterable<number>): number => [...numbers].reduce((total, o
  */
 export function sharedCapMiB (offeredMiB: number, vms: readonly Vm[], runningMiB: ReadonlyMap<string, number>): number {
   const limits = new Map(runningMiB)
-  const wanted = vms.filter(vm => vm.wanted === 'running')
+  const wanted = vms.filter(isGuest).filter(vm => vm.wanted === 'running')
   for (const vm of wanted) if (!sharesMemory(vm)) limits.set(vm.id, Math.max(vm.memoryMiB, limits.get(vm.id) ?? 0))
   const promisedMiB = sum(wanted.filter(sharesMemory).map(({ memoryMiB }) => memoryMiB))
   return Math.max(offeredMiB - sum(limits.values()), promisedMiB)
@@ -72,8 +72,8 @@ export class SharedMemory {
   }
 
   problems (node: string): readonly Problem[] {
-    const kills = this.#node.vms().flatMap(vm => {
-      const count = isReplica(vm) ? countRecentKills(this.#directoryOf(vm.id)) : 0
+    const kills = this.#node.vms().filter(isReplica).flatMap(vm => {
+      const count = countRecentKills(this.#directoryOf(vm.id))
       return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB)
     })
     return this.#failure === '' ? kills : [...kills, sharedMemoryProblem(node, this.#failure)]
@@ -110,7 +110,8 @@ export class SharedMemory {
     const bytesOf = (member: string): number => cgroupUsage(member)?.memoryBytes ?? 0
     const [largest] = groupsBelow(group).toSorted((one, other) => bytesOf(other) - bytesOf(one))
     if (largest === undefined) return
-    const place = vms.map(vm => ({ vm, directory: this.#directoryOf(vm.id) })).find(one => cgroupOf(one) === largest)
+    const place = vms.map(vm => ({ vm: declared(vm), directory: this.#directoryOf(vm.id) }))
+      .find(one => cgroupOf(one) === largest)
     if (place !== undefined) recordKill(place)
     for (const pid of processesOf(largest)) try { process.kill(pid, 'SIGKILL') } catch {} // The process may have ended.
   }

@@ -4,7 +4,7 @@
  */
 import { pathToFileURL } from 'node:url'
 import { PROTECTION_FEATURE, VOLUME_DRIVER } from '../../shared/volume.ts'
-import type { Driver } from '../driver.ts'
+import type { Driver } from '../own-driver.ts'
 import { protectionProblem } from '../volumes/btrfs.ts'
 import { volume } from '../volumes/driver.ts'
 import { container } from './container/driver.ts'

@@ -4,13 +4,14 @@
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { diskLabelOf, isMoving, moveLabelOf } from '@hivemind/contracts'
 import { describeExit, type ExitFact } from '../../shared/run-options.ts'
-import { isStandby, startDefinition, type Vm } from '../../shared/vm.ts'
+import { declared, isStandby, startDefinition, type Vm } from '../../shared/vm.ts'
 import { importOf, provision } from '../archives/restore.ts'
 import { backupOf, restoreGuest } from '../backups/restore.ts'
-import type { Driver, Guest, GuestPlace } from '../driver.ts'
 import { unlessFull } from '../os/files.ts'
 import { ensureDirectory } from '../os/polled-files.ts'
+import type { Driver, Guest, GuestPlace } from '../own-driver.ts'
 import { readStandby } from '../volumes/standby-record.ts'
 import type { GuestReport } from './guest-report.ts'
 import { recordStart } from './incidents.ts'
@@ -49,7 +50,7 @@ export class GuestActions {
     const disks = join(this.#node.storage(vm.storage).path, vm.id)
     ensureDirectory(disks)
     ensureDirectory(this.#directory)
-    return { vm, disks, directory: this.#directory }
+    return { vm: declared(vm), disks, directory: this.#directory }
   }
 
   async run (
@@ -69,7 +70,7 @@ export class GuestActions {
       case 'resume':
         this.file.write(vm, { copy: '' })
         await driver.resume(place)
-        await this.#node.networks.announce(vm)
+        await this.#node.networks.announce(place.vm)
         break
       case 'stop':
         unlessFull(() => this.file.write(vm, { asked: local.run }))
@@ -79,19 +80,20 @@ export class GuestActions {
         this.restarts.reset()
         return await this.#shutDown(vm, local, driver, true)
       case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
-      case 'refuse': this.mover.refused = vm.move; break
-      case 'accept': this.file.write(vm, { install: vm.install }); break
+      case 'refuse': this.mover.refused = moveLabelOf(vm); break
+      case 'accept': this.file.write(vm, { install: diskLabelOf(vm).install }); break
       default: await this.mover.run(action, place, driver, text => this.#report.show(text))
     }
     return 'again'
   }
 
   async #provision (place: GuestPlace, driver: Driver): Promise<void> {
-    this.#setInstalled(place, 0, { origin: place.vm.moved, copy: '' })
+    const { install, origin } = diskLabelOf(place.vm)
+    this.#setInstalled(place, 0, { origin, copy: '' })
     await driver.deprovision(place)
     if (place.vm.copy?.of !== undefined) {
       const copiedAt = await this.#node.volumes.copy(place, this.#signal)
-      return this.#setInstalled(place, place.vm.install, { copiedAt })
+      return this.#setInstalled(place, install, { copiedAt })
     }
     const backup = backupOf(place.vm)
     if (backup === undefined) await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
@@ -101,13 +103,14 @@ export class GuestActions {
         this.#report.show(progress)
       })
     }
-    this.#setInstalled(place, place.vm.install)
+    this.#setInstalled(place, install)
   }
 
   /** A standby needs no provisioning: the first transfer of its group makes its file. */
   #installStandby (place: GuestPlace): 'again' | 'rest' {
-    const install = readStandby(place) === undefined ? 0 : place.vm.install
-    if (this.file.present?.install !== install) this.#setInstalled(place, install, { origin: place.vm.moved })
+    const label = diskLabelOf(place.vm)
+    const install = readStandby(place) === undefined ? 0 : label.install
+    if (this.file.present?.install !== install) this.#setInstalled(place, install, { origin: label.origin })
     return install === 0 ? 'rest' : 'again'
   }
 
@@ -139,13 +142,13 @@ export class GuestActions {
     const place = this.placeOf(vm)
     const next = this.shutdown.next(
       run,
-      vm.stopSeconds === undefined ? this.#node.shutdownMs() : vm.stopSeconds * 1_000
+      place.vm.stopSeconds === undefined ? this.#node.shutdownMs() : place.vm.stopSeconds * 1_000
     )
     if (next === 'ask') {
       unlessFull(() => this.file.write(vm, { asked: run }))
       await driver.shutdown(place)
     } else if (next === 'give-up') {
-      if (isForced || vm.stopSeconds !== undefined) await driver.stop(place)
+      if (isForced || place.vm.stopSeconds !== undefined) await driver.stop(place)
       else this.#report.fail(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
     }
     return 'soon'
@@ -226,9 +229,9 @@ export class Restarts {
    * @param exit - how its program has ended the last time, if it is a container
    * @returns an empty text unless the guest keeps crashing under its current order
    */
-  problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number, exit?: ExitFact): string {
+  problemOf (vm: Vm, nowMs: number, exit?: ExitFact): string {
     const { run: last, atMs, restarts } = this.#last
-    const isPresent = run === last && wanted === 'running' && moveTo === '' && nowMs - atMs < this.#recoveryMs
+    const isPresent = vm.run === last && vm.wanted === 'running' && !isMoving(vm) && nowMs - atMs < this.#recoveryMs
     if (!isPresent || restarts < RESTARTS_MIN) return ''
     const how = exit === undefined || exit.outcome === 'interrupted' ? '' : `: ${describeExit(exit)}`
     return `it keeps crashing, and is started again each time${how}`

@@ -4,10 +4,11 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { moveOf, nodesOf } from '@hivemind/contracts'
 import { steadyNow } from '@hivemind/role'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import type { KeptFact } from '../../shared/kept.ts'
-import { isMoving, type Vm } from '../../shared/vm.ts'
+import type { Vm } from '../../shared/vm.ts'
 import type { NodeServices } from './services.ts'
 
 const PROBLEM_MAX = 500
@@ -124,9 +125,9 @@ export function guestFactOf (
   const { id, name, why, install, origin, run } = kept
   const fact = { ...NO_FACT, kept }
   if (vm !== null) {
-    const isAsked = vm.parent === self || vm.moveTo === self
+    const isAsked = nodesOf(vm).includes(self)
     const problem = isAsked ? `its disks on this node are kept, because ${why}; see hivemind vm disks` : ''
-    return { ...fact, state: 'unknown', problem, refused: isAsked && isMoving(vm) ? vm.move : 0 }
+    return { ...fact, state: 'unknown', problem, refused: isAsked ? moveOf(vm)?.number ?? 0 : 0 }
   }
   if (run === null) return fact
   const started = shortDefinition(startedWith)

@@ -6,15 +6,17 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { isMoving, moveLabelOf, movesTo } from '@hivemind/contracts'
 import { backoffMs } from '@hivemind/system'
 import PQueue from 'p-queue'
 import { isOfLineage } from '../../compat.ts'
 import type { GuestFact } from '../../shared/facts.ts'
 import {
-  hasNode, isChangedSince, isMoving, isReplica, isServiceReplica, isVolume, restoreVm, type Vm
+  hasNode, isChangedSince, isReplica, isServiceReplica, isStandby, isVolume, restoreVm, type Vm
 } from '../../shared/vm.ts'
-import { DisksBusyError, type Driver, type GuestPlace, type Process, WaitingError } from '../driver.ts'
+import { DisksBusyError, type Process, WaitingError } from '../driver.ts'
 import { Waker } from '../os/waker.ts'
+import type { Driver, GuestPlace } from '../own-driver.ts'
 import { GuestActions } from './guest-actions.ts'
 import { GuestReport } from './guest-report.ts'
 import { noticeIncidents } from './incidents.ts'
@@ -116,7 +118,7 @@ export class GuestWorker {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
       isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.volumes.mustUnmount(vm),
       peer:
-        peer?.fact.move === vm.move && isOfLineage(peer.fact, this.keeper.marks.lineage)
+        peer?.fact.move === moveLabelOf(vm) && isOfLineage(peer.fact, this.keeper.marks.lineage)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
           : null,
       refused: this.#actions.mover.refused
@@ -127,7 +129,7 @@ export class GuestWorker {
     if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
     this.#actions.shutdown.reset()
     if (local.process === 'none') await this.#actions.disconnect(vm)
-    const isHere = vm.parent === context.self || vm.moveTo === context.self || !hasNode(vm)
+    const isHere = vm.parent === context.self || movesTo(vm, context.self) || !hasNode(vm)
     const hasFiles = local.hasFiles && !storage.isShared
     if (isMoving(vm) && isHere) return 'soon'
     if (isHere || hasFiles || local.process !== 'none') return 'rest'
@@ -206,7 +208,7 @@ export class GuestWorker {
     const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
     const problem = this.#report.problem ||
-      (vm.follows === undefined ? this.#runProblem : this.#node.volumes.standbyFailure(vm.id))
+      (!isStandby(vm) ? this.#runProblem : this.#node.volumes.standbyFailure(vm.id))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: completedTransfer(vm, local, context), ...this.#program, ...this.keeper.marks,

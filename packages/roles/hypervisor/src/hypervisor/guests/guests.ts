@@ -2,9 +2,9 @@
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { LISTENERS_MAX } from '@hivemind/contracts'
+import { isMoving, LISTENERS_MAX, lifeOf, nodesOf } from '@hivemind/contracts'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { declared, type Vm } from '../../shared/vm.ts'
 import type { Usage } from '../driver.ts'
 import type { View } from '../view.ts'
 import { GuestWorker } from './guest-worker.ts'
@@ -45,7 +45,7 @@ export class Guests {
   update (view: View, before: View | null): void {
     for (const [id, row] of view.here) {
       const worker = this.#workers.get(id)
-      const needsOthers = worker?.fact?.state !== 'running' || Boolean(row.definition['moveTo'])
+      const needsOthers = worker?.fact?.state !== 'running' || isMoving(lifeOf(row))
       if (worker === undefined) this.#watch(id)
       else if (before?.here.get(id) !== row || (needsOthers && before.others !== view.others)) worker.wake()
     }
@@ -99,7 +99,7 @@ export class Guests {
     return [...this.#workers].flatMap(([id, { fact }]) => {
       const vm = fact?.state === 'running' ? this.#node.find(id) : null
       const usage =
-        vm === null ? null : this.#node.driver(vm.driver).usage?.({ vm, directory: this.directoryOf(id) })
+        vm === null ? null : this.#node.driver(vm.driver).usage?.({ vm: declared(vm), directory: this.directoryOf(id) })
       return vm === null || usage == null ? [] : [[vm[by], usage] as const]
     })
   }
@@ -131,7 +131,7 @@ export class Guests {
   }
 
   #isHere (id: string): boolean {
-    const { parent, moveTo } = this.#node.find(id) ?? {}
-    return [parent, moveTo].includes(this.#node.self)
+    const vm = this.#node.find(id)
+    return vm !== null && nodesOf(vm).includes(this.#node.self)
   }
 }

@@ -7,11 +7,11 @@ import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { GuestFact } from '../../shared/facts.ts'
 import { isReplica } from '../../shared/vm.ts'
-import type { GuestPlace } from '../driver.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { countKills, identityOf } from '../os/cgroups.ts'
 import { unlessFull } from '../os/files.ts'
 import { jsonReader } from '../os/polled-files.ts'
+import type { GuestPlace } from '../own-driver.ts'
 
 type Place = Pick<GuestPlace, 'vm' | 'directory'>
 

@@ -5,6 +5,8 @@
  * That happens when the node reboots, or the agent dies during the start, and gives the exit code 255. Code 127 means
  * that the job's program could not start.
  */
+
+import { hasEverMoved } from '@hivemind/contracts'
 import type { ExitFact } from '../../shared/run-options.ts'
 import { isJob, type Vm } from '../../shared/vm.ts'
 import type { Process } from '../driver.ts'
@@ -31,7 +33,7 @@ export function endedJob (vm: Vm, file: GuestFile, found: Process): Process | nu
   if (!isJob(vm) || found.process !== 'none' || vm.run === 0) return null
   const { job, install = 0 } = file.present ?? {}
   // A job without a record may still have run: the record does not move with it, and is lost with its disks.
-  if (job === undefined && vm.moved === 0 && !lacksDisks(vm, { install })) return null
+  if (job === undefined && !hasEverMoved(vm) && !lacksDisks(vm, { install })) return null
   const { problem, exit: saved } = job ?? {}
   const seen = problem === undefined ? found.program?.exit : undefined
   if (seen !== undefined && saved === undefined) unlessFull(() => file.write(vm, { job: { exit: seen } }))

@@ -1,14 +1,14 @@
 /** Finds the guests of this node for commands, and for the other node of a move. */
 
+import { expectNotKept, matchesInstallation, moveOf, movesTo, whyRefused } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { whereAdvice } from '../../shared/advice.ts'
 import { factName, type GuestFact } from '../../shared/facts.ts'
-import { isMoving, readVm, type Vm, withDefinition } from '../../shared/vm.ts'
+import { isVolume, readVm, type Vm, withDefinition } from '../../shared/vm.ts'
 import type { Config } from '../config.ts'
-import type {
-  Driver, GuestConsole, GuestPlace, OutputFiles, Program, ProgramRequest, SnapshotGuest
-} from '../driver.ts'
+import type { GuestConsole, OutputFiles, Program, ProgramRequest } from '../driver.ts'
 import type { Storage } from '../os/storages.ts'
+import type { Driver, GuestPlace, SnapshotGuest } from '../own-driver.ts'
 import type { OfferedDisks } from '../transfer/file-server.ts'
 import type { DiskCopy } from '../transfer/protocol.ts'
 import type { View } from '../view.ts'
@@ -67,7 +67,7 @@ export class GuestLookup {
   listMeasured (): readonly MeasuredGuest[] {
     return [...this.#node.context().view.here].flatMap(([id, row]) => {
       const [vm, points] = [readVm(row), this.#node.guests()?.history.get(id) ?? []]
-      if (typeof vm === 'string' || points.length === 0) return []
+      if (typeof vm === 'string' || isVolume(vm) || points.length === 0) return []
       const isRunning = this.workerOf(id)?.fact?.state === 'running'
       return [{ name: vm.name, reservedMiB: vm.memoryMiB, points, isRunning, locate: () => this.#running(id) }]
     })
@@ -122,8 +122,9 @@ export class GuestLookup {
     const worker = this.#node.guests()?.get(id)
     if (vm === null || worker === undefined || vm.parent !== self.id)
       throw new Error(`${vm?.name ?? id} is not on ${self.name}; ${whereAdvice(vm)}`)
-    if (worker.fact?.kept !== undefined) throw new Error(`the disks of ${vm.name} are kept; see hivemind vm disks`)
-    if (isMoving(vm)) throw new Error(`${vm.name} moves to another node; try again when it is there`)
+    expectNotKept(vm.name, worker.fact, 'snapshot')
+    const refusal = whyRefused(vm, 'snapshot')
+    if (refusal !== null) throw new Error(refusal)
     const { snapshots } = this.#node.driver(vm.driver)
     if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)
     const wake = (): void => {
@@ -153,7 +154,8 @@ export class GuestLookup {
   disksOf ({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
     const vm = this.find(id)
     const guest = this.#node.guests()?.get(id)
-    if (vm?.moveTo !== node || vm.install !== install || guest?.move?.move !== move) return null
+    if (vm === null || !movesTo(vm, node) || !matchesInstallation(vm, { install })) return null
+    if (guest?.move?.move !== move) return null
     const isRunning = guest.move.source === 'running'
     const isReady = isRunning || guest.fact?.exchanged === `files-${move}`
     if (!isReady) return null
@@ -162,10 +164,10 @@ export class GuestLookup {
     return { directory: disks, guestDirectory: directory, isRunning, fileSystem }
   }
 
-  peerOf ({ id, parent, moveTo }: Vm): MovePeer | null {
+  peerOf (vm: Vm): MovePeer | null {
     const { self, view } = this.#node.context()
-    const other = view.others.find(one => one.id === (parent === self.id ? moveTo : parent))
-    const fact = other?.moves[factName(id)]
+    const other = view.others.find(one => one.id === (vm.parent === self.id ? moveOf(vm)?.to : vm.parent))
+    const fact = other?.moves[factName(vm.id)]
     const [host] = other?.addresses ?? []
     return other === undefined || fact === undefined || host === undefined ? null : { fact, host, port: other.port }
   }

@@ -7,7 +7,7 @@
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { programExit } from '@hivemind/contracts'
+import { diskLabelOf, moveLabelOf, movesTo, programExit } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
@@ -125,12 +125,12 @@ export const forgetInstallation = (disks: string): void => rmSync(fileOf(disks),
  * instead, because only that says whether the guest has arrived completely.
  */
 export function sharedGuest (vm: Vm, self: string, local: LocalGuest, disks: string): LocalGuest {
-  if (vm.moveTo === self && local.copy === 'live' && local.origin === vm.move) return local
+  if (movesTo(vm, self) && local.copy === 'live' && local.origin === moveLabelOf(vm)) return local
   const { install, node } = readInstallation(disks)
   const isUnmarked = install === 0 && node === ''
   if (!isUnmarked || vm.parent !== self || local.install === 0 || !local.hasFiles)
-    return { ...local, install, origin: vm.moved }
+    return { ...local, install, origin: diskLabelOf(vm).origin }
   // The guest was installed before its storage was shared.
   writeInstallation(disks, local.install, self)
-  return { ...local, origin: vm.moved }
+  return { ...local, origin: diskLabelOf(vm).origin }
 }

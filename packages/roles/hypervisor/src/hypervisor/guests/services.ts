@@ -2,9 +2,10 @@
 
 import type { ResourceRow } from '@hivemind/role'
 import type { MoveFact } from '../../shared/facts.ts'
-import type { Vm } from '../../shared/vm.ts'
-import type { Driver, GuestLink, GuestPlace, ImageFile, VolumeFile } from '../driver.ts'
+import type { Declared, Vm } from '../../shared/vm.ts'
+import type { GuestLink, ImageFile, VolumeFile } from '../driver.ts'
 import type { Storage } from '../os/storages.ts'
+import type { Driver, GuestPlace } from '../own-driver.ts'
 import type { DiskTarget } from '../transfer/protocol.ts'
 
 /** The log as a node has it now. */
@@ -40,9 +41,9 @@ export interface Images {
 
 export interface Networks {
   /** Make the devices of a guest, and connect them. Can be repeated. */
-  readonly attach: (vm: Vm, device: Driver['device']) => Promise<readonly GuestLink[]>
+  readonly attach: (vm: Declared, device: Driver['device']) => Promise<readonly GuestLink[]>
   /** Tell the networks that the guest is on this node now. */
-  readonly announce: (vm: Vm) => Promise<void>
+  readonly announce: (vm: Declared) => Promise<void>
   /** Remove the devices of a guest, which may be gone already. */
   readonly detach: (vm: Pick<Vm, 'id'>) => Promise<void>
 }

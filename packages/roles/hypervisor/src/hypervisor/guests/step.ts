@@ -1,13 +1,18 @@
 /**
  * Chooses the next step for a guest, from its resource in the log and its state on this node. Pure.
  *
- * The log says which node has a guest (`parent`), and to which node it moves (`moveTo`). Only the parent lets it run.
+ * The log says which node has a guest (`parent`), and to which node it moves. Only the parent lets it run.
  * Orders are counters: `install`, `run` and `move` rise with each installation, start and move, and the node acts when
  * its own number differs. A step can be interrupted at any moment. The next step follows from the state that is
  * observed then, so nothing else has to remember what was begun.
  */
+
+import {
+  hasArrivedBy, hasDisks, isCopyForMove, isObsoleteDisk, matchesInstallation, moveLabelOf, moveOf, movesTo,
+  wasCompleted
+} from '@hivemind/contracts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import { hasNode, isMoving, isServiceReplica, type Vm } from '../../shared/vm.ts'
+import { hasNode, isServiceReplica, isStandby, type Vm } from '../../shared/vm.ts'
 import type { Process } from '../driver.ts'
 
 /** The observed state of a guest on this node. */
@@ -71,46 +76,49 @@ export function nextStep (vm: Vm, local: LocalGuest, context: StepContext): Step
     // Until this node knows that it still has the guest, another node may be using the same disks.
     return context.isCurrent || !USES_DISKS.has(next.action) ? next : step('rest', 'stopped')
   }
-  if (vm.moveTo === context.self) return stepOnMoveTarget(vm, local, context)
+  if (movesTo(vm, context.self)) return stepOnMoveTarget(vm, local, context)
   return stepOnOtherNode(vm, local, context)
 }
 
 function stepOnOwnNode (vm: Vm, local: LocalGuest, context: StepContext): Step {
   const { isLive, isShared, peer, refused, mustUnmount = false } = context
-  const { process, install } = local
-  if (!vm.installed) {
+  const { process } = local
+  const move = moveOf(vm)
+  const isInstalled = matchesInstallation(vm, local)
+  if (!hasDisks(vm)) {
     if (process !== 'none') return step('stop', 'stopping')
     return local.hasFiles ? step('deprovision', 'wiping') : step('rest', 'stopped')
   }
-  if (isMoving(vm) && refused !== vm.move) {
+  if (move !== undefined && refused !== move.number) {
     // What was completely sent is never sent again: the log may already say that the other node has it.
-    const targetListensAgain = process === 'held' && local.move === vm.move && peer?.ports !== undefined
+    const targetListensAgain = process === 'held' && local.move === move.number && peer?.ports !== undefined
     if (targetListensAgain || (process !== 'held' && peer?.complete === true)) return step('refuse', 'migrating')
   }
   if (process === 'held' || process === 'sending' || process === 'incoming') {
-    if (isMoving(vm) && local.move === vm.move)
+    if (local.move === move?.number)
       return step(process === 'sending' && peer?.ports !== undefined ? 'send' : 'rest', 'migrating')
     // The guest has arrived here, or its move was given up. What was received for an abandoned move is incomplete or
     // out of date, and must not run.
-    const isNewest = process !== 'incoming' && (local.copy !== 'live' || local.move === vm.moved)
+    const isNewest = process !== 'incoming' && (local.copy !== 'live' || hasArrivedBy(vm, local.move))
     return vm.wanted === 'running' && isNewest ? step('resume', 'starting') : step('stop', 'stopping')
   }
   if (process === 'running') {
     if (vm.wanted === 'stopped') return step(vm.force ? 'stop' : 'shutdown', 'stopping')
     // A new installation comes before the move, so that no disks are sent that are about to be deleted.
-    if (isMoving(vm) && install !== vm.install) return step('reboot', 'restarting')
-    if (isMoving(vm) && !isLive) return step('shutdown', 'migrating')
-    if (isMoving(vm)) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
+    if (move !== undefined && !isInstalled) return step('reboot', 'restarting')
+    if (move !== undefined && !isLive) return step('shutdown', 'migrating')
+    if (move !== undefined)
+      return step(peer?.ports === undefined || refused === move.number ? 'rest' : 'send', 'migrating')
     return vm.run === local.run && !mustUnmount ? step('rest', 'running') : step('reboot', 'restarting')
   }
-  if (install !== vm.install) {
-    if (lacksDisks(vm, local)) return step(isMoving(vm) && refused !== vm.move ? 'refuse' : 'rest', 'stopped')
+  if (!isInstalled) {
+    if (lacksDisks(vm, local)) return step(move !== undefined && refused !== move.number ? 'refuse' : 'rest', 'stopped')
     // The log may already say that the other node has the guest, and that node may be installing it afresh on the same
     // disks.
-    if (isMoving(vm) && isShared) return step(refused === vm.move ? 'rest' : 'refuse', 'migrating')
+    if (move !== undefined && isShared) return step(refused === move.number ? 'rest' : 'refuse', 'migrating')
     return step('provision', 'installing')
   }
-  if (isMoving(vm)) return step('rest', 'migrating') // The other node fetches the files.
+  if (move !== undefined) return step('rest', 'migrating') // The other node fetches the files.
   return vm.wanted === 'running' && local.ended !== vm.run ? step('start', 'starting') : step('rest', 'stopped')
 }
 
@@ -119,12 +127,12 @@ function stepOnOwnNode (vm: Vm, local: LocalGuest, context: StepContext): Step {
  * the loss. A replica is exempt because it needs none of its files, and a standby because it fetches them again.
  */
 export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
-  !isServiceReplica(vm) && !vm.follows && vm.installed && vm.made === vm.install && install !== vm.install
+  !isServiceReplica(vm) && !isStandby(vm) && hasDisks(vm) && wasCompleted(vm) && !matchesInstallation(vm, { install })
 
 function stepOnMoveTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): Step {
   // The log may already say that the guest is here, so what was completely received stays.
   if (hasAccepted(vm, local) || peer?.source === undefined) return step('rest', 'migrating')
-  const isForThisMove = local.move === vm.move
+  const isForThisMove = local.move === moveLabelOf(vm)
   if (peer.source === 'running') {
     if (isForThisMove && local.process === 'held') return step('accept', 'migrating')
     return step(isForThisMove && local.process === 'incoming' ? 'rest' : 'receive', 'migrating')
@@ -138,23 +146,16 @@ function stepOnOtherNode (vm: Vm, local: LocalGuest, { isShared }: StepContext):
   // because even an old copy may be all that is left.
   if (!hasNode(vm)) return step('rest', local.process === 'running' ? 'running' : 'stopped')
   if (local.process !== 'none') return step('stop', 'stopping')
-  const isUseless = !vm.installed || local.install < vm.install || isStaleCopy(vm, local)
+  const isUseless = isObsoleteDisk(vm, local)
   return local.hasFiles && isUseless && !isShared ? step('deprovision', 'wiping') : step('rest', 'stopped')
 }
 
-/**
- * Whether the files here are not those of the guest, but a copy for a move that did not happen, or what a move has
- * left. Each move that happens makes the copy at the next node the only valid one.
- */
-const isStaleCopy = (vm: Vm, { origin }: LocalGuest): boolean => origin !== vm.moved
-
 /** Whether this node has the disks of a guest that was sent while it ran. Its memory is lost if the node restarts. */
-const hasAccepted = (vm: Vm, { copy, origin, install }: LocalGuest): boolean =>
-  copy === 'live' && origin === vm.move && install === vm.install
+const hasAccepted = (vm: Vm, local: LocalGuest): boolean => local.copy === 'live' && isCopyForMove(vm, local)
 
 /** A shared storage must show the installation too, because two nodes may have different files under its name. */
-const hasFetched = (vm: Vm, { copy, origin, install }: LocalGuest, isShared: boolean): boolean =>
-  install === vm.install && (isShared || (copy === 'files' && origin === vm.move))
+const hasFetched = (vm: Vm, local: LocalGuest, isShared: boolean): boolean =>
+  isShared ? matchesInstallation(vm, local) : local.copy === 'files' && isCopyForMove(vm, local)
 
 /**
  * What this node has sent or received completely, and how; empty for nothing. The guest moves when both nodes say the
@@ -163,26 +164,27 @@ const hasFetched = (vm: Vm, { copy, origin, install }: LocalGuest, isShared: boo
  * present node offers the files of a stopped one.
  */
 export function completedTransfer (vm: Vm, local: LocalGuest, { self, isShared, peer }: StepContext): string {
-  if (!isMoving(vm) || vm.moveTo === vm.parent) return ''
+  const move = moveOf(vm)
+  if (move === undefined || move.to === vm.parent) return ''
   if (vm.parent === self) {
-    if (local.install !== vm.install) return ''
-    if (local.process === 'held' && local.move === vm.move) return `live-${vm.move}`
-    return local.process === 'none' ? `files-${vm.move}` : ''
+    if (!matchesInstallation(vm, local)) return ''
+    if (local.process === 'held' && local.move === move.number) return `live-${move.number}`
+    return local.process === 'none' ? `files-${move.number}` : ''
   }
-  if (vm.moveTo !== self) return ''
-  if (hasAccepted(vm, local)) return `live-${vm.move}`
+  if (move.to !== self) return ''
+  if (hasAccepted(vm, local)) return `live-${move.number}`
   const isComplete = local.process === 'none' && hasFetched(vm, local, isShared)
-  return isComplete && peer?.source === 'files' ? `files-${vm.move}` : ''
+  return isComplete && peer?.source === 'files' ? `files-${move.number}` : ''
 }
 
 /** What this node tells the other one of a move. @param ports - where the guest can be sent, if it listens */
 export function moveFactOf (
   vm: Vm, local: LocalGuest, { self, isLive }: StepContext, ports: Readonly<Record<string, number>>
 ): MoveFact | null {
-  if (!isMoving(vm)) return null
-  const { move } = vm
+  const move = moveOf(vm)?.number
+  if (move === undefined) return null
   if (vm.parent === self) {
-    if (local.process === 'none') return local.install === vm.install ? { move, source: 'files' } : { move }
+    if (local.process === 'none') return matchesInstallation(vm, local) ? { move, source: 'files' } : { move }
     return isLive ? { move, source: 'running' } : { move }
   }
   if (hasAccepted(vm, local)) return { move, complete: true }

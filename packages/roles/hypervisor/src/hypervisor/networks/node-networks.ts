@@ -7,8 +7,9 @@ import { getServers } from 'node:dns'
 import { isStopped, sendSignal, statOf } from '@hivemind/system'
 import PQueue from 'p-queue'
 import { isVxlan, type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
-import type { NetworkCard, Vm } from '../../shared/vm.ts'
-import type { Driver, GuestLink } from '../driver.ts'
+import type { Declared, NetworkCard } from '../../shared/vm.ts'
+import type { GuestLink } from '../driver.ts'
+import type { Driver } from '../own-driver.ts'
 import type { NetworkNode } from '../view.ts'
 import { Batches } from './batches.ts'
 import {
@@ -48,7 +49,7 @@ export interface NetworkState {
   readonly forwards: readonly Forward[]
 }
 
-interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
+interface Attachment { readonly vm: Declared, readonly device: Driver['device'] }
 
 const resolverTitle = ({ scope }: Resolver): string => `the resolver (dnsmasq) of the network ${scope.networks[0].name}`
 const hasEnded = ({ pid }: Resolver): boolean => statOf(pid) === null
@@ -64,7 +65,7 @@ export class NodeNetworks {
     return ids
   })
   /** Announcements have their own queue, because a guest that has moved is unreachable until it is announced. */
-  readonly #announcements = new Batches<Vm, Vm>(new PQueue({ concurrency: 1 }), async vms => {
+  readonly #announcements = new Batches<Declared, Declared>(new PQueue({ concurrency: 1 }), async vms => {
     await this.#announce(vms)
     return vms
   })
@@ -104,7 +105,7 @@ export class NodeNetworks {
   }
 
   /** Why a running guest is cut off from one of its networks until it restarts. */
-  failureOf ({ id, parent, networks }: Vm): string | undefined {
+  failureOf ({ id, parent, networks }: Declared): string | undefined {
     return networks.flatMap((card, index) => {
       const local = this.#local.find(({ network }) => network.name === card.network)
       return (local && cardFailure([parent, id, index], local, this.#links)) ?? []
@@ -202,7 +203,7 @@ export class NodeNetworks {
     this.#applied = ''
   }
 
-  async attach (vm: Vm, device: Driver['device']): Promise<readonly GuestLink[]> {
+  async attach (vm: Declared, device: Driver['device']): Promise<readonly GuestLink[]> {
     return vm.networks.length === 0 ? [] : await this.#attachments.add({ vm, device })
   }
 
@@ -248,12 +249,12 @@ export class NodeNetworks {
    * Send a gratuitous ARP for each card of a guest. A container sends none when it starts on another node, so the
    * bridges would keep sending its frames to the former node.
    */
-  async announce (vm: Vm): Promise<void> {
+  async announce (vm: Declared): Promise<void> {
     // A failure is harmless: the bridges find the guest as soon as it sends something.
     if (vm.networks.length > 0) await this.#announcements.add(vm).catch(() => {})
   }
 
-  async #announce (vms: readonly Vm[]): Promise<void> {
+  async #announce (vms: readonly Declared[]): Promise<void> {
     const { self } = this.#state()
     const links = await listLinks()
     const cards = vms.flatMap(({ id, networks }) =>
@@ -265,7 +266,7 @@ export class NodeNetworks {
     }
   }
 
-  async detach ({ id }: Pick<Vm, 'id'>): Promise<void> {
+  async detach ({ id }: Pick<Declared, 'id'>): Promise<void> {
     await this.#detachments.add(id)
   }
 

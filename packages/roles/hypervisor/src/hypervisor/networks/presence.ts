@@ -1,8 +1,8 @@
 /** What this node tells others about the guests that run on it: their names, and the services that they offer. Pure. */
-import { type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
+import { isMoving, type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import { labelOf } from '../../shared/exposure.ts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import { isMoving, isReplica, type Vm, withDefinition } from '../../shared/vm.ts'
+import { type Declared, isReplica, withDefinition } from '../../shared/vm.ts'
 import { namesOf } from './resolver/records.ts'
 
 /** What the health check of a guest means for its services. */
@@ -10,7 +10,7 @@ const BY_CHECK = { starting: 'unknown', healthy: 'passing', unhealthy: 'failing'
 
 /** A guest of this node, as its worker knows it. */
 export interface KnownGuest {
-  readonly vm: Vm
+  readonly vm: Declared
   readonly fact: Pick<GuestFact, 'state' | 'health' | 'allRestarts' | 'memoryKills'> | null
   readonly move: MoveFact | null
   readonly startedWith: Readonly<Record<string, unknown>>
@@ -21,7 +21,7 @@ export interface KnownGuest {
  * log.
  */
 export interface PresentGuest {
-  readonly vm: Vm
+  readonly vm: Declared
   /**
    * A guest that is `unknown` keeps the traffic that it has, and gets no other. A `failing` one still has its names and
    * ports.
@@ -48,7 +48,8 @@ export function presentGuests (guests: readonly KnownGuest[], self: string): rea
   })
 }
 
-const addressesOf = ({ networks }: Vm): string[] => networks.map(({ address }) => address).filter(one => one !== '')
+const addressesOf = ({ networks }: Declared): string[] =>
+  networks.map(({ address }) => address).filter(one => one !== '')
 
 /** A replica is listed even without an address, because others wait for it after a reboot. */
 export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] => guests
@@ -59,7 +60,7 @@ export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGues
     isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
   }))
 
-const isSoleWriter = ({ replica, volumes = [] }: Vm): boolean =>
+const isSoleWriter = ({ replica, volumes = [] }: Declared): boolean =>
   replica !== undefined && replica.concurrent !== true && volumes.some(({ readOnly }) => !readOnly)
 
 /**

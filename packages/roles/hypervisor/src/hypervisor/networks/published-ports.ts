@@ -1,7 +1,7 @@
 /** Which published ports lead to the guests of this node. Pure. */
 import { collides, type NodePorts, type PublishedPort, portProblem, portText } from '../../shared/exposure.ts'
 import { type Network, NO_ROUTED_CARD, routedCard } from '../../shared/network.ts'
-import type { Vm } from '../../shared/vm.ts'
+import type { Declared } from '../../shared/vm.ts'
 
 /** A port of the node, and the address of the guest that gets it. */
 export interface Forward extends PublishedPort {
@@ -17,7 +17,7 @@ export interface Forwards {
 }
 
 /** `placement` avoids all of these conflicts, but a program may have begun to listen since. The node always wins. */
-export function planForwards (vms: readonly Vm[], networks: readonly Network[], node: NodePorts): Forwards {
+export function planForwards (vms: readonly Declared[], networks: readonly Network[], node: NodePorts): Forwards {
   const forwards: Forward[] = []
   const refused = new Map<string, string>()
   for (const vm of vms.toSorted((one, other) => one.id < other.id ? -1 : 1)) {
@@ -32,7 +32,7 @@ export function planForwards (vms: readonly Vm[], networks: readonly Network[], 
   return { forwards, refused }
 }
 
-function routedAddress (vm: Vm, networks: readonly Network[]): string | null {
+function routedAddress (vm: Declared, networks: readonly Network[]): string | null {
   const address = routedCard(vm, networks)?.address ?? ''
   return address === '' ? null : address
 }
@@ -42,7 +42,7 @@ function routedAddress (vm: Vm, networks: readonly Network[]): string | null {
  * packets are for the node itself, even after the guest has started, for as long as they keep coming.
  */
 export function closedPorts (
-  idle: readonly Vm[], networks: readonly Network[], node: NodePorts, open: readonly Forward[]
+  idle: readonly Declared[], networks: readonly Network[], node: NodePorts, open: readonly Forward[]
 ): readonly Forward[] {
   return planForwards(idle, networks, node).forwards
     .filter(port => port.protocol === 'udp' && !open.some(one => collides(one, port)))

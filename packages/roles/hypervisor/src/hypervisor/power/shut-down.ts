@@ -9,7 +9,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { restoreVm } from '../../shared/vm.ts'
 import { type Config, config } from '../config.ts'
-import type { Driver, GuestPlace } from '../driver.ts'
 import { sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { preferChosenRunc } from '../drivers/container/runc.ts'
 import { Drivers } from '../drivers/drivers.ts'
@@ -18,6 +17,7 @@ import { ShutdownRequests } from '../guests/shutdown.ts'
 import { removeGroup } from '../os/cgroups.ts'
 import { Directories } from '../os/directories.ts'
 import { unlessFull } from '../os/files.ts'
+import type { Driver, GuestPlace } from '../own-driver.ts'
 
 const POLL_MS = 100
 /**

@@ -1,13 +1,13 @@
 /** The standbys on this node: when each group of them fetches its next copy, and when one becomes a volume. */
 import { randomUUID } from 'node:crypto'
-import { STANDBY_SECONDS_MIN } from '@hivemind/contracts'
+import { hasDisks, linkOf, STANDBY_SECONDS_MIN } from '@hivemind/contracts'
 import { backoffMs } from '@hivemind/system'
 import { isStandby, type Standby, type Vm } from '../../shared/vm.ts'
-import type { GuestPlace } from '../driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
 import { withFileLock, withFileLocks } from '../os/file-lock.ts'
 import { Waker } from '../os/waker.ts'
+import type { DiskPlace } from '../own-driver.ts'
 import type { PeerTransfer, Source } from '../transfer/peer-transfer.ts'
 import { requestPath, ticketHash } from '../transfer/standby-protocol.ts'
 import type { OtherNode } from '../view.ts'
@@ -36,13 +36,13 @@ interface Group {
 
 /** The complete groups, by the ids of their standbys. A group lacks a member from the start of a promotion. */
 function completeGroups (standbys: readonly Standby[]): ReadonlyMap<string, readonly Standby[]> {
-  const groups = [...Map.groupBy(standbys, ({ follows }) => follows.group.join(' ')).values()]
-    .filter(members => members[0]?.follows.group.every(id => members.some(({ follows }) => follows.id === id)))
+  const groups = [...Map.groupBy(standbys, one => linkOf(one).group.join(' ')).values()]
+    .filter(members => members[0] && linkOf(members[0]).group.every(id => members.some(one => linkOf(one).id === id)))
     .map(members => members.toSorted((one, other) => one.id < other.id ? -1 : 1))
   return new Map(groups.map(members => [members.map(({ id }) => id).join(' '), members]))
 }
 
-const handoversOf = ({ standbys }: Group): string => standbys.map(({ follows }) => follows.handover).join(' ')
+const handoversOf = ({ standbys }: Group): string => standbys.map(one => linkOf(one).handover).join(' ')
 const intervalMsOf = ({ standbys }: Group): number =>
   1_000 * Math.min(...standbys.map(({ standbySeconds = STANDBY_SECONDS_MIN }) => standbySeconds))
 
@@ -89,9 +89,9 @@ export class Receiver {
   }
 
   /** Promote a standby that no longer follows a volume. The file lock makes this wait for its last transfer. */
-  async promoteIfOrdered (place: GuestPlace): Promise<void> {
+  async promoteIfOrdered (place: DiskPlace): Promise<void> {
     const { vm } = place
-    if (vm.follows !== undefined || !this.#isHere(vm) || readStandby(place) === undefined) return
+    if (isStandby(vm) || !this.#isHere(vm) || readStandby(place) === undefined) return
     await withFileLock(volumeFile(place), async () => {
       await this.#node.journal.replay()
       await promote(place, ({ message }) => this.#node.log('warn', `${vm.name}: old snapshots stay in it: ${message}`))
@@ -99,7 +99,7 @@ export class Receiver {
     this.#node.log('info', `${vm.name}: the standby has become a volume`)
   }
 
-  #isHere ({ parent, installed }: Vm): boolean { return parent === this.#node.self && installed }
+  #isHere (vm: Vm): boolean { return vm.parent === this.#node.self && hasDisks(vm) }
   #isFollowing (vm: Vm | null): vm is Standby { return vm !== null && isStandby(vm) && this.#isHere(vm) }
 
   /** An interval counts from the start of a transfer, so a copy is at most one interval and one transfer old. */
@@ -135,7 +135,7 @@ export class Receiver {
   }
 
   /** @returns null unless the workers have found that the log describes the disks of this node */
-  #placesOf ({ standbys }: Group): readonly GuestPlace[] | null {
+  #placesOf ({ standbys }: Group): readonly DiskPlace[] | null {
     const places = standbys.flatMap(vm => {
       const worker = this.#node.guests.get(vm.id)
       const { state, kept } = worker?.fact ?? {}
@@ -145,7 +145,7 @@ export class Receiver {
     return places.length === standbys.length ? places : null
   }
 
-  async #transfer (group: Group, places: readonly GuestPlace[], signal: AbortSignal): Promise<string> {
+  async #transfer (group: Group, places: readonly DiskPlace[], signal: AbortSignal): Promise<string> {
     const sender = this.#senderOf(group)
     const ticket = this.#ticketFor(sender.id)
     const client = await this.#node.transfer.connectStandby(sender, signal)
@@ -159,7 +159,7 @@ export class Receiver {
   }
 
   #senderOf ({ standbys: [first] }: Group): OtherNode & Source {
-    const volume = this.#node.find(first?.follows.id ?? '')
+    const volume = this.#node.find(first === undefined ? '' : linkOf(first).id)
     if (volume === null) throw new Error('its volume is gone')
     const node = this.#node.others().find(({ id }) => id === volume.parent)
     const [host] = node?.addresses ?? []

@@ -5,14 +5,14 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { BEHIND_INTERVALS } from '@hivemind/contracts'
-import { isVolume, type Volume } from '../../shared/vm.ts'
-import type { GuestPlace } from '../driver.ts'
+import { BEHIND_INTERVALS, expectNotKept, hasDisks, linkOf, matchesInstallation } from '@hivemind/contracts'
+import { isStandby, isVolume, type Volume } from '../../shared/vm.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices, VolumeFinder } from '../guests/services.ts'
 import { type PauseUsers, snapshotTogether } from '../guests/volume-users.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { outputOf } from '../os/tar.ts'
+import type { DiskPlace } from '../own-driver.ts'
 import type { SendStream } from '../transfer/file-server.ts'
 import { type StandbyRequest, ticketHash } from '../transfer/standby-protocol.ts'
 import type { OtherNode } from '../view.ts'
@@ -57,7 +57,7 @@ export class Sender {
   }
 
   /** Delete the parents of standbys that are gone, and those of silent ones if they make the volume count as full. */
-  async dropParents (place: GuestPlace): Promise<void> {
+  async dropParents (place: DiskPlace): Promise<void> {
     const { id, name, standbySeconds = 0 } = place.vm
     const parents = parentsOf(volumeFile(place))
     for (const [standby, heardMs] of parents?.standbys ?? []) {
@@ -70,10 +70,11 @@ export class Sender {
     }
   }
 
-  #volumeOf (standby: string): Volume | undefined {
-    const { follows, installed } = this.#node.find(standby) ?? {}
-    const vm = follows === undefined || installed !== true ? null : this.#node.find(follows.id)
-    return vm !== null && isVolume(vm) && vm.install === follows?.install ? vm : undefined
+  #volumeOf (id: string): Volume | undefined {
+    const standby = this.#node.find(id)
+    if (standby === null || !isStandby(standby) || !hasDisks(standby)) return undefined
+    const vm = this.#node.find(linkOf(standby).id)
+    return vm !== null && isVolume(vm) && matchesInstallation(vm, linkOf(standby)) ? vm : undefined
   }
 
   async #awaitSources ({ step, standbys, ticket }: StandbyRequest, signal: AbortSignal): Promise<readonly Source[]> {
@@ -97,8 +98,7 @@ export class Sender {
     if (isItsNode !== true || volume?.parent !== self)
       throw new Error('the log has no such standby of a volume of this node on the node that asks')
     const { volumeName } = volume
-    if (guests.get(volume.id)?.fact?.kept !== undefined)
-      throw new Error(`the disks of ${volumeName} differ from the log: hivemind vm disks`)
+    expectNotKept(volumeName, guests.get(volume.id)?.fact, 'replicate')
     const { file, directory } = this.#node.volume(volumeName)
     if (!isProtected(file)) throw new Error(`the volume ${volumeName} is not converted to btrfs yet`)
     return { ...asked, volumeName, file, directory }
@@ -107,7 +107,8 @@ export class Sender {
   /** The last snapshot before a promotion must have all writes, so it waits until the replicas have shut down. */
   #expectHandover ({ id, handover, volumeName }: Source): void {
     if (handover === undefined) return
-    if (handover !== this.#node.find(id)?.follows?.handover) throw new Error('the log has no such handover')
+    const standby = this.#node.find(id)
+    if (standby === null || handover !== linkOf(standby)?.handover) throw new Error('the log has no such handover')
     if ([...this.#node.guests.all].some(({ leavingVolumes }) => leavingVolumes.includes(volumeName)))
       throw new Error(`a replica with the volume ${volumeName} still shuts down`)
   }

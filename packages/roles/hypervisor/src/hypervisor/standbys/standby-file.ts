@@ -15,10 +15,10 @@ import type { Received } from '@hivemind/contracts'
 import { replaceFile, run, syncDirectory } from '@hivemind/system'
 import { limitBytes, PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { protectedFileMiB, SIZE_MIN_MIB, sizeOf } from '../../shared/volume.ts'
-import type { GuestPlace } from '../driver.ts'
 import { MIB } from '../os/files.ts'
 import { UnpackError } from '../os/tar.ts'
 import { changedDisk, exists, ownEntries } from '../os/untrusted-paths.ts'
+import type { DiskPlace } from '../own-driver.ts'
 import { STALL_MS } from '../transfer/standby-protocol.ts'
 import { btrfs, formatBtrfs, SUBVOLUME } from '../volumes/btrfs.ts'
 import { contentOf, volumeFile, volumePlaceOf } from '../volumes/driver.ts'
@@ -41,12 +41,12 @@ const stagedName = (path: string, transfer: string): string => `${path}.${transf
 
 /** A standby that is mounted for one transfer. */
 export class StandbyFile implements AsyncDisposable {
-  readonly #place: GuestPlace
+  readonly #place: DiskPlace
   readonly #transfer: string
   readonly #file: string
   readonly #top: HeldMount
 
-  private constructor (place: GuestPlace, transfer: string, file: string, top: HeldMount) {
+  private constructor (place: DiskPlace, transfer: string, file: string, top: HeldMount) {
     this.#place = place
     this.#transfer = transfer
     this.#file = file
@@ -54,7 +54,7 @@ export class StandbyFile implements AsyncDisposable {
   }
 
   /** @param isNew - the transfer fills a new file, which replaces the present one when it is committed */
-  static async open (place: GuestPlace, transfer: string, isNew: boolean): Promise<StandbyFile> {
+  static async open (place: DiskPlace, transfer: string, isNew: boolean): Promise<StandbyFile> {
     const file = isNew ? stagedName(volumeFile(place), transfer) : volumeFile(place)
     if (isNew) {
       await writeFile(file, '', { mode: 0o600 })
@@ -142,7 +142,7 @@ async function deleteSubvolumes (top: string, kept: readonly string[], keptParen
 }
 
 /** Remove the files of transfers that were not committed. Replay the journal first. */
-export async function removeStaged ({ disks }: GuestPlace): Promise<void> {
+export async function removeStaged ({ disks }: DiskPlace): Promise<void> {
   for (const name of readdirSync(disks)) if (name.includes(PARTIAL_SUFFIX)) await rm(join(disks, name))
 }
 
@@ -151,7 +151,7 @@ export async function removeStaged ({ disks }: GuestPlace): Promise<void> {
  *
  * @param warn - gets failures that only waste space. A forged stream can leave subvolumes that cannot be deleted
  */
-export async function promote (place: GuestPlace, warn: (error: Error) => void): Promise<void> {
+export async function promote (place: DiskPlace, warn: (error: Error) => void): Promise<void> {
   const record = readStandby(place)
   if (record === undefined) return
   await removeStaged(place)

@@ -4,18 +4,19 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
+import { linkOf } from '@hivemind/contracts'
 import { ProgramError } from '@hivemind/system'
 import { earliestNow } from '../clock.ts'
-import type { GuestPlace } from '../driver.ts'
 import { UnpackError } from '../os/tar.ts'
 import { ChangedDiskError } from '../os/untrusted-paths.ts'
+import type { DiskPlace } from '../own-driver.ts'
 import type { StandbyRequest } from '../transfer/standby-protocol.ts'
 import { volumeFile } from '../volumes/driver.ts'
 import { type Journal, type Renames, readStandby } from '../volumes/standby-record.ts'
 import { removeStaged, StandbyFile } from './standby-file.ts'
 
 export interface TransferOrder {
-  readonly places: readonly GuestPlace[]
+  readonly places: readonly DiskPlace[]
   readonly journal: Journal
   /** Whether all data is fetched again, into new files beside the present ones. */
   readonly needsNewFiles: boolean
@@ -25,7 +26,7 @@ export interface TransferOrder {
 }
 
 interface Target {
-  readonly place: GuestPlace
+  readonly place: DiskPlace
   readonly file: StandbyFile
   readonly asked: StandbyRequest['standbys'][number]
 }
@@ -60,14 +61,14 @@ export class Transfer {
     return this.#growthFailure
   }
 
-  async #prepare (place: GuestPlace, cleanup: AsyncDisposableStack): Promise<void> {
-    const { id, follows } = place.vm
+  async #prepare (place: DiskPlace, cleanup: AsyncDisposableStack): Promise<void> {
+    const [{ id }, link] = [place.vm, linkOf(place.vm)]
     const record = readStandby(place)
     const isNew = this.#order.needsNewFiles || record === undefined || !existsSync(volumeFile(place))
     const file = cleanup.use(await StandbyFile.open(place, this.#id, isNew))
     if (await file.prune()) await file.awaitFreeBlocks(this.#order.signal)
     this.#growthFailure = await file.grow() || this.#growthFailure
-    const handover = follows?.handover === record?.received.handover ? undefined : follows?.handover
+    const handover = link?.handover === record?.received.handover ? undefined : link?.handover
     this.#targets.push({ place, file, asked: { id, parent: isNew ? undefined : record.transfer, handover } })
   }
 
@@ -78,7 +79,7 @@ export class Transfer {
     const renames: Renames = []
     for (const { place, file, asked } of this.#targets) {
       const open = async (): Promise<Readable> => await ask({ step: 'send', transfer: this.#id, standbys: [asked] })
-      const received = { at, handover: place.vm.follows?.handover }
+      const received = { at, handover: linkOf(place.vm)?.handover }
       renames.push(...await file.receive(open, received, signal))
     }
     return renames

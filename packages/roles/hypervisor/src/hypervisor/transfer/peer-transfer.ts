@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import { diskLabelOf, moveLabelOf } from '@hivemind/contracts'
 import { fetchFromAny } from '@hivemind/system/transfer'
 import PQueue from 'p-queue'
 import type { Vm } from '../../shared/vm.ts'
@@ -106,7 +107,8 @@ export class PeerTransfer {
 
   async fetchDisks (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {
     if (port === 0) throw new Error(`${host} does not serve its disks yet`)
-    const source = diskUrlPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#node.self() })
+    const { install } = diskLabelOf(vm)
+    const source = diskUrlPath({ vm: vm.id, install, move: moveLabelOf(vm), node: this.#node.self() })
     await this.#fetch({ host, port }, signal, async client => await fetchDisks(client, source, target, signal))
   }
 

@@ -11,8 +11,8 @@ import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { syncDirectory, syncFile } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
-import type { GuestPlace } from '../driver.ts'
 import { dataRanges } from '../os/data-ranges.ts'
+import type { DiskPlace } from '../own-driver.ts'
 import { pointOf, volumeFile } from './driver.ts'
 import { makeFileSystem, reserveFor, sizeMiBOf } from './file-system.ts'
 import { BTRFS } from './formats/btrfs.ts'
@@ -87,10 +87,10 @@ export class FileCopy {
 /** The copy appears when it is complete. */
 export class SnapshotCopy {
   readonly snapshot: VolumeSnapshot
-  readonly place: GuestPlace
+  readonly place: DiskPlace
 
   /** @param snapshot - of the original. @param place - of the copy */
-  constructor (snapshot: VolumeSnapshot, place: GuestPlace) {
+  constructor (snapshot: VolumeSnapshot, place: DiskPlace) {
     this.snapshot = snapshot
     this.place = place
   }

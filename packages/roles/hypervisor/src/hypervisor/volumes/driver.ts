@@ -3,10 +3,12 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { moveOf } from '@hivemind/contracts'
 import { needsProtection, type Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
-import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
+import type { Process } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
+import type { DiskPlace, Driver, Guest } from '../own-driver.ts'
 import type { VolumePlace } from './btrfs.ts'
 import { unmountConversion } from './conversion.ts'
 import { fileSystemProblem, growFileSystem, makeFileSystem, percentUsed, sizeMiBOf } from './file-system.ts'
@@ -27,16 +29,16 @@ const MEASURE_MS = 15_000
 /** A protected volume has this name too, so that one rename completes its conversion. */
 const FILE = 'volume.ext4'
 
-export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, FILE)
+export const volumeFile = ({ disks }: Pick<DiskPlace, 'disks'>): string => join(disks, FILE)
 /** The directory that containers see. It is not the root of the file system, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
-export const volumePlaceOf = (place: GuestPlace): VolumePlace =>
+export const volumePlaceOf = (place: DiskPlace): VolumePlace =>
   ({ file: volumeFile(place), directory: place.directory })
-export const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
+export const pointOf = ({ directory }: DiskPlace): string => join(directory, 'mount')
 
 /** @param fill - writes its first content into a directory */
 export async function makeVolume (
-  place: GuestPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
+  place: DiskPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
 ): Promise<void> {
   const format = needsProtection(place.vm) ? BTRFS : EXT4
   await makeFileSystem(volumeFile(place), { sizeMiB, format }, pointOf(place), async root => {
@@ -51,7 +53,7 @@ function expectUnmounted (file: string): void {
 }
 
 /** End the mounts that no container has made. A snapshot that is being read takes a moment longer. */
-async function releaseOwnMounts (place: GuestPlace): Promise<void> {
+async function releaseOwnMounts (place: DiskPlace): Promise<void> {
   const file = volumeFile(place)
   giveUpSnapshots(file, 'the volume is removed')
   await unmountAt(pointOf(place))
@@ -82,11 +84,11 @@ class VolumeDriver implements Driver {
 
   async problem (): Promise<string | null> { return fileSystemProblem() }
 
-  isInUse (place: GuestPlace): boolean { return deviceOf(volumeFile(place)) !== null }
+  isInUse (place: DiskPlace): boolean { return deviceOf(volumeFile(place)) !== null }
 
   async provision (guest: Guest): Promise<void> { await makeVolume(guest, async () => {}) }
 
-  async deprovision (place: GuestPlace): Promise<void> {
+  async deprovision (place: DiskPlace): Promise<void> {
     const file = volumeFile(place)
     await releaseOwnMounts(place)
     await withFileLock(file, async () => {
@@ -100,16 +102,16 @@ class VolumeDriver implements Driver {
    * Every deletion begins with this, so a volume in use is refused here. Later, it would already be marked as
    * incomplete, and would be deleted as soon as its container stops.
    */
-  async stop (place: GuestPlace): Promise<void> {
+  async stop (place: DiskPlace): Promise<void> {
     await thawLeftOver(volumeFile(place), pointOf(place))
     await releaseOwnMounts(place)
     expectUnmounted(volumeFile(place))
   }
 
-  async undefine (place: GuestPlace): Promise<void> { await releaseOwnMounts(place) }
+  async undefine (place: DiskPlace): Promise<void> { await releaseOwnMounts(place) }
 
-  async status (place: GuestPlace): Promise<Process> {
-    const { moveTo, move } = place.vm
+  async status (place: DiskPlace): Promise<Process> {
+    const move = moveOf(place.vm)?.number
     const file = volumeFile(place)
     await unmountAbandoned(volumePlaceOf(place)).catch(() => {}) // The next status check tries again.
     if (!existsSync(file)) return NONE
@@ -121,14 +123,14 @@ class VolumeDriver implements Driver {
     const idle = { ...NONE, ...snapshots !== null && { isProtected: true } }
     // A failure must not keep containers from their data. It is tried again, and the next snapshot reports it.
     await snapshots?.sweep(volumePlaceOf(place)).catch(() => {})
-    if (moveTo === '') return { ...idle, ...(await this.#measure(place)).found }
+    if (move === undefined) return { ...idle, ...(await this.#measure(place)).found }
     giveUpSnapshots(file, 'the volume moves')
     // `sending` holds the move up until all containers have unmounted the volume. No other one mounts it from now on.
     return await withFileLock(file, async () => deviceOf(file) === null ? idle : { ...idle, process: 'sending', move })
   }
 
   /** Measure how full the volume is. A volume is never started, so this is also where a mounted one is enlarged. */
-  async #measure ({ vm, disks }: GuestPlace): Promise<Measured> {
+  async #measure ({ vm, disks }: DiskPlace): Promise<Measured> {
     const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
     const last = this.#measured.get(file)
     const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)

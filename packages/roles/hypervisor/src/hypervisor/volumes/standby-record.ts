@@ -10,10 +10,10 @@ import { dirname, join } from 'node:path'
 import { receivedFact } from '@hivemind/contracts'
 import { readIfAny, replaceFile, run } from '@hivemind/system'
 import * as z from 'zod'
-import type { GuestPlace } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
+import type { DiskPlace } from '../own-driver.ts'
 
-type Place = Pick<GuestPlace, 'disks'>
+type Place = Pick<DiskPlace, 'disks'>
 
 const standbyRecord = z.object({ transfer: z.uuid(), received: receivedFact })
 export type StandbyRecord = z.output<typeof standbyRecord>

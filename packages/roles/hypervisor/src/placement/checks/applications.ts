@@ -5,13 +5,15 @@
 import { APPLICATION_TAG, closedTagIn } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
-import { isReplica, isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
+import { declared, isReplica, isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'vms' | 'rows'>
 
-const partsOf = ({ volumes = [], networks }: Vm): readonly string[] =>
-  [...volumes.map(({ name }) => `volume ${name}`), ...networks.map(({ network }) => `network ${network}`)]
+const partsOf = (vm: Vm): readonly string[] => [
+  ...(vm.volumes ?? []).map(({ name }) => `volume ${name}`),
+  ...declared(vm).networks.map(({ network }) => `network ${network}`)
+]
 
 /** The application that owns each volume and network, as told by its tag or by a replica that uses it. */
 function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined> {

@@ -1,7 +1,7 @@
 /** Checks a change of an image, and the image that a guest is to get. Each returns the problem, or null. Pure. */
 import type { ResourceRow } from '@hivemind/role'
 import { readImage } from '../../shared/image.ts'
-import { isQemuMachine, type Vm } from '../../shared/vm.ts'
+import { type Declared, declared, isQemuMachine } from '../../shared/vm.ts'
 import { canUseImage } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 
@@ -12,7 +12,7 @@ type Checked = Pick<ResourceRow, 'id' | 'name' | 'definition'>
 export function guestsOf (name: string, { vms, images }: ImageView): readonly string[] {
   const sha256 = images.find(one => one.name === name)?.sha256 ?? ''
   return [...vms.values()]
-    .filter(vm => vm.image === name || vm.replica?.filesImage === sha256)
+    .filter(vm => declared(vm).image === name || vm.replica?.filesImage === sha256)
     .map(vm => vm.name)
     .sort()
 }
@@ -35,10 +35,10 @@ export function imageChangeProblem (row: Checked, view: ImageView): string | nul
 }
 
 /** The image must exist, and suit the guest's driver and node. An unchanged image and driver are not checked again. */
-export function guestImageProblem (vm: Vm, { vms, images, hosts }: ImageView): string | null {
+export function guestImageProblem (vm: Declared, { vms, images, hosts }: ImageView): string | null {
   const { image: name, driver } = vm
   const before = vms.get(vm.id)
-  if (name === '' || (before?.image === name && before.driver === driver)) return null
+  if (name === '' || (before !== undefined && declared(before).image === name && before.driver === driver)) return null
   const image = images.find(one => one.name === name)
   if (image === undefined) return `there is no image "${name}"; hivemind image list shows all`
   const host = hosts.get(vm.parent)

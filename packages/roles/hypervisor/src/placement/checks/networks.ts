@@ -3,6 +3,7 @@
  * check returns the problem, or null. Pure.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { nodesOf } from '@hivemind/contracts'
 import { addressesOf, type ResourceRow } from '@hivemind/role'
 import { supportsGuestNetworks } from '../../compat.ts'
 import { collides, portText, reservedProblem } from '../../shared/exposure.ts'
@@ -11,7 +12,7 @@ import {
   subnetText
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { type Declared, declared, type Vm } from '../../shared/vm.ts'
 import { exposureOf, networkNames, portRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 
@@ -20,7 +21,7 @@ type NetworkView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' 
 
 /** Guests with a card in a network. */
 export const guestsIn = ({ name }: Network, { vms }: NetworkView): readonly Vm[] =>
-  [...vms.values()].filter(({ networks }) => networks.some(({ network }) => network === name))
+  [...vms.values()].filter(vm => declared(vm).networks.some(({ network }) => network === name))
 
 /** A network must not collide with other networks or with the nodes, and keeps its identity while guests use it. */
 export function checkNetwork (row: Checked, view: NetworkView): string | null {
@@ -72,9 +73,10 @@ function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkVie
 }
 
 /** Check the network cards of a guest, and then its exposure. Cards that it has already are not checked again. */
-export function cardsProblem (vm: Vm, view: NetworkView): string | null {
+export function cardsProblem (vm: Declared, view: NetworkView): string | null {
   const { vms, networks, nodeAddresses } = view
-  const before = vms.get(vm.id)?.networks ?? []
+  const present = vms.get(vm.id)
+  const before = present === undefined ? [] : declared(present).networks
   for (const { network: name, address } of vm.networks) {
     if (before.some(card => card.network === name && card.address === address)) continue
     const network = networks.find(one => one.name === name)
@@ -85,7 +87,7 @@ export function cardsProblem (vm: Vm, view: NetworkView): string | null {
     if (address !== '' && nodeAddresses.some(one => one.address === address))
       return `networks: ${address} is the address of a node in the network ${name}`
     const holder = [...vms.values()].find(other =>
-      other.id !== vm.id && address !== '' && other.networks.some(card => card.address === address))
+      other.id !== vm.id && address !== '' && declared(other).networks.some(card => card.address === address))
     if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
   }
   return exposureProblem(vm, view)
@@ -98,12 +100,12 @@ export const upgradeProblem = (what: string, { hosts }: Pick<PlacementView, 'hos
     : `${what}: no hypervisor has reported that it can do this; after an upgrade, run: hivemind upgrade finish`
 
 /** Check the aliases, services and published ports of a guest, unless they and its networks are unchanged. */
-function exposureProblem (vm: Vm, view: NetworkView): string | null {
+function exposureProblem (vm: Declared, view: NetworkView): string | null {
   const [field] = Object.entries(exposureOf(vm)).find(([, list]) => list.length > 0) ?? []
   if (field === undefined) return null
   const before = view.vms.get(vm.id)
-  const summary = (one: Vm): unknown => [exposureOf(one), networkNames(one)]
-  if (before !== undefined && isDeepStrictEqual(summary(before), summary(vm))) return null
+  const summary = (one: Declared): unknown => [exposureOf(one), networkNames(one)]
+  if (before !== undefined && isDeepStrictEqual(summary(declared(before)), summary(vm))) return null
   if (vm.networks.length === 0) return `${field}: it needs a network; add --network NAME`
   const names = exposureOf(vm).services.map(({ name }) => name)
   const twice = names.find((name, index) => names.indexOf(name) < index)
@@ -113,7 +115,7 @@ function exposureProblem (vm: Vm, view: NetworkView): string | null {
   return problem === null ? pending : `ports: ${problem}`
 }
 
-function portsProblem (vm: Vm, { vms, hosts, networks }: NetworkView): string | null {
+function portsProblem (vm: Declared, { vms, hosts, networks }: NetworkView): string | null {
   const { ports = [] } = vm
   if (ports.length === 0) return null
   if (routedCard(vm, networks) === undefined) return NO_ROUTED_CARD
@@ -122,8 +124,8 @@ function portsProblem (vm: Vm, { vms, hosts, networks }: NetworkView): string | 
   const permitted = [...hosts.values()].flatMap(({ offer }) => offer?.ports?.permitted ?? [])
   const [reserved] = ports.flatMap(port => reservedProblem(port, permitted) ?? [])
   if (reserved !== undefined) return reserved
-  const [refusal] = [vm.parent, vm.moveTo].flatMap(node => hosts.get(node) ?? []).flatMap(host => {
-    const neighbours = [...vms.values()].filter(({ parent, moveTo }) => [parent, moveTo].includes(host.id))
+  const [refusal] = nodesOf(vm).flatMap(node => hosts.get(node) ?? []).flatMap(host => {
+    const neighbours = [...vms.values()].filter(one => nodesOf(one).includes(host.id)).map(declared)
     return portRefusals(vm, host, neighbours).map(why => `on its node ${host.name}, ${why}`)
   })
   return refusal ?? null

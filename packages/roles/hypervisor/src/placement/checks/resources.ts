@@ -3,14 +3,13 @@
  *
  * A `vm` row is parsed once, and then passes through all checks. The user sees the first problem.
  */
-import { PROTECTED_VOLUMES } from '@hivemind/contracts'
+import { hasDisks, linkOf, nodesOf, PROTECTED_VOLUMES, permits, wasGivenToNode, whyRefused } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { IMAGE_KIND } from '../../shared/image.ts'
 import { NETWORK_KIND } from '../../shared/network.ts'
 import { CONTAINER_FIELDS } from '../../shared/run-options.ts'
-import { isQemuMachine, isVolume, needsProtection, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { declared, isQemuMachine, isVolume, needsProtection, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { lastFact } from '../cluster/nodes.ts'
-import { managedProblem } from '../cluster/replacement-sets.ts'
 import { backupRefusals, runRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 import { guestImageProblem, imageChangeProblem } from './images.ts'
@@ -25,7 +24,7 @@ export function resourceProblem (row: ResourceRow, view: PlacementView): string 
   const vm = readVm(row)
   if (typeof vm === 'string') return vm
   return (
-    cardsProblem(vm, view) ?? guestImageProblem(vm, view) ?? installationProblem(vm, view) ??
+    cardsProblem(declared(vm), view) ?? guestImageProblem(declared(vm), view) ?? installationProblem(vm, view) ??
     volumeProblem(vm, view) ?? runOptionsProblem(vm, view) ?? backupProblem(vm, view)
   )
 }
@@ -38,13 +37,13 @@ export function resourceProblem (row: ResourceRow, view: PlacementView): string 
 function installationProblem (vm: Vm, view: PlacementView): string | null {
   const before = view.vms.get(vm.id)
   if (before === undefined) return null
-  const { driver, storage, installed, install, placed, name } = before
+  const { driver, storage, name } = before
   const isElsewhere = vm.driver !== driver || vm.storage !== storage
   const larger = before.disks.find(disk => vm.disks.some(one => one.name === disk.name && one.sizeMiB < disk.sizeMiB))
   if (!isElsewhere && larger === undefined) return null
   const fact = lastFact(before, view)
-  const hasDisks = (installed && placed === install) || (fact?.install ?? 0) > 0 || fact?.state === 'wiping'
-  if (!hasDisks) return null
+  const isBound = (hasDisks(before) && wasGivenToNode(before)) || (fact?.install ?? 0) > 0 || fact?.state === 'wiping'
+  if (!isBound) return null
   const found = isElsewhere
     ? `${name} has disks for the driver ${driver} in the storage ${storage}`
     : `the disk ${larger?.name} of ${name} has ${larger?.sizeMiB} MiB, and cannot shrink`
@@ -53,10 +52,10 @@ function installationProblem (vm: Vm, view: PlacementView): string | null {
 
 /** Refuse run options that the guest's driver, or the release on its node, would silently ignore. */
 function runOptionsProblem (vm: Vm, { hosts }: PlacementView): string | null {
-  const foreign = CONTAINER_FIELDS.find(name => vm[name] !== undefined)
+  const foreign = CONTAINER_FIELDS.find(name => declared(vm)[name] !== undefined)
   if (isQemuMachine(vm) && foreign !== undefined)
     return `${foreign} is for containers, and ${vm.name} is a virtual machine; a container needs --driver container`
-  const refusals = [vm.parent, vm.moveTo].flatMap(id => hosts.get(id) ?? [])
+  const refusals = nodesOf(vm).flatMap(id => hosts.get(id) ?? [])
     .flatMap(host => runRefusals(vm, host).map(refusal => `${refusal} on ${host.name}; upgrade that node first`))
   return refusals[0] ?? null
 }
@@ -64,8 +63,8 @@ function runOptionsProblem (vm: Vm, { hosts }: PlacementView): string | null {
 /** Check the backup and standby settings. Users cannot change a standby or an unfinished replacement at all. */
 function backupProblem (vm: Vm, { vms, hosts, capabilities = [] }: PlacementView): string | null {
   const before = vms.get(vm.id)
-  if (before !== undefined && (before.replaces ?? before.follows) !== undefined) return managedProblem(before)
-  if (vm.follows !== undefined) return 'only placement makes standbys: hivemind volume define NAME --standby 1m'
+  if (before !== undefined && !permits(before, 'order')) return whyRefused(before, 'order')
+  if (linkOf(vm) !== undefined) return 'only placement makes standbys: hivemind volume define NAME --standby 1m'
   if (!needsProtection(vm)) return null
   if (!isVolume(vm) && vm.standbySeconds !== undefined) return 'only volumes have standbys'
   if (!isVolume(vm) && !isQemuMachine(vm))

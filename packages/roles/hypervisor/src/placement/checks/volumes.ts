@@ -1,12 +1,12 @@
 /** Checks the disk of a volume or container, the mounts of a container, and the removal of volumes. Pure. */
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { isPlaced, permits, whyRefused } from '@hivemind/contracts'
 import { volumeUpgradeProblem } from '../../compat.ts'
-import { isContainer, isGuest, isVolume, type Vm } from '../../shared/vm.ts'
+import { type Container, declared, isContainer, isGuest, isVolume, type Replica, type Vm } from '../../shared/vm.ts'
 import { resourceNameOf, SIZE_MIN_MIB, sizeOf } from '../../shared/volume.ts'
-import { containersOf, groupOf, isPlaced, leaderOf } from '../cluster/groups.ts'
+import { containersOf, groupOf, leaderOf } from '../cluster/groups.ts'
 import { volumeResource } from '../cluster/lookup.ts'
-import { managedProblem } from '../cluster/replacement-sets.ts'
 import type { PlacementView } from '../view.ts'
 
 /** @throws if a volume is to be removed while a container that mounts it stays */
@@ -24,7 +24,7 @@ const CHECKED = ['driver', 'disks', 'volumes', 'whenLost', 'storage'] as const
 /** Why a resource cannot have these disks or mounts; null if it can, or if they are unchanged. */
 export function volumeProblem (vm: Vm, view: PlacementView): string | null {
   const before = view.vms.get(vm.id)
-  if (CHECKED.every(field => isDeepStrictEqual(before?.[field], vm[field]))) return null
+  if (CHECKED.every(field => isDeepStrictEqual(before && declared(before)[field], declared(vm)[field]))) return null
   if (vm.type !== 'machine') {
     if (vm.disks.length > 1) return 'a container has one disk; give it volumes instead: --volume NAME:PATH'
     if (sizeOf(vm) < SIZE_MIN_MIB && (isVolume(vm) || sizeOf(vm) > 0))
@@ -41,10 +41,10 @@ export function volumeProblem (vm: Vm, view: PlacementView): string | null {
 }
 
 /** Why a container cannot mount the volume of this name. A volume that does not exist yet is fine. */
-function mountProblem (vm: Vm, name: string, view: PlacementView): string | null {
+function mountProblem (vm: Container | Replica, name: string, view: PlacementView): string | null {
   const volume = volumeResource(name, view)
   if (volume === undefined) return null
-  if ((volume.replaces ?? volume.follows) !== undefined) return managedProblem(volume)
+  if (!permits(volume, 'order')) return whyRefused(volume, 'order')
   if (isGuest(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
   if (vm.whenLost === 'restart' && volume.storage !== vm.storage)
     return `${vm.name} can only restart elsewhere if the volume ${name} is in its storage, ${vm.storage}`
@@ -58,7 +58,8 @@ function mountProblem (vm: Vm, name: string, view: PlacementView): string | null
 }
 
 /** What to tell the user about each `VOLUME` of the image that no volume covers. */
-export function unprotectedPaths ({ image, volumes = [] }: Vm, { images }: Pick<PlacementView, 'images'>): string[] {
+export function unprotectedPaths (vm: Vm, { images }: Pick<PlacementView, 'images'>): string[] {
+  const { image, volumes = [] } = declared(vm)
   return (images.find(({ name }) => name === image)?.volumes ?? [])
     .map(path => posix.join('/', path, '.'))
     .filter(path => !volumes.some(mount => `${path}/`.startsWith(`${mount.path}/`)))

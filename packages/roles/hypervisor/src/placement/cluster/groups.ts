@@ -2,7 +2,9 @@
  * Finds the groups that must stay on one node: containers, the volumes that they mount, and all other containers that
  * share one of those volumes or a network namespace with them. Pure.
  */
-import { isGuest, isMoving, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
+
+import { isFollowing, isLost, isMoving, isPlaced, movesTo } from '@hivemind/contracts'
+import { isGuest, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 import { isOff } from './nodes.ts'
@@ -45,13 +47,6 @@ function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
   return groups
 }
 
-export const isPlaced = ({ parent, installed }: Vm): boolean => parent !== '' && installed
-/** Whether the disks of a guest or volume were on a node that has left the cluster. */
-export const isLost = ({ parent, installed, placed, install }: Vm): boolean =>
-  parent === '' && installed && placed === install
-/** Whether it moves because another member of its group does. */
-export const isFollowing = ({ moveTo, move, followed }: Vm): boolean => moveTo !== '' && followed === move
-
 /**
  * The container whose node the rest of the group follows. In order of preference, it is the container that was ordered
  * to move, the one that has just arrived, or one on the node of a volume.
@@ -63,7 +58,7 @@ export function leaderOf (group: Group, view: View): Vm | undefined {
   const working = placed.filter(({ parent }) => !isOff(parent, view))
   const containers = working.length > 0 ? working : placed
   return containers.find(vm => isMoving(vm) && !isFollowing(vm)) ??
-    containers.find(({ parent }) => group.some(vm => isFollowing(vm) && vm.moveTo === parent)) ??
+    containers.find(({ parent }) => group.some(vm => isFollowing(vm) && movesTo(vm, parent))) ??
     containers.find(({ parent }) => group.some(vm => isVolume(vm) && vm.parent === parent)) ??
     containers[0]
 }

@@ -2,6 +2,8 @@
  * Finds kept disks in the reports of the nodes, and lists those that need a decision as problems. A node keeps the
  * disks that the log does not describe, until they are adopted, are discarded or expire. Pure.
  */
+
+import { wasEverPlaced, wasGivenToNode } from '@hivemind/contracts'
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires } from '../../shared/kept.ts'
@@ -22,9 +24,9 @@ export const allKept = ({ hosts }: Hosts): readonly KeptDisks[] => [...hosts.val
  * For a guest without a node: the node that keeps disks of it. Those disks may be newer than any others, so the guest
  * must wait for them. They do not count once a user has ordered a fresh installation.
  */
-export const keeperOf = ({ id, install, placed }: Vm, hosts: Iterable<Host>): Host | undefined =>
-  placed === install || placed === 0
-    ? [...hosts].find(({ guests }) => guests.get(factName(id))?.kept !== undefined)
+export const keeperOf = (vm: Vm, hosts: Iterable<Host>): Host | undefined =>
+  wasGivenToNode(vm) || !wasEverPlaced(vm)
+    ? [...hosts].find(({ guests }) => guests.get(factName(vm.id))?.kept !== undefined)
     : undefined
 
 /**

@@ -1,4 +1,6 @@
 /** Finds guests by the names that users type. Pure. */
+
+import { membershipOf } from '@hivemind/contracts'
 import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { matcherOf } from '../../shared/selection.ts'
@@ -22,8 +24,8 @@ export function expectVm (row: ResourceRow): Vm {
 }
 
 /** Patterns match only these guests. Replicas, volumes and replacements must be named in full. */
-const isOrdinary = ({ type, replaces }: Vm): boolean =>
-  (type === 'machine' || type === 'container') && replaces === undefined
+const isOrdinary = (vm: Vm): boolean =>
+  (vm.type === 'machine' || vm.type === 'container') && membershipOf(vm) === undefined
 
 /**
  * Find guests by names, ids or patterns.

@@ -4,7 +4,7 @@
  * A replacement is a new `vm` resource that takes the name of an old one once its disks are complete. The replacements
  * of one restore or promotion form a set, and switch together.
  */
-import { type ReplacementSet, replacementSets } from '@hivemind/contracts'
+import { type ReplacementSet, replacementSets, rulesDuring } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
 import { resourceNameOf } from '../../shared/volume.ts'
@@ -30,25 +30,8 @@ export const usersOf = (names: ReadonlySet<string>, { vms }: Pick<PlacementView,
 
 /** Whether a container mounts a volume that is being switched to its replacement. */
 export const awaitsSwitch = (vm: Vm, view: Pick<PlacementView, 'rows'>): boolean =>
-  setsIn(view).some(({ phase, names }) => phase === 'switching' && mountedBy(vm).some(name => names.has(name)))
+  setsIn(view).some(set => rulesDuring(set).start === 'waits' && mountedBy(vm).some(name => set.names.has(name)))
 
 /** The resource that has taken the place of one that is gone. */
 export const successorOf = (id: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
   [...vms.values()].find(({ replaced }) => replaced?.ids.includes(id))
-
-/**
- * Only `placement` changes replacements and standbys.
- *
- * @returns the explanation for a user who tries, or null for any other resource
- */
-export function managedProblem ({ name, replaces, follows }: Vm): string | null {
-  if (follows !== undefined) return `${name} is a standby, which follows the settings of its volume`
-  return replaces === undefined
-    ? null
-    : `${name} is part of a restore of ${replaces.name}; to give that up, repeat its command with --cancel`
-}
-
-export function expectNoReplacement (vm: Vm): void {
-  const problem = managedProblem(vm)
-  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
-}

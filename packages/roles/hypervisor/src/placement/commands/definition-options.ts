@@ -4,14 +4,17 @@
  * In this order: options of machines, exposure (aliases, services and ports), sizes and general options, the options
  * that `docker run` has too, and backups and standbys. `vm place`, `vm import` and `volume define` use some of them.
  */
-import { backupSchedule, parseStandby, STANDBY_EXPECTED } from '@hivemind/contracts'
+import { backupSchedule, hasDisks, parseStandby, STANDBY_EXPECTED } from '@hivemind/contracts'
 import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
 import { type PublishedPort, portText } from '../../shared/exposure.ts'
 import { BEST, PROCESSOR_NAMES } from '../../shared/processors.ts'
 import { healthCheck, RESTART_POLICIES, type RunFields, runFields } from '../../shared/run-options.ts'
-import { classify, type Disk, newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
+import {
+  type Declared, type Disk, declared, type NetworkCard, newVm, type Vm, type VmSettings, withChange
+} from '../../shared/vm.ts'
 import { parseMount } from '../../shared/volume.ts'
+import type { Card } from '../addresses.ts'
 
 const machineOptions = {
   processor: z.enum([BEST, ...PROCESSOR_NAMES]).optional()
@@ -38,7 +41,7 @@ function dataDisks (given: readonly string[], present: Vm): Disk[] {
     if (size !== 'none') {
       if (present.driver === 'container') throw new Error('--data-disk is for virtual machines, and not for containers')
       disks.set(name, { name, sizeMiB: parseMiB(size) })
-    } else if (disks.delete(name) && present.installed)
+    } else if (disks.delete(name) && hasDisks(present))
       throw new Error(`the disk ${name} of ${present.name} may have data, which would be lost when it moves. To remove ` +
         `it, wipe all disks first: hivemind vm deprovision ${present.name}. Nothing was changed`)
   }
@@ -54,7 +57,7 @@ const exposureOptions = {
     .describe('Ports of its node that lead to it: [ADDRESS:]PORT:PORT[/udp]; "" for none.')
 }
 
-type Exposure = Pick<VmFields, 'aliases' | 'services' | 'ports'>
+type Exposure = Pick<VmSettings, 'aliases' | 'services' | 'ports'>
 
 function readExposure ({ alias, service, publish }: z.output<z.ZodObject<typeof exposureOptions>>): Exposure {
   const given = (texts?: readonly string[]): string[] | undefined => texts?.filter(text => text !== '')
@@ -147,12 +150,12 @@ const pairsOf = (texts: readonly string[]): Readonly<Record<string, string>> => 
  *
  * @param present - the guest; null for a new one
  */
-export function readOptions (options: DefinitionOptions, present: Vm | null): Partial<VmFields> {
+export function readOptions (options: DefinitionOptions, present: Vm | null): Partial<VmSettings> {
   const {
     image, cpus, memory, disk, network, command, environment, driver, storage, hint,
     'user-data': userData, 'when-lost': whenLost, 'node-tags': nodeTags
   } = options
-  const vm = classify({ ...present ?? newVm(''), ...driver === undefined ? {} : { driver } })
+  const vm = withChange(present ?? newVm(''), driver === undefined ? {} : { driver })
   const [root = { name: 'root', sizeMiB: 0 }] = vm.disks
   const all = {
     processor: options.processor, firmware: options.firmware,
@@ -165,13 +168,13 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
       disk === undefined ? root : { ...root, sizeMiB: parseMiB(disk) },
       ...dataDisks(options['data-disk'] ?? [], vm)
     ],
-    networks: network?.map(text => readCard(text, present?.networks ?? []))
+    networks: network?.map(text => readCard(text, vm.networks))
   }
-  return withValues(all) as Partial<VmFields>
+  return withValues(all) as Partial<VmSettings>
 }
 
 /** Parse `NETWORK[:ADDRESS]`. If the guest is in that network already, it keeps its MAC, and by default its address. */
-function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinition['networks']>[number] {
+function readCard (text: string, present: readonly NetworkCard[]): Card {
   const [network = '', given = ''] = text.split(/:(.*)/)
   const { address = '', mac = '' } = present.find(card => card.network === network) ?? {}
   const wanted = given || address
@@ -180,13 +183,13 @@ function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinit
 
 /** What a guest loses, because an option replaces its whole list. */
 export function describeRemoved (before: Vm, after: Vm): string[] {
-  const lists = ({ environment, tags, networks, volumes = [], ...others }: Vm) => Object.entries({
+  const lists = ({ environment, tags, networks, volumes = [], ...others }: Declared) => Object.entries({
     'environment variable': Object.keys(environment), tag: Object.keys(tags),
     'mount of the volume': volumes.map(({ name }) => name),
     network: networks.map(({ network }) => network), ...exposureLists(others)
   })
-  const kept = new Map(lists(after))
-  return lists(before).flatMap(([what, names]) =>
+  const kept = new Map(lists(declared(after)))
+  return lists(declared(before)).flatMap(([what, names]) =>
     names.filter(name => kept.get(what)?.includes(name) !== true).map(name => `removed the ${what} ${name}`))
 }
 

@@ -1,4 +1,6 @@
 /** Commands that define guests, and remove their definitions. */
+
+import { hasDisks, lifeOf } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
@@ -48,11 +50,10 @@ function sizeNotes (options: DefinitionOptions & { readonly shmSize?: string | u
  *
  * @param image - the value of `--image`, if it was given
  */
-function delayedEffectNote (
-  { name, definition }: ResourceRow, image: string | undefined, { images }: PlacementView
-): string {
+function delayedEffectNote (row: ResourceRow, image: string | undefined, { images }: PlacementView): string {
+  const { name, definition } = row
   const isDisk = images.some(one => one.name === image && one.format !== 'kernel')
-  if (isDisk && definition['installed'] === true && definition['image'] !== image)
+  if (isDisk && hasDisks(lifeOf(row)) && definition['image'] !== image)
     return `its disks stay; ${image} is used after: hivemind vm provision ${name} --name ${name}`
   return definition['wanted'] === 'running' ? 'it runs, and uses this from its next start on' : ''
 }

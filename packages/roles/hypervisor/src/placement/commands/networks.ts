@@ -4,6 +4,7 @@ import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
 import { numberOf } from '../../shared/subnet.ts'
+import { declared } from '../../shared/vm.ts'
 import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_ONE } from './asks.ts'
@@ -25,7 +26,7 @@ function countFree ({ id, gateway, range: [first, last] }: Network, { vms, nodeA
   }
   const used = new Set([
     gateway, ...nodeAddresses.filter(({ network }) => network === id).map(({ address }) => address),
-    ...[...vms.values()].flatMap(({ networks }) => networks.map(({ address }) => address))
+    ...[...vms.values()].flatMap(vm => declared(vm).networks.map(({ address }) => address))
   ].filter(isInRange))
   return last - first + 1 - used.size
 }
@@ -105,7 +106,7 @@ export const networkAsks: Asks = {
         .filter(one => one.network === network.id)
         .map(({ node, address }) => ({ address, type: 'node', name: view.members.get(node)?.name ?? node, mac: '' }))
       const cards = guestsIn(network, view).flatMap(vm =>
-        vm.networks
+        declared(vm).networks
           .filter(card => card.network === name)
           .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac }))
       )

@@ -1,7 +1,9 @@
 /** Commands that give guests an order, and wait for its result. */
+
+import { hasDisks, isMoving, isPlaced, keepsDisks, moveOf, movesTo } from '@hivemind/contracts'
 import { defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
-import { hasNode, isMoving, type Vm } from '../../shared/vm.ts'
+import type { Vm } from '../../shared/vm.ts'
 import { leadersOf } from '../cluster/groups.ts'
 import { findVms, guestNames, rowsOf } from '../cluster/lookup.ts'
 import { expectNoPendingJob } from '../cluster/replicas.ts'
@@ -48,11 +50,12 @@ async function * executeOrder (
 
 /** Describe the effect of an order, for `--dry-run`. */
 function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string {
+  const move = moveOf(after)
   const steps = [
-    isMoving(after) && after.moveTo !== before.moveTo && `move to ${hosts.get(after.moveTo)?.name}`,
+    move !== undefined && !movesTo(before, move.to) && `move to ${hosts.get(move.to)?.name}`,
     isMoving(before) && !isMoving(after) && 'stay on its node',
-    before.installed && !after.installed && 'be wiped',
-    after.install !== before.install && (before.installed ? 'be installed afresh' : 'be installed'),
+    hasDisks(before) && !hasDisks(after) && 'be wiped',
+    hasDisks(after) && !keepsDisks(before, after) && (hasDisks(before) ? 'be installed afresh' : 'be installed'),
     after.run !== before.run && (before.wanted === 'running' ? 'restart' : 'start'),
     after.wanted === 'stopped' && before.wanted === 'running' && (after.force ? 'stop' : 'shut down')
   ].filter(step => step !== false)
@@ -67,7 +70,7 @@ const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
 /** A command that deletes data must repeat the names of the guests in `--name`. */
 function checkConfirmed (vms: readonly Vm[], confirmed: readonly string[], command: string): void {
-  const missing = vms.filter(({ installed, name }) => installed && !confirmed.includes(name)).map(({ name }) => name)
+  const missing = vms.filter(vm => hasDisks(vm) && !confirmed.includes(vm.name)).map(({ name }) => name)
   if (missing.length === 0) return
   const names = missing.slice(0, 10).join(',')
   throw new Error(`this deletes all data of ${names}. To confirm it, repeat the names: ` +
@@ -103,7 +106,7 @@ export const orderAsks: Asks = {
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
   }), ({ name, ...input }, context) => executeOrder(input, context, (view, vms) => {
-    for (const vm of vms) if (vm.installed && hasNode(vm)) expectStopped(vm, view)
+    for (const vm of vms) if (isPlaced(vm)) expectStopped(vm, view)
     checkConfirmed(vms, name, 'deprovision')
     return deprovision
   }), WRITE_GUESTS)

@@ -1,11 +1,13 @@
 /** Commands that show guests, and explain where they can run. */
+
+import { dropMove } from '@hivemind/contracts'
 import { defineAsk, parseSelector, selects, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import type { GuestFact } from '../../shared/facts.ts'
 import { accelerationOf } from '../../shared/processors.ts'
 import { runFieldsOf } from '../../shared/run-options.ts'
 import { matcherOf } from '../../shared/selection.ts'
-import { isGuest, isQemuMachine, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { declared, isGuest, isQemuMachine, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { formatMount } from '../../shared/volume.ts'
 import { findVm, guestName } from '../cluster/lookup.ts'
 import { currentFact, lastFact, withRealSize } from '../cluster/nodes.ts'
@@ -19,8 +21,8 @@ import type { Asks, Commands } from './asks.ts'
 import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
 
-const addressesOf = ({ networks }: Vm): string =>
-  networks.map(({ address }) => address).filter(address => address !== '').join(' ')
+const addressesOf = (vm: Vm): string =>
+  declared(vm).networks.map(({ address }) => address).filter(address => address !== '').join(' ')
 
 function describeGuest (vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
@@ -62,7 +64,7 @@ export const queryAsks: Asks = {
     z.strictObject({ name: guestName.describe('Name of the guest.') }),
     ({ name }, context) => {
       const { view } = context
-      const vm = withRealSize(findVm(name, view), view.hosts)
+      const vm = declared(withRealSize(findVm(name, view), view.hosts))
       const fact = lastFact(vm, view)
       const { health, usage, exit } = currentFact(vm, view) ?? {}
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
@@ -97,7 +99,7 @@ export const queryAsks: Asks = {
         keys: [],
         version: 1,
         tags: tagsOf(options) ?? vm.tags,
-        definition: { ...vm, wanted: 'stopped', moveTo: '' }
+        definition: { ...vm, wanted: 'stopped', ...dropMove() }
       })
       if (typeof read === 'string') throw new Error(read)
       // Leave the guest itself out, so that its present node is ranked like any other.

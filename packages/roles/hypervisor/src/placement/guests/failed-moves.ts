@@ -1,6 +1,9 @@
 /** The timers after a failed move: a backoff before the next attempt, and the expiry of the recorded problem. */
+
+import { isMoving, moveLabelOf } from '@hivemind/contracts'
 import type { Vm } from '../../shared/vm.ts'
-import { NOT_MOVED, type Revision } from './revisions.ts'
+import { storedReason } from './reasons.ts'
+import type { Revision } from './revisions.ts'
 
 const RETRY_MS = 60_000
 /** A failed move leaves the guest unharmed, so the problem is shown only long enough for a user to notice it. */
@@ -19,7 +22,7 @@ export class FailedMoves {
    */
   allow (vm: Vm, revision: Revision | null, again: (atMs: number) => void): Revision | null {
     if (revision === null) return this.#forget(vm, again)
-    if (revision.change.moveTo === undefined || revision.change.moveTo === '') return revision
+    if (revision.type !== 'begin-move') return revision
     const nowMs = performance.now()
     const nextMs = vm.problem === '' ? 0 : (this.#triedMs.get(vm.id) ?? -Infinity) + RETRY_MS
     if (nowMs < nextMs) {
@@ -30,8 +33,9 @@ export class FailedMoves {
     return revision
   }
 
-  #forget ({ id, move, moveTo, problem }: Vm, again: (atMs: number) => void): Revision | null {
-    if (moveTo !== '' || !problem.startsWith(NOT_MOVED)) {
+  #forget (vm: Vm, again: (atMs: number) => void): Revision | null {
+    const [{ id }, move] = [vm, moveLabelOf(vm)]
+    if (isMoving(vm) || storedReason(vm).code !== 'move-failed') {
       this.#failed.delete(id)
       return null
     }
@@ -39,7 +43,7 @@ export class FailedMoves {
     const { atMs } = known?.move === move ? known : { atMs: performance.now() }
     this.#failed.set(id, { move, atMs })
     const leftMs = atMs + FORGET_MS - performance.now()
-    if (leftMs <= 0) return { change: { problem: '' }, reason: 'its failed move is forgotten' }
+    if (leftMs <= 0) return { type: 'note', change: { problem: '' }, reason: 'its failed move is forgotten' }
     again(Date.now() + leftMs)
     return null
   }

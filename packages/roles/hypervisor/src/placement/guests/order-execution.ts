@@ -3,9 +3,10 @@
  * have carried it out (`awaitGuests`).
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { hasCompletedMove, isMoving, moveOf } from '@hivemind/contracts'
 import { type Context, incomplete, type ResourceRow } from '@hivemind/role'
 import { describeExit } from '../../shared/run-options.ts'
-import { classify, isMoving, type Vm } from '../../shared/vm.ts'
+import { type Vm, withChange } from '../../shared/vm.ts'
 import { expectVm } from '../cluster/lookup.ts'
 import { lastFact } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
@@ -34,7 +35,7 @@ export async function giveOrder (
     const body = { id, from, name, definition, tags, parent, keys }
     return { type: 'resource-changed' as const, body, reason: orderText(change) }
   }))
-  const ordered = new Map(changes.map(({ row, change }) => [row.id, { ...expectVm(row), ...change }]))
+  const ordered = new Map<string, Vm>(changes.map(({ row, change }) => [row.id, withChange(expectVm(row), change)]))
   for (const [index, { row, change }] of changed.entries()) {
     const result = results[index]
     if (result !== undefined && result.error === undefined) continue
@@ -46,7 +47,7 @@ export async function giveOrder (
     ordered.set(row.id, expectVm(present))
   }
   if (changed.length > 0) await refresh()
-  return [...ordered.values()].map(classify)
+  return [...ordered.values()]
 }
 
 /** The view is in memory, so that looking at it often costs little. */
@@ -72,7 +73,8 @@ export const describeProgress = (name: string, { state, node, problem }: GuestSt
 /** Why an order can no longer be fulfilled; empty while it still can. */
 export function failureOf (ordered: Vm, now: Vm | undefined): string {
   if (now === undefined) return 'it was undefined meanwhile'
-  if (isMoving(ordered) && !isMoving(now) && now.moved < ordered.move)
+  const move = moveOf(ordered)
+  if (move !== undefined && !isMoving(now) && !hasCompletedMove(now, move))
     return now.problem || 'somebody cancelled its move'
   if (ordered.wanted === now.wanted || now.run < ordered.run) return ''
   if (ordered.wanted === 'stopped') return 'somebody started it meanwhile'

@@ -4,21 +4,24 @@
  * An order only changes the desired state in the guest's resource, and the guest's node then acts on that. Repeating an
  * order changes nothing, except for `reboot` and `provision`.
  */
+
+import {
+  beginMove, beginsMove, destinationOf, dropMove, expectPermitted, hasDisks, isMoving, isSuspended, nextInstallation,
+  onlyMoves, reasonsAgainst, refusalText, revokeSuspension, wipeDisks
+} from '@hivemind/contracts'
 import { notFound, parseSelector, selects } from '@hivemind/role'
 import { hasFeature } from '../../shared/facts.ts'
+import { newStamp } from '../../shared/kept.ts'
 import { BEST, PROCESSOR_NAMES, processorFeature } from '../../shared/processors.ts'
-import {
-  hasNode, isJob, isMoving, isQemuMachine, isVolume, QEMU_DRIVER, type Vm, type VmFields
-} from '../../shared/vm.ts'
-import { expectNoReplacement } from '../cluster/replacement-sets.ts'
+import { declared, isJob, isQemuMachine, isVolume, QEMU_DRIVER, type Vm, type VmChange } from '../../shared/vm.ts'
 import { expectNoReplica, isReplaceable } from '../cluster/replicas.ts'
 import { machineRefusals } from '../scheduler/feasibility.ts'
 import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { PlacementView } from '../view.ts'
-import { NOT_MOVED, nextInstallation } from './revisions.ts'
+import { failedMoveText, storedReason } from './reasons.ts'
 
 /** Returns the fields to change, or throws if the state of the guest does not allow the order. */
-export type Order = (vm: Vm) => Partial<VmFields>
+export type Order = (vm: Vm) => VmChange
 
 /**
  * A stopped guest keeps its node but reserves no memory there, so a start checks that it still fits.
@@ -27,9 +30,9 @@ export type Order = (vm: Vm) => Partial<VmFields>
  */
 export const start = (capacity: ClusterCapacity): Order => {
   const counted = new Set<string>()
-  return vm => {
+  return (vm): VmChange => {
+    if (isVolume(vm)) throw new Error(`${vm.name} is a volume, which only containers use. Nothing was changed`)
     const { id, name, parent, wanted, run, memoryMiB } = vm
-    if (isVolume(vm)) throw new Error(`${name} is a volume, which only containers use. Nothing was changed`)
     if (wanted === 'running') return {}
     const free = capacity.freeMemoryMiB(parent)
     if (free !== null && !counted.has(id)) {
@@ -39,44 +42,49 @@ export const start = (capacity: ClusterCapacity): Order => {
       capacity.add(parent, { ...vm, wanted: 'running' })
       counted.add(id)
     }
-    return { wanted: 'running', run: run + 1, force: false, problem: '', ...vm.installed ? {} : nextInstallation(vm) }
+    const installation = hasDisks(vm) ? {} : nextInstallation(vm, newStamp())
+    return { wanted: 'running', run: run + 1, force: false, problem: '', ...installation }
   }
 }
 
 /** Stop a guest at once, without asking it to shut down. */
-export const stop: Order = ({ wanted, force, resumes }) => ({
-  ...wanted === 'stopped' && force ? {} : { wanted: 'stopped', force: true, problem: '' },
-  ...resumes && { resumes: false }
+export const stop: Order = (vm): VmChange => ({
+  ...vm.wanted === 'stopped' && vm.force ? {} : { wanted: 'stopped', force: true, problem: '' },
+  ...isSuspended(vm) && revokeSuspension()
 })
 
-export const shutdown: Order = ({ wanted, resumes }) => ({
-  ...wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' },
-  ...resumes && { resumes: false }
+export const shutdown: Order = (vm): VmChange => ({
+  ...vm.wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' },
+  ...isSuspended(vm) && revokeSuspension()
 })
 
-export const reboot: Order = ({ name, wanted, run }) => {
+export const reboot: Order = ({ name, wanted, run }): VmChange => {
   if (wanted === 'stopped') throw new Error(`${name} is stopped; start it with: hivemind vm start ${name}`)
   return { run: run + 1, problem: '' }
 }
 
 /** Reinstall a guest. A running guest is restarted, and a move is cancelled, since the old data is not needed. */
-export const provision: Order = vm => ({
-  ...nextInstallation(vm), problem: '', ...vm.wanted === 'running' ? { run: vm.run + 1 } : {},
-  ...vm.moveTo === '' ? {} : { moveTo: '' }
+export const provision: Order = (vm): VmChange => ({
+  ...nextInstallation(vm, newStamp()), problem: '', ...vm.wanted === 'running' ? { run: vm.run + 1 } : {},
+  ...isMoving(vm) && dropMove()
 })
 
 /** Wipe the disks of a stopped guest. */
-export const deprovision: Order = ({ name, wanted }) => {
+export const deprovision: Order = ({ name, wanted }): VmChange => {
   if (wanted === 'running') throw new Error(`${name} is running; shut it down first: hivemind vm shutdown ${name}`)
-  return { installed: false, problem: '' }
+  return { ...wipeDisks(), problem: '' }
 }
 
 /** @param to - name or id of a node; by default the best one */
-export const migrate = (to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity): Order => vm => {
-  if (!hasNode(vm) || !vm.installed) throw new Error(`${vm.name} is on no node; it gets one when it starts`)
-  if (isMoving(vm)) {
-    if (to === undefined || isNode(hosts, vm.moveTo, to)) return {}
-    throw new Error(`${vm.name} moves already, to ${hosts.get(vm.moveTo)?.name ?? vm.moveTo}`)
+export const migrate = (
+  to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity
+): Order => (vm): VmChange => {
+  const reasons = reasonsAgainst(vm, 'move') // `checkOrder` refuses for the remaining ones.
+  if (reasons.includes('no-node')) throw new Error(refusalText(vm, 'no-node'))
+  if (reasons.includes('moving')) {
+    const next = destinationOf(vm)
+    if (to === undefined || isNode(hosts, next, to)) return {}
+    throw new Error(`${vm.name} moves already, to ${hosts.get(next)?.name ?? next}`)
   }
   if (to !== undefined && isNode(hosts, vm.parent, to)) return {}
   const nodes = capacity.rank(vm).filter(({ id }) => id !== vm.parent)
@@ -87,16 +95,17 @@ export const migrate = (to: string | undefined, { hosts }: PlacementView, capaci
     ? new Error(`no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`)
     : notFound(`there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
   if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
-  return { moveTo: target.id, move: vm.move + 1, problem: '' }
+  return { ...beginMove(vm, target.id), problem: '' }
 }
 
 /**
  * Cancel a move, or clear the problem of a failed one. A drained node would begin the next move at once. So there the
  * cancellation is recorded as a failure, which delays the next move until a minute after this one began.
  */
-export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => ({ moveTo, parent, problem }) => {
-  if (moveTo === '') return problem.startsWith(NOT_MOVED) ? { problem: '' } : {}
-  return { moveTo: '', problem: hosts.get(parent)?.isDraining === true ? `${NOT_MOVED}: somebody cancelled it` : '' }
+export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => (vm): VmChange => {
+  if (!isMoving(vm)) return storedReason(vm).code === 'move-failed' ? { problem: '' } : {}
+  const isDrained = hosts.get(vm.parent)?.isDraining === true
+  return { ...dropMove(), problem: isDrained ? failedMoveText('somebody cancelled it') : '' }
 }
 
 const isNode = (hosts: PlacementView['hosts'], id: string, text: string): boolean =>
@@ -113,29 +122,28 @@ function commonProcessorOf ({ nodeTags, parent }: Vm, hosts: PlacementView['host
 }
 
 /** Extend an order so that a start also chooses the machine's processor, which it keeps until its next start. */
-export const withProcessor = (order: Order, { hosts }: Pick<PlacementView, 'hosts'>): Order => vm => {
+export const withProcessor = (order: Order, { hosts }: Pick<PlacementView, 'hosts'>): Order => (vm): VmChange => {
   const change = order(vm)
-  if (change.run === undefined || !isQemuMachine(vm)) return change
+  if (change.run === undefined || vm.type !== 'machine' || !isQemuMachine(vm)) return change
   const commonProcessor = (vm.processor ?? BEST) === BEST ? commonProcessorOf(vm, hosts) : ''
   const host = hosts.get(vm.parent)
-  const refusals = host === undefined ? [] : machineRefusals({ ...vm, commonProcessor }, host)
+  const refusals = host === undefined ? [] : machineRefusals(declared({ ...vm, commonProcessor }), host)
   if (refusals.length > 0)
     throw new Error(`${host?.name} cannot start ${vm.name}: ${refusals.join(', ')}. Change the guest, or move it ` +
       `first: hivemind vm migrate ${vm.name}. Nothing was changed`)
   return commonProcessor === (vm.commonProcessor ?? '') ? change : { ...change, commonProcessor }
 }
 
-const MOVE_FIELDS: ReadonlySet<string> = new Set(['moveTo', 'move', 'problem', 'task'])
-
 /** @throws unless users may give this order. Of the replicas, they may only move those in a group, and stop jobs */
-export function checkOrder (vm: Vm, change: Partial<VmFields>): void {
-  expectNoReplacement(vm)
+export function checkOrder (vm: Vm, change: VmChange): void {
+  expectPermitted(vm, beginsMove(change) ? 'move' : 'order')
   if (isJob(vm) && change.wanted === 'stopped') return // Nothing else ends a job that hangs.
-  if (isReplaceable(vm) || Object.keys(change).some(field => !MOVE_FIELDS.has(field))) expectNoReplica(vm)
+  const { problem: _problem, task: _task, ...effect } = change
+  if (isReplaceable(vm) || !onlyMoves(effect)) expectNoReplica(vm)
 }
 
 /** The reason that the log records for an order; undefined if the changed fields say enough. */
-export function orderText ({ wanted, moveTo }: Partial<VmFields>): string | undefined {
-  if (moveTo) return 'it is to move'
-  return wanted && `it is to be ${wanted}`
+export function orderText (change: VmChange): string | undefined {
+  if (beginsMove(change)) return 'it is to move'
+  return change.wanted && `it is to be ${change.wanted}`
 }

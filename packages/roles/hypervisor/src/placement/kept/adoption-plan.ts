@@ -5,7 +5,7 @@
  * volumes are adopted with it, and are renamed if their names are taken.
  */
 import { neverExpires, readSaved } from '../../shared/kept.ts'
-import { hasNode, isGuest, isVolume, newVm, readVm, type Vm, type VmFields } from '../../shared/vm.ts'
+import { hasNode, isGuest, isVolume, newVm, readVm, type Vm, type VmChange } from '../../shared/vm.ts'
 import { resourceNameOf, volumeName, volumeNameOf } from '../../shared/volume.ts'
 import { allKept, type KeptDisks } from '../cluster/kept-disks.ts'
 import { volumeResource } from '../cluster/lookup.ts'
@@ -17,7 +17,7 @@ export interface Adoption {
   readonly kept: KeptDisks
   /** The new name; undefined to keep the present one. */
   readonly name: string | undefined
-  readonly change?: Partial<VmFields>
+  readonly change?: VmChange
 }
 
 /** The guest as its node has saved it. An unreadable guest fails later, so that the others are still adopted. */

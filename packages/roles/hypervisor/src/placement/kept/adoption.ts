@@ -1,10 +1,12 @@
 /** Defines a guest again from what its node has saved, with the image and the networks that the log lacks. */
+
+import { adoptDisks, hasDisks, matchesInstallation, withoutRelations } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { IMAGE_KIND } from '../../shared/image.ts'
 import { isInUse, type KeptFact, newStamp, readSaved, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../../shared/network.ts'
-import { hasNode, isVolume, VM_KIND, type Vm, type VmFields } from '../../shared/vm.ts'
+import { declared, hasNode, isVolume, type NetworkCard, VM_KIND, type Vm, type VmChange } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { containersOf } from '../cluster/groups.ts'
@@ -22,21 +24,13 @@ import type { PlacementAskContext, PlacementView } from '../view.ts'
 export function adoptionOrder (
   { install, origin, run }: Pick<KeptFact, 'install' | 'origin' | 'run'>, saved: Vm, present: Vm | undefined,
   lineage: string
-): Partial<VmFields> {
+): VmChange {
   return {
-    installed: true,
-    install,
-    placed: install,
-    made: install,
-    moveTo: '',
-    moved: origin,
-    move: Math.max(origin, saved.move, present?.move ?? 0),
-    adopted: `${lineage}/${newStamp()}`,
+    ...adoptDisks({ install, origin }, [saved, present ?? saved], `${lineage}/${newStamp()}`),
     ...(run === null ? { run: saved.run + 1 } : { wanted: 'running', run }),
     force: false,
     problem: '',
-    task: '',
-    removed: 0
+    task: ''
   }
 }
 
@@ -50,7 +44,7 @@ export interface Adopted { readonly name: string, readonly node: string, readonl
  * @param wanted - a new name for the guest
  */
 export async function adopt (
-  kept: KeptDisks, wanted: string | undefined, context: PlacementAskContext, change: Partial<VmFields> = {}
+  kept: KeptDisks, wanted: string | undefined, context: PlacementAskContext, change: VmChange = {}
 ): Promise<Adopted> {
   const { id, host } = kept
   const saved = expectSavedGuest(kept)
@@ -60,7 +54,7 @@ export async function adopt (
   const added = await addDependencies(saved, context)
   await freeAddresses(kept, context)
   const { view } = context
-  const vm = expectVm({ ...saved.row, ...NEW, id, name })
+  const vm = declared(expectVm({ ...saved.row, ...NEW, id, name }))
   const order = adoptionOrder(kept, vm, view.vms.get(id), view.lineage ?? '')
   const networks = vm.networks.map(card => isTaken(card, id, view) ? { network: card.network } : card)
   const definition = { ...saved.row.definition, ...change, ...order, ...networks.length === 0 ? {} : { networks } }
@@ -80,16 +74,9 @@ export async function adopt (
   return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
 }
 
-/** Drop the fields of restores and standbys. A node could forge them to replace, stop or read another guest. */
-function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
-  if (saved === null) return null
-  const { replaces, replaced: _replaced, resumes: _resumes, follows: _follows, ...definition } = saved.row.definition
-  if (replaces !== undefined) delete definition['secret']
-  return { ...saved, row: { ...saved.row, definition } }
-}
-
 function expectSavedGuest ({ id, name, host }: KeptDisks): SavedGuest {
-  const saved = withoutRestore(readSaved(id, host.facts ?? {}))
+  const told = readSaved(id, host.facts ?? {})
+  const saved = told && { ...told, row: { ...told.row, definition: withoutRelations(told.row.definition) } }
   // An honest node never keeps a replica. A forged one would give the node whichever secret it names.
   if (saved !== null && ['replica', 'secret'].some(field => field in saved.row.definition))
     throw new Error(`${host.name} says that ${name} is a replica of an application, which cannot be adopted`)
@@ -116,9 +103,9 @@ function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView):
 export function expectNoRollback ({ id, name, host, isShared }: KeptDisks, { vms, hosts }: PlacementView): void {
   const vm = vms.get(id)
   const parent = hosts.get(vm?.parent ?? '')
-  if (vm?.installed !== true || parent === undefined || parent.id === host.id) return
+  if (vm === undefined || !hasDisks(vm) || parent === undefined || parent.id === host.id) return
   const fact = parent.guests.get(factName(id))
-  if (fact?.kept !== undefined || fact?.install !== vm.install) return
+  if (fact?.kept !== undefined || !matchesInstallation(vm, fact)) return
   if (isShared && parent.offer?.storages[vm.storage]?.shared === true) return
   throw new Error(`${name} has its disks on ${parent.name}. To use the copy on ${host.name} instead, which may be ` +
     `older: hivemind vm adopt ${name} --node ${host.name}`)
@@ -132,7 +119,7 @@ async function freeAddresses ({ addresses }: KeptDisks, { view, resources }: Pla
   }
 }
 
-function isTaken ({ address, mac }: Vm['networks'][number], id: string, { rows }: PlacementView): boolean {
+function isTaken ({ address, mac }: NetworkCard, id: string, { rows }: PlacementView): boolean {
   const keys = [`ip-${address}`, `mac-${mac}`]
   return [...rows.values()].some(row =>
     row.id !== id && row.kind !== NODE_ADDRESS_KIND && row.keys.some(key => keys.includes(key)))

@@ -3,10 +3,10 @@
  * may be the only good copy, and somebody who works through the list of problems must not be told to delete them.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { APPLICATION_TAG } from '@hivemind/contracts'
+import { APPLICATION_TAG, membershipOf } from '@hivemind/contracts'
 import type { Context, Problem } from '@hivemind/role'
 import { neverExpires } from '../../shared/kept.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { isReplica, type Vm } from '../../shared/vm.ts'
 import { allKept } from '../cluster/kept-disks.ts'
 import { currentFact } from '../cluster/nodes.ts'
 import { guestState } from '../guests/state.ts'
@@ -38,7 +38,7 @@ export function discardObstacle (name: string, view: PlacementView, listed: List
   const apps = new Set(users.flatMap(({ tags }) => tags[APPLICATION_TAG] ?? []))
   const guests = all.filter(vm => users.includes(vm) || apps.has(vm.tags[APPLICATION_TAG] ?? ''))
   const names = new Set([name, ...guests.map(vm => vm.name)])
-  if (all.some(({ replaces }) => names.has(replaces?.name ?? ''))) return 'a restore or promotion is under way'
+  if (all.some(vm => names.has(membershipOf(vm)?.name ?? ''))) return 'a restore or promotion is under way'
   const isRelated = (object: string): boolean => {
     const [kind, part = ''] = object.split('/')
     return kind === 'app' ? apps.has(part) : kind === 'vm' && names.has(part)
@@ -48,7 +48,7 @@ export function discardObstacle (name: string, view: PlacementView, listed: List
     (isRelated(object) || (dependsOn?.some(isRelated) ?? (apps.size > 0 && object.startsWith('route/')))))
   if (other !== undefined) return `${other.object} has the problem ${other.type}`
   // A fault is listed only after it has lasted.
-  const down = guests.find(vm => vm.wanted === 'running' && vm.exit?.run !== vm.run &&
+  const down = guests.find(vm => vm.wanted === 'running' && !(isReplica(vm) && vm.exit?.run === vm.run) &&
     (!guestState(vm, view).isSettled || (currentFact(vm, view)?.health ?? 'healthy') !== 'healthy'))
   return down === undefined ? '' : `${down.name} does not work`
 }

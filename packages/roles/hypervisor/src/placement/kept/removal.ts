@@ -6,12 +6,12 @@
  * is in `hypervisor/guests/kept/keeper.ts`.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { allowExpiry, expectPermitted, hasDisks } from '@hivemind/contracts'
 import { incomplete, type ResourceRow } from '@hivemind/role'
 import { supportsKeptDisks } from '../../compat.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { rowsOf } from '../cluster/lookup.ts'
 import { lastFact } from '../cluster/nodes.ts'
-import { expectNoReplacement } from '../cluster/replacement-sets.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 
 const POLL_MS = 20
@@ -33,7 +33,7 @@ const isMarkSaved = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolea
  * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time
  */
 export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
-  for (const vm of vms) expectNoReplacement(vm)
+  for (const vm of vms) expectPermitted(vm, 'remove')
   const before = rowsOf(vms, context.view)
   const rows = context.dryRun ? before : await markForExpiry(before, context)
   const notes = vms.map(vm => retentionNote(vm, context))
@@ -60,7 +60,7 @@ async function markForExpiry (
   const results = await context.proposeAll(
     wanted.map(({ id, version: from, name, tags, parent, keys, definition }) => ({
       type: 'resource-changed' as const,
-      body: { id, from, name, tags, parent, keys, definition: { ...definition, removed: from + 1 } }
+      body: { id, from, name, tags, parent, keys, definition: { ...definition, ...allowExpiry(from) } }
     }))
   )
   const marked = new Set(wanted.filter((_, index) => results[index]?.error === undefined))
@@ -72,7 +72,7 @@ async function markForExpiry (
 
 function retentionNote (vm: Vm, { view, dryRun }: PlacementAskContext): string {
   const host = view.hosts.get(vm.parent)
-  if (!vm.installed || host === undefined) return ''
+  if (!hasDisks(vm) || host === undefined) return ''
   const isOld = !supportsKeptDisks(host.offer)
   const willExpire = isOld || dryRun || isMarkSaved(vm, view)
   const time = willExpire ? `for ${host.offer?.keepRemovedDays ?? 0} days` : 'until discarded'

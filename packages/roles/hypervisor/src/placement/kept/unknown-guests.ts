@@ -5,8 +5,10 @@
  * Only the guest's node says how it is defined, and the guest may later move to other nodes. So the report is not
  * trusted further than an operator would be. A guest that fails these checks waits for an admin's `vm adopt`.
  */
+
+import { adoptRunning } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
-import { isGuest, readVm, startDefinition, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { declared, isGuest, readVm, startDefinition, VM_KIND, type Vm, type VmChange } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
 import { applicationProblem } from '../checks/applications.ts'
 import { cardsProblem } from '../checks/networks.ts'
@@ -31,9 +33,7 @@ export function automaticAdoptions (view: PlacementView): readonly Adoption[] {
       if (successorOf(unknown.id, view) !== undefined) continue
       const name = names.has(unknown.name) ? `${unknown.name}-${unknown.id.toLowerCase()}` : unknown.name
       names.add(name)
-      const order = {
-        wanted: 'running', run, install, installed: true, placed: install, move: origin, moved: origin
-      }
+      const order: VmChange = { wanted: 'running', run, ...adoptRunning({ install, origin }) }
       const body = { id: unknown.id, kind: VM_KIND, name, parent, tags: {}, keys: [], definition: unknown.definition }
       const vm = readVm({ ...body, version: 1 })
       if (typeof vm === 'string') continue
@@ -58,5 +58,6 @@ function isSafeToAdopt (reported: Vm, row: ResourceRow, view: PlacementView): bo
   const hasVolumes = volumes.every(({ name }) => volumeResource(name, view)?.parent === parent)
   if (!isGuest(reported) || !hasVolumes) return false
   const adopted = readVm(row)
-  return typeof adopted !== 'string' && (cardsProblem(adopted, view) ?? applicationProblem(row, view)) === null
+  if (typeof adopted === 'string') return false
+  return (cardsProblem(declared(adopted), view) ?? applicationProblem(row, view)) === null
 }

@@ -1,7 +1,7 @@
 /** Drafts of the guests that a restore or a promotion creates in place of existing guests. Pure. */
-import { isStranded, type ReplacementDraft } from '@hivemind/contracts'
+import { isFirstInstallation, isStranded, type ReplacementDraft } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { definedFields, type Vm } from '../../shared/vm.ts'
+import { declared, definedFields, type Vm } from '../../shared/vm.ts'
 import { volumeNameOf } from '../../shared/volume.ts'
 import { storedCards } from '../addresses.ts'
 import { rowNamed } from '../cluster/lookup.ts'
@@ -11,12 +11,14 @@ import type { PlacementView } from '../view.ts'
 
 /** The fields that a replacement inherits from the guest that it replaces. */
 export const guestLike = (vm: Vm): ResourceRow['definition'] => ({
-  ...definedFields(vm), wanted: vm.wanted, run: vm.run, commonProcessor: vm.commonProcessor, networks: storedCards(vm)
+  ...definedFields(vm), wanted: vm.wanted, run: vm.run, commonProcessor: declared(vm).commonProcessor,
+  networks: storedCards(vm)
 })
 
 /** A container with the same definition and a newly installed disk. */
 export const freshContainer = (vm: Vm): ReplacementDraft => ({
-  name: vm.name, tags: vm.tags, definition: { ...guestLike(vm), imported: vm.install === 1 ? vm.imported : undefined }
+  name: vm.name, tags: vm.tags,
+  definition: { ...guestLike(vm), imported: isFirstInstallation(vm) ? vm.imported : undefined }
 })
 
 /**

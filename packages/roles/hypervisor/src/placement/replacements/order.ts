@@ -4,7 +4,9 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type ReplacementDraft, replacementRows, restoreStatus, restoreText, stallWatch } from '@hivemind/contracts'
+import {
+  isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, stallWatch
+} from '@hivemind/contracts'
 import { incomplete, steadyNow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
 import { currentFact } from '../cluster/nodes.ts'
@@ -38,7 +40,7 @@ export async function * orderReplacements (
   yield * awaitSwitch(rows.map(({ id }) => id), context)
   const guests = (): readonly Vm[] => [...context.view.vms.values()].filter(vm =>
     isGuest(vm) && vm.type !== 'replica' && [vm.name, ...mountedBy(vm)].some(name => names.has(name)))
-  while (guests().some(({ resumes }) => resumes)) await delay(POLL_MS, undefined, { signal: context.signal })
+  while (guests().some(isSuspended)) await delay(POLL_MS, undefined, { signal: context.signal })
   yield * awaitGuests(guests(), START_MS, context)
   yield * awaitSuccessors(retired, names, context)
   yield { message: `restored ${[...names].join(', ')}; hivemind vm disks lists the data that this has replaced` }

@@ -5,9 +5,12 @@
  * and a last transfer follows. Until that has arrived, the switch is tentative, and any obstacle cancels it, so that
  * the containers start again where they were. A switchover never becomes a failover.
  */
-import { isMisdated, type Replacement, type Replaces, replacementRows } from '@hivemind/contracts'
+import {
+  advanceSet, beginMove, destinationOf, hasDisks, isMisdated, isPlaced, linkOf, linkStandby,
+  type Replacement, reasonsAgainst,replacementRows, rulesDuring, type SetHead, wasEverPlaced
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { hasNode, isMoving, isStandby, type Standby, type Vm } from '../../shared/vm.ts'
+import { isStandby, type Standby, type Vm } from '../../shared/vm.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import type { RowSet } from '../cluster/replacement-sets.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
@@ -65,7 +68,7 @@ export class PromotionStep {
     const participants = this.#participantsOrCancel()
     if (participants === undefined) return
     const { group, site } = participants
-    const { since = 0, tentativeUntil = 0 } = this.#head.replaces.head ?? {}
+    const { since = 0, tentativeUntil = 0 } = this.#head.membership.head ?? {}
     // A container that somebody has started in between makes another transfer necessary.
     const handover = `${this.#set.id}/${group.guests.reduce((sum, { run }) => sum + run, 0)}`
     if (busy === undefined && this.#transfer(site, handover, 'the containers have stopped')) {
@@ -82,17 +85,16 @@ export class PromotionStep {
    * @returns whether no container needs that order any more
    */
   bringAlong (users: readonly Vm[]): boolean {
-    const { parent: moveTo } = this.#head.row
-    const left = users.filter(vm =>
-      vm.installed && !this.#set.names.has(vm.name) && hasNode(vm) && (vm.moveTo || vm.parent) !== moveTo)
-    if (moveTo === '') return true
-    for (const vm of left) this.#writes.change(vm, { moveTo, move: vm.move + 1 }, 'it follows its promoted volumes')
+    const { parent: node } = this.#head.row
+    if (node === '') return true
+    const left = users.filter(vm => isPlaced(vm) && !this.#set.names.has(vm.name) && destinationOf(vm) !== node)
+    for (const vm of left) this.#writes.change(vm, beginMove(vm, node), 'it follows its promoted volumes')
     return left.length === 0
   }
 
   #participantsOrCancel (): Participants | undefined {
     const head = this.#view.vms.get(this.#head.row.id)
-    const group = head !== undefined && isStandby(head) ? standbyGroupOf(head.follows, this.#view) : undefined
+    const group = head !== undefined && isStandby(head) ? standbyGroupOf(linkOf(head), this.#view) : undefined
     const site = group?.sites.find(({ standbys }) => standbys.some(one => one === head))
     const participants = group && site && { group, site }
     const obstacle = participants === undefined ? 'its volume or its node is gone' : this.#obstacleOf(participants)
@@ -103,13 +105,13 @@ export class PromotionStep {
 
   #obstacleOf ({ group: { volumes, guests, node }, site }: Participants): string {
     if (!site.host.reachable) return `${site.host.name} is unreachable`
-    if (setsOf(volumes, this.#view).some(set => set !== this.#set && set.phase !== 'cancelled'))
-      return 'another restore or promotion was ordered'
+    const hasRival = setsOf(volumes, this.#view).some(set => set !== this.#set && set.phase !== 'cancelled')
+    if (hasRival && rulesDuring(this.#set).restore === 'wins') return 'another restore or promotion was ordered'
     const lacking = volumes.find(volume => standbyAt(site, volume) === undefined)
     if (lacking !== undefined) return `the volume ${lacking.volumeName} has no standby on ${site.host.name}`
     if (this.#set.promotion === 'failover') return ''
     if (!isReachable(node, this.#view)) return 'the node of the volume is unreachable'
-    const moving = [...volumes, ...guests].find(isMoving)
+    const moving = [...volumes, ...guests].find(vm => reasonsAgainst(vm, 'replicate').includes('moving'))
     if (moving !== undefined) return `${moving.name} is moving`
     const job = this.#set.phase === 'filling' ? guests.find(isPendingJob) : undefined
     return job === undefined ? '' : `the job ${job.name} has not ended`
@@ -128,7 +130,7 @@ export class PromotionStep {
       this.#writes.add(standby, 'it is promoted with its group', row => joinSet(row, volume, { set, at }))
     }
     const drafts = guests
-      .filter(vm => vm.type === 'container' && vm.installed && vm.placed > 0 && !isReachable(vm.parent, this.#view))
+      .filter(vm => vm.type === 'container' && hasDisks(vm) && wasEverPlaced(vm) && !isReachable(vm.parent, this.#view))
       .filter(({ name }) => !names.has(name))
       .map(vm => ({ ...freshContainer(vm), id: `R${set}${vm.id.slice(-8)}`, parent: site.host.id }))
     const [, ...rows] = replacementRows([this.#head.row, ...drafts], set, at, [])
@@ -142,16 +144,15 @@ export class PromotionStep {
    * @returns whether all standbys have done so
    */
   #transfer ({ standbys }: Site, handover: string, reason: string): boolean {
-    for (const standby of standbys.filter(({ follows }) => follows.handover !== handover))
-      this.#writes.change(standby, { follows: { ...standby.follows, handover } }, reason)
+    for (const standby of standbys.filter(one => linkOf(one).handover !== handover))
+      this.#writes.change(standby, linkStandby({ ...linkOf(standby), handover }), reason)
     return standbys.every(one =>
-      one.follows.handover === handover && currentFact(one, this.#view)?.received?.handover === handover)
+      linkOf(one).handover === handover && currentFact(one, this.#view)?.received?.handover === handover)
   }
 
-  #advance (change: Partial<Replaces['head']>, reason: string, problem = ''): void {
-    const { row, replaces } = this.#head
-    const { tentativeUntil: _until, ...head } = replaces.head ?? {}
-    this.#writes.change(row, { replaces: { ...replaces, head: { ...head, ...change } }, problem }, reason)
+  #advance (change: Partial<SetHead>, reason: string, problem = ''): void {
+    const { row, membership } = this.#head
+    this.#writes.change(row, { ...advanceSet(membership, change), problem }, reason)
   }
 
   #cancel (obstacle: string): void {

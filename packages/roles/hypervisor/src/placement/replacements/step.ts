@@ -11,9 +11,14 @@
  * reach the log, at any time, and the next holder continues from what is there.
  */
 
-import { cancelledReplacement, NO_RESTORE, type Replaced, type Replacement } from '@hivemind/contracts'
+import {
+  advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, hasDisks, isMoving,
+  isSuspended, leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replaced, type Replacement,
+  rulesDuring, saveDisks, suspendGuest, takeOver, unassignNode, volumeStateOf, wasAdopted, wasCompleted,
+  wasEverCompleted, wasEverPlaced
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { hasNode, isGuest, isMoving, isReplica, readVm, type Vm } from '../../shared/vm.ts'
+import { declared, hasNode, isGuest, isReplica, readVm, type Vm, withChange } from '../../shared/vm.ts'
 import { type Card, vmKeys } from '../addresses.ts'
 import { groupOf, namespaceOf } from '../cluster/groups.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
@@ -25,7 +30,7 @@ import type { Scorer } from '../scheduler/scoring.ts'
 import { lossBeginOf } from '../standbys/promotion.ts'
 import { lossText } from '../standbys/status.ts'
 import type { PlacementView } from '../view.ts'
-import { type Write, Writes } from '../writes.ts'
+import { type RowChange, type Write, Writes } from '../writes.ts'
 import { PromotionStep } from './promotion-step.ts'
 
 type Member = Replacement<ResourceRow>
@@ -33,9 +38,6 @@ type Member = Replacement<ResourceRow>
 /** A guest without its own stop timeout is stopped by force after this time, so that it cannot block a switch. */
 const SHUTDOWN_MS = 30_000
 const PREDECESSORS_MAX = 16
-/** The fields by which a node recognises its disks. They are saved so that `--undo` can return to the old disks. */
-const DISK_FIELDS =
-  ['driver', 'image', 'disks', 'storage', 'install', 'move', 'moved', 'stamp', 'imported', 'restored'] as const
 
 /** @param now - in milliseconds since 1970 */
 export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
@@ -50,7 +52,7 @@ export function stepReplacements (view: PlacementView, now: number, scorer?: Sco
   return step.writes.all
 }
 
-const hasAllMembers = ({ head, members }: RowSet): boolean => members.length === head?.replaces.head?.count
+const hasAllMembers = ({ head, members }: RowSet): boolean => members.length === head?.membership.head?.count
 
 class ReplacementStep {
   readonly writes: Writes
@@ -70,13 +72,13 @@ class ReplacementStep {
   /** Give each member a node, and decide on the switch when all are complete. Nothing that runs is touched. */
   fill (set: RowSet, head: Member): void {
     const rivals = setsIn(this.#view)
-      .filter(({ phase, names }) => phase !== 'cancelled' && [...set.names].some(name => names.has(name)))
-    if (rivals.slice(rivals.indexOf(set) + 1).some(hasAllMembers)) {
-      this.writes.change(head.row, cancelledReplacement(head.row), 'a later restore supersedes it')
+      .filter(other => rulesDuring(other).restore !== 'yes' && [...set.names].some(name => other.names.has(name)))
+    if (rulesDuring(set).restore === 'wins' && rivals.slice(rivals.indexOf(set) + 1).some(hasAllMembers)) {
+      this.writes.change(head.row, advanceSet(head.membership, { phase: 'cancelled' }), 'a later restore supersedes it')
       return
     }
     const members = set.members.flatMap(({ row }) => this.#view.vms.get(row.id) ?? [])
-    const obstacle = members.length === head.replaces.head?.count
+    const obstacle = members.length === head.membership.head?.count
       ? this.#place(members, set) || this.#obstacleOf(members, set)
       : 'its order is incomplete; if it was interrupted, repeat it'
     if (obstacle === '' && rivals[0] === set && members.every(vm => this.#isComplete(vm))) this.#commit(members, head)
@@ -88,11 +90,11 @@ class ReplacementStep {
    * node by a write of its own, which makes the delayed write outdated.
    */
   #commit (members: readonly Vm[], head: Member): void {
-    const unbound = members.filter(({ made, install }) => made !== install)
-    for (const vm of unbound) this.writes.change(vm, { made: vm.install }, 'its disks are complete')
+    const unbound = members.filter(vm => !wasCompleted(vm))
+    for (const vm of unbound) this.writes.change(vm, completeDisks(vm), 'its disks are complete')
     if (unbound.length > 0) return
-    const replaces = { ...head.replaces, head: { ...head.replaces.head, phase: 'switching', since: this.#now } }
-    this.writes.change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
+    const switching = advanceSet(head.membership, { phase: 'switching', since: this.#now })
+    this.writes.change(head.row, { ...switching, problem: '' }, 'all data of its restore is complete')
   }
 
   /**
@@ -101,14 +103,14 @@ class ReplacementStep {
    * @returns why no node fits, or an empty string
    */
   #place (members: readonly Vm[], set: RowSet): string {
-    const orphans = members.filter(vm => vm.placed > 0 && !isReachable(vm.parent, this.#view) && this.#mayLeave(vm))
-    for (const vm of orphans) this.writes.change(vm, { placed: 0 }, 'its node is away', { parent: '' })
-    const vm = members.find(({ placed }) => placed === 0)
+    const orphans = members.filter(vm => wasEverPlaced(vm) && !isReachable(vm.parent, this.#view) && this.#mayLeave(vm))
+    for (const vm of orphans) this.writes.change(vm, unassignNode(), 'its node is away', { parent: '' })
+    const vm = members.find(one => !wasEverPlaced(one))
     if (vm === undefined || orphans.length > 0 || this.#hasPlaced) return ''
     const choice = chooseNode(vm, set, this.#view, this.#scorer)
     if ('refusal' in choice) return choice.refusal
     this.#hasPlaced = true
-    this.writes.change(vm, { placed: vm.install }, choice.reason, { parent: choice.node })
+    this.writes.change(vm, assignNode(vm), choice.reason, { parent: choice.node })
     return ''
   }
 
@@ -116,16 +118,17 @@ class ReplacementStep {
    * Whether a member can start over on another node. It cannot if its archive or its complete disks are on the first
    * node, or if that node may still write to a shared storage.
    */
-  #mayLeave ({ imported, made, parent, storage }: Vm): boolean {
+  #mayLeave (vm: Vm): boolean {
+    const { imported, parent, storage } = vm
     const isLocal = this.#view.hosts.get(parent)?.offer?.storages[storage]?.shared === false
-    return isLocal && imported === undefined && made === undefined
+    return isLocal && imported === undefined && !wasEverCompleted(vm)
   }
 
   /** Why the containers could not run after a switch, or must not stop now; empty if the switch may begin. */
   #obstacleOf (members: readonly Vm[], set: RowSet): string {
     const { names } = set
     const isAway = ({ parent }: Vm): boolean => !isReachable(parent, this.#view)
-    const away = members.find(vm => vm.placed > 0 && isAway(vm))
+    const away = members.find(vm => wasEverPlaced(vm) && isAway(vm))
     if (away !== undefined) return `the node of ${away.name} is unreachable; to use another one, repeat the restore`
     const users = usersOf(names, this.#view).filter(({ name, parent }) => !names.has(name) && parent !== '')
     const stuck = users.find(vm => isAway(vm) && (vm.type !== 'replica' || !mountedBy(vm).every(one => names.has(one))))
@@ -140,21 +143,21 @@ class ReplacementStep {
 
   #isComplete (vm: Vm): boolean {
     const fact = currentFact(vm, this.#view)
-    return fact?.state === 'stopped' && fact.kept === undefined && fact.install === vm.install
+    return fact?.state === 'stopped' && fact.kept === undefined && matchesInstallation(vm, fact)
   }
 
   /** No container may see old volumes beside new ones, so all have stopped before the first name changes hands. */
   switchOver (set: RowSet, head: Member): void {
     const old = [...this.#view.vms.values()].filter(({ name }) => set.names.has(name))
     const guests = new Set([...usersOf(set.names, this.#view), ...old.filter(isGuest)])
-    const isLate = Math.abs(this.#now - (head.replaces.head?.since ?? 0)) > SHUTDOWN_MS
+    const isLate = Math.abs(this.#now - (head.membership.head?.since ?? 0)) > SHUTDOWN_MS
     const [busy] = [...guests].filter(vm => !this.#stop(vm, set, isLate))
     const others = set.members.filter(member => member !== head)
     const promotion = set.promotion && new PromotionStep(set, head, this.#view, this.#now, this.writes)
     if (set.isTentative) promotion?.confirm(busy)
     else if (busy === undefined && promotion?.bringAlong([...guests]) !== false) {
       for (const member of others.length > 0 ? others : [head])
-        this.#takeName(member, old.find(({ name }) => name === member.replaces.name), set, isLate)
+        this.#takeName(member, old.find(({ name }) => name === member.membership.name), set, isLate)
     }
     if (isLate) this.#note(head, busy === undefined ? 'its switch has not ended' : `${busy.name} has not stopped`)
   }
@@ -168,25 +171,26 @@ class ReplacementStep {
     if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
     if (!hasNode(vm)) return true
     if (vm.wanted === 'running') {
-      this.writes.change(vm, { wanted: 'stopped', force: false, resumes: true }, 'its disks are switched')
+      this.writes.change(vm, { wanted: 'stopped', force: false, ...suspendGuest() }, 'its disks are switched')
       return false
     }
     const { state = 'unknown' } = currentFact(vm, this.#view) ?? {}
-    if (promotion !== undefined && vm.moveTo === head?.row.parent) return true // `bringAlong` has found it stopped.
+    // `bringAlong` has found it stopped.
+    if (promotion !== undefined && (moveOf(vm)?.to ?? '') === head?.row.parent) return true
     if (state === 'stopped' || state === 'installing' || !isReachable(vm.parent, this.#view)) return true
-    if (isLate && !vm.force && vm.stopSeconds === undefined)
+    if (isLate && !vm.force && declared(vm).stopSeconds === undefined)
       this.writes.change(vm, { force: true }, 'it does not shut down')
     // A guest with damaged disks may never report a state, and that must not block its own restore.
     return isLate && names.has(vm.name) && state === 'unknown'
   }
 
   /** Give a member its final name, in three steps: record the old resource, remove that, and rename the member. */
-  #takeName ({ row, replaces }: Member, old: Vm | undefined, { promotion }: RowSet, isLate: boolean): void {
-    const { set, at, name, fields } = replaces
+  #takeName ({ row, membership }: Member, old: Vm | undefined, { promotion }: RowSet, isLate: boolean): void {
+    const { set, at, name, fields } = membership
     const { replaced = { set, at, ids: [] }, type } = this.#view.vms.get(row.id) ?? {}
     if (old !== undefined) {
       const isSameData = promotion === 'switchover'
-      if (old.placed > 0 && !replaced.ids.includes(old.id)) {
+      if (wasEverPlaced(old) && !replaced.ids.includes(old.id)) {
         const next = withPredecessor(replaced, old, row.id)
         // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
         const noted = isSameData ? { ...old.replaced ?? NO_RESTORE, ids: next.ids } : next
@@ -203,14 +207,14 @@ class ReplacementStep {
       }
       return
     }
-    const { wanted, networks, ...others } = fields ?? {}
+    const { wanted, networks, ...others }: RowChange = fields ?? {}
     const taken = new Set([...this.#view.rows.values()].flatMap(({ keys }) => keys))
     const isFree = (card: Card): boolean => !vmKeys(row, { networks: [card] }).some(key => taken.has(key))
-    const change = {
-      ...others, replaced, problem: '', replaces: undefined, secret: undefined, follows: undefined,
-      networks: (networks as Card[] | undefined)?.map(card => isFree(card) ? card : { network: card.network }),
+    const change: RowChange = {
+      ...others, replaced, problem: '', secret: undefined, ...takeOver(),
+      networks: networks?.map(card => isFree(card) ? card : { network: card.network }),
       // `resumeGuests` starts the guest later, because its volumes may not have their names yet.
-      resumes: wanted === 'running' || undefined,
+      ...wanted === 'running' ? suspendGuest() : endSuspension(),
       ...type === 'volume' && promotion === undefined && { nodeTags: undefined }
     }
     this.writes.change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
@@ -233,19 +237,19 @@ class ReplacementStep {
    */
   #letExpire (old: Vm, isLate: boolean): boolean {
     const { version = 0 } = this.#view.rows.get(old.id) ?? {}
-    if (old.removed === version)
+    if (expiresWith(old, version))
       return isLate || !isReachable(old.parent, this.#view) || currentFact(old, this.#view)?.mayExpire === true
-    this.writes.change(old, { removed: version + 1 }, 'its standby has all its data')
+    this.writes.change(old, allowExpiry(version), 'its standby has all its data')
     return false
   }
 
   /** Start the guests that a switch has stopped or created, once all their volumes have their names. */
   resumeGuests (): void {
-    const switching = setsIn(this.#view).filter(({ phase }) => phase === 'switching')
+    const switching = setsIn(this.#view).filter(set => rulesDuring(set).start === 'waits')
     for (const vm of this.#view.vms.values()) {
-      if (vm.resumes !== true || isMoving(vm)) continue
+      if (!isSuspended(vm) || isMoving(vm)) continue
       if (awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name))) continue
-      const start = { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined }
+      const start: RowChange = { wanted: 'running', run: vm.run + 1, force: false, ...endSuspension() }
       this.writes.change(vm, start, 'the switch of its disks has ended')
     }
   }
@@ -254,10 +258,11 @@ class ReplacementStep {
   discard ({ members }: RowSet): void {
     const reason = 'its restore was cancelled'
     for (const { row } of members) {
-      const { installed, adopted, follows } = row.definition
-      if (follows !== undefined) this.writes.change(row, { replaces: undefined }, 'it stays a standby', { tags: {} })
-      else if (adopted !== undefined) this.writes.remove(row, reason)
-      else this.writes.wipe({ ...row, installed: installed !== false }, reason)
+      const member = lifeOf(row)
+      if (volumeStateOf(member).name === 'promoting')
+        this.writes.change(row, leaveSet(), 'it stays a standby', { tags: {} })
+      else if (wasAdopted(member)) this.writes.remove(row, reason)
+      else this.writes.wipe(member, reason)
     }
   }
 
@@ -276,8 +281,11 @@ class ReplacementStep {
  */
 function withPredecessor (replaced: Replaced, old: Vm, own: string): Replaced {
   const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
-  const fields = Object.fromEntries(DISK_FIELDS.flatMap(field => old[field] === undefined ? [] : [[field, old[field]]]))
-  return { ...old.installed && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids }
+  const { driver, image, disks, storage, imported, restored } = declared(old)
+  const fields = {
+    driver, image, disks, storage, ...saveDisks(old), ...imported && { imported }, ...restored && { restored }
+  }
+  return { ...hasDisks(old) && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids }
 }
 
 /** The cluster as it will be after the switch: the members have their names, and the affected replicas need a node. */
@@ -285,9 +293,11 @@ function afterSwitch ({ names, members }: RowSet, view: PlacementView): Placemen
   const replicas = new Set<Vm>(usersOf(names, view).filter(isReplica))
   const namespaces = new Set([...replicas].flatMap(vm => namespaceOf(vm) ?? []))
   const staying = [...view.vms.values()].filter(({ name }) => !names.has(name)).map(vm =>
-    replicas.has(vm) || namespaces.has(namespaceOf(vm) ?? '') ? { ...vm, parent: '', moveTo: '', placed: 0 } : vm)
+    replicas.has(vm) || namespaces.has(namespaceOf(vm) ?? '')
+      ? withChange(vm, { ...dropMove(), ...unassignNode() }, '')
+      : vm)
   const renamed = members
-    .map(({ row, replaces: { name, fields } }) =>
+    .map(({ row, membership: { name, fields } }) =>
       readVm({ ...row, name, definition: { ...row.definition, ...fields } })
     )
     .filter(vm => typeof vm !== 'string')
@@ -304,7 +314,7 @@ function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer: Score
   const future = afterSwitch(set, view)
   const vm = future.vms.get(member.id) ?? member
   // The rank of a container covers its volumes too.
-  const [largest = vm] = groupOf(vm, future).filter(one => isGuest(one) && !hasNode(one) && one.placed === 0)
+  const [largest = vm] = groupOf(vm, future).filter(isGuest).filter(one => !hasNode(one) && !wasEverPlaced(one))
     .sort((one, other) => other.memoryMiB - one.memoryMiB)
   const capacity = new ClusterCapacity(future, scorer)
   const possible = capacity.rank(largest).filter(({ score }) => score !== null)

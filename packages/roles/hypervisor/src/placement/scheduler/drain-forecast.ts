@@ -1,6 +1,8 @@
 /** What a drain would do to the guests of a node. Pure. */
-import { isJob, isMoving, type Vm } from '../../shared/vm.ts'
-import { groupOf, isPlaced, leaderOf } from '../cluster/groups.ts'
+
+import { isMoving, isPlaced } from '@hivemind/contracts'
+import { isJob, isStandby, type Vm } from '../../shared/vm.ts'
+import { groupOf, leaderOf } from '../cluster/groups.ts'
 import { isGlobal, isReplaceable, isService } from '../cluster/replicas.ts'
 import type { PlacementView } from '../view.ts'
 import { ClusterCapacity } from './rank.ts'
@@ -10,7 +12,7 @@ export interface StrandedGuest { readonly name: string, readonly reason: string 
 
 /** Jobs, stopped replicas and those of global services end where they are, and a standby is made again. */
 const needsNode = (vm: Vm): boolean =>
-  vm.follows === undefined && !(isReplaceable(vm) && (vm.wanted === 'stopped' || isJob(vm) || isGlobal(vm)))
+  !isStandby(vm) && !(isReplaceable(vm) && (vm.wanted === 'stopped' || isJob(vm) || isGlobal(vm)))
 
 /** The names of the containers that would stop while their volumes move. */
 export const interruptedGuests = (node: string, { vms }: PlacementView): readonly string[] => [...vms.values()]

@@ -4,6 +4,8 @@
  * Each function returns its reasons as phrases for operators, in which "it" is the node. An empty list means that the
  * node is feasible. Only feasible nodes get a score (`scoring.ts`).
  */
+
+import { destinationOf, isLost, isPlaced, membershipOf, nodesOf, wasEverPlaced } from '@hivemind/contracts'
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
 import { collides, type PublishedPort, portProblem, portText, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
@@ -13,17 +15,18 @@ import type { Network } from '../../shared/network.ts'
 import { processorFeature, processorOf, UEFI_FEATURE } from '../../shared/processors.ts'
 import { RUN_FIELDS } from '../../shared/run-options.ts'
 import {
-  hasNode, isContainer, isJob, isProtected, isQemuMachine, isReplica, isVolume, QEMU_DRIVER, type Vm
+  type Declared, declared, hasNode, isContainer, isJob, isProtected, isQemuMachine, isReplica, isVolume, QEMU_DRIVER,
+  type Vm
 } from '../../shared/vm.ts'
 import { PROTECTION_FEATURE, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
-import { groupOf, isLost, isPlaced, leaderOf, namespaceOf } from '../cluster/groups.ts'
+import { groupOf, leaderOf, namespaceOf } from '../cluster/groups.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isGlobal } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
 
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
-export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
+export function refusalsOf (vm: Declared, capacity: NodeCapacity): readonly string[] {
   const { host: { reachable, isDraining, offer, tags }, freeMemoryMiB } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
   if (!reachable) return ['it is unreachable']
@@ -64,7 +67,7 @@ function selectorOf (text: string): Selector {
 }
 
 /** Check that a node has the processor and the firmware of a machine. */
-export function machineRefusals (vm: Vm, host: Pick<Host, 'offer'>): readonly string[] {
+export function machineRefusals (vm: Declared, host: Pick<Host, 'offer'>): readonly string[] {
   if (!isQemuMachine(vm) || host.offer?.drivers.includes(QEMU_DRIVER) !== true) return []
   // A stopped machine chooses its common processor again when it starts, so the last choice does not matter.
   const processor = processorOf(vm.wanted === 'running' ? vm : { ...vm, commonProcessor: '' })
@@ -78,13 +81,13 @@ export function machineRefusals (vm: Vm, host: Pick<Host, 'offer'>): readonly st
 /** Why the release of a node cannot run a replica, or a guest with these run options. */
 export function runRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
   if (isReplica(vm) && predatesReplicas(offer)) return ['a replica needs a newer release, and: hivemind upgrade finish']
-  const field = RUN_FIELDS.find(name => vm[name] !== undefined)
+  const field = RUN_FIELDS.find(name => declared(vm)[name] !== undefined)
   return field !== undefined && predatesRunOptions(offer) ? [`${field} needs a newer release`] : []
 }
 
 /** Check that a node can make and restore backups, if the guest or volume needs that. */
 export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
-  const isNeeded = isProtected(vm) || vm.backup !== undefined || (vm.replaces && vm.restored) !== undefined
+  const isNeeded = isProtected(vm) || vm.backup !== undefined || (membershipOf(vm) && vm.restored) !== undefined
   if (!isNeeded || offer === null || hasFeature(offer, PROTECTION_FEATURE)) return []
   const task = vm.standbySeconds === undefined ? 'make or restore backups' : 'have volumes with standbys'
   return [`it cannot ${task}: ${offer.problems[PROTECTION_FEATURE] ?? 'it runs an older release'}`]
@@ -93,13 +96,13 @@ export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonl
 export const canUseImage = (image: Image | undefined, { offer }: Host): boolean =>
   image?.layers === undefined || !predatesImageLayers(offer)
 
-export const exposureOf = ({ aliases = [], services = [], ports = [] }: Vm) => ({ aliases, services, ports })
+export const exposureOf = ({ aliases = [], services = [], ports = [] }: Declared) => ({ aliases, services, ports })
 
-export const networkNames = ({ networks }: Vm): readonly string[] => networks.map(({ network }) => network)
+export const networkNames = ({ networks }: Declared): readonly string[] => networks.map(({ network }) => network)
 
 /** Check that a node supports the networks of a guest, and that its published ports are free there. */
 export function networkRefusals (
-  vm: Vm, host: Host, neighbours: readonly Vm[], networks: readonly Network[]
+  vm: Declared, host: Host, neighbours: readonly Declared[], networks: readonly Network[]
 ): readonly string[] {
   const encrypted = networks.find(({ name, encrypted }) => encrypted === true && networkNames(vm).includes(name))
   const needsFeature = encrypted !== undefined || Object.values(exposureOf(vm)).some(list => list.length > 0)
@@ -113,7 +116,9 @@ export function networkRefusals (
 }
 
 /** @param neighbours - all guests of the node. Stopped guests keep their ports, so that they can always start */
-export function portRefusals ({ id, ports = [] }: Vm, { offer }: Host, neighbours: readonly Vm[]): readonly string[] {
+export function portRefusals (
+  { id, ports = [] }: Declared, { offer }: Host, neighbours: readonly Declared[]
+): readonly string[] {
   const node = offer?.ports
   const refusalOf = (port: PublishedPort): string | null => {
     const holder = neighbours.find(other => other.id !== id && other.ports?.some(one => collides(one, port)) === true)
@@ -132,7 +137,8 @@ export function portRefusals ({ id, ports = [] }: Vm, { offer }: Host, neighbour
  * @param more - further checks for each other member
  */
 export function groupRefusals (
-  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>, more: (other: Vm) => readonly string[]
+  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>,
+  more: (other: Declared) => readonly string[]
 ): readonly string[] {
   const { id: node, offer } = capacity.host
   const needsFileSystem = isContainer(vm) && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
@@ -143,14 +149,14 @@ export function groupRefusals (
     const lost = others.find(one => isVolume(one) && isLost(one))
     if (lost !== undefined) return [`${lost.name} was on a node that has left the cluster`]
     const anchor = leaderOf(others, view) ?? others.find(isPlaced)
-    const home = anchor?.moveTo || anchor?.parent
+    const home = anchor && destinationOf(anchor)
     if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
   }
   const isFirst = ![vm, ...others].some(isPlaced)
   let left = capacityAfter(capacity, vm)
-  for (const other of others) {
+  for (const other of others.map(declared)) {
     const needsRoom = isPlaced(other) || isVolume(other) || (isFirst && isWaitingPartner(other, vm))
-    if (other.parent === node || other.moveTo === node || !needsRoom) continue
+    if (nodesOf(other).includes(node) || !needsRoom) continue
     const refusals = [
       ...refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left),
       ...more(other)
@@ -163,7 +169,7 @@ export function groupRefusals (
 
 /** The first replica of a network namespace chooses the node for those of the other services. */
 const isWaitingPartner = (other: Vm, vm: Vm): boolean =>
-  namespaceOf(vm) !== undefined && namespaceOf(other) === namespaceOf(vm) && other.placed === 0
+  namespaceOf(vm) !== undefined && namespaceOf(other) === namespaceOf(vm) && !wasEverPlaced(other)
 
 const capacityAfter = (capacity: NodeCapacity, vm: Vm): NodeCapacity => ({
   ...capacity, freeMemoryMiB: capacity.freeMemoryMiB - (isVolume(vm) ? 0 : vm.memoryMiB),

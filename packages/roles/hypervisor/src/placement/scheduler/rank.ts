@@ -2,9 +2,11 @@
  * The scheduler: tracks what is allocated on each node, and ranks the nodes for a guest. It filters the nodes with
  * `feasibility.ts`, and orders the rest by their scores. Pure.
  */
+
+import { destinationOf, hasDisks, isMoving, matchesInstallation } from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
-import { hasNode, isJob, isMoving, isReplica, type Vm } from '../../shared/vm.ts'
+import { type Declared, declared, hasNode, isJob, isReplica, type PublishedVm, type Vm } from '../../shared/vm.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
@@ -38,7 +40,7 @@ interface Allocation {
   /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
   readonly handedOverMiB: Map<string, number>
   /** Guests with published ports. */
-  readonly publishing: Vm[]
+  readonly publishing: Declared[]
 }
 
 type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks'>>
@@ -76,7 +78,7 @@ export class ClusterCapacity {
     for (const vm of vms.values()) {
       this.add(vm.parent, vm)
       if (!isMoving(vm)) continue
-      this.add(vm.moveTo, vm)
+      this.add(destinationOf(vm), vm)
       this.#of(vm.parent).leaving++
     }
   }
@@ -93,8 +95,9 @@ export class ClusterCapacity {
   }
 
   /** Count a guest on a node. */
-  add (node: string, vm: Vm): void {
+  add (node: string, guest: Vm): void {
     if (node === '') return
+    const vm = declared(guest)
     const used = this.#of(node)
     used.guests++
     if (vm.ports !== undefined) used.publishing.push(vm)
@@ -103,8 +106,8 @@ export class ClusterCapacity {
       this.#tags.set(tag, (this.#tags.get(tag) ?? 0) + 1)
     }
     // The free space that a node reports does not count disks that have yet to arrive, so reserve their space.
-    const isThere = this.#hosts.get(node)?.guests.get(factName(vm.id))?.install === vm.install
-    if (vm.installed && !isThere) {
+    const isThere = matchesInstallation(vm, this.#hosts.get(node)?.guests.get(factName(vm.id)))
+    if (hasDisks(vm) && !isThere) {
       const neededMiB = diskMiB(withRealSize(vm, this.#hosts))
       used.reservedMiB.set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) + neededMiB)
     }
@@ -132,7 +135,7 @@ export class ClusterCapacity {
   /** Count a move that begins. */
   move ({ parent }: Vm): void { this.#of(parent).leaving++ }
 
-  #capacityOf (host: Host, vm: Vm): NodeCapacity {
+  #capacityOf (host: Host, vm: Declared): NodeCapacity {
     const { memoryMiB, cpus, guests, reservedMiB, tags, handedOverMiB } = this.#of(host.id)
     const freedMiB = stopsFirst(vm) && vm.run === 0 ? handedOverMiB.get(serviceOf(vm)) ?? 0 : 0
     const { offer } = host
@@ -151,15 +154,15 @@ export class ClusterCapacity {
 
   /** All nodes for a guest, the best one first. */
   rank (vm: Vm): readonly RankedNode[] {
-    const grown = withRealSize(vm, this.#hosts)
+    const grown = declared(withRealSize(vm, this.#hosts))
     return [...this.#hosts.values()].map(host => this.#rankHost(grown, host)).sort((one, other) =>
       (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
   }
 
-  #rankHost (vm: Vm, host: Host): RankedNode {
+  #rankHost (vm: Declared, host: Host): RankedNode {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
-    const byNetwork = (one: Vm): readonly string[] =>
+    const byNetwork = (one: Declared): readonly string[] =>
       networkRefusals(one, host, this.#of(id).publishing, this.#networks)
     const own = [...refusalsOf(vm, capacity), ...byNetwork(vm)]
     const refusals =
@@ -167,7 +170,7 @@ export class ClusterCapacity {
     if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
     if (!canUseImage(this.#images.get(vm.image), host))
       return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
-    const { score, reasons } = this.#score(vm, capacity)
+    const { score, reasons } = this.#score(vm as PublishedVm, capacity)
     const isHinted = vm.hint === id || vm.hint === name
     return {
       id, name, score: Math.round(10 * score) / 10 + (isHinted ? 1_000 : 0),

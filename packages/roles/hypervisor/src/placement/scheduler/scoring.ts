@@ -6,7 +6,7 @@
  * That module cannot override `feasibility.ts`.
  */
 import { formatSize } from '@hivemind/system'
-import { isProtected, type Vm } from '../../shared/vm.ts'
+import { type Declared, isProtected, type PublishedVm, type Vm } from '../../shared/vm.ts'
 import { protectedFileMiB } from '../../shared/volume.ts'
 import type { Host } from '../view.ts'
 
@@ -36,7 +36,7 @@ export interface Score {
   /** What speaks for the node, and against it. */
   readonly reasons: readonly string[]
 }
-export type Scorer = (vm: Vm, capacity: NodeCapacity) => Score
+export type Scorer = (vm: PublishedVm, capacity: NodeCapacity) => Score
 
 /** Virtual CPUs for each real one, at most. */
 export const CPU_LOAD_MAX = 8
@@ -53,14 +53,14 @@ export const freeDisk = (vm: Vm, { host: { offer }, reservedMiB }: NodeCapacity)
   (offer?.storages[vm.storage]?.freeMiB ?? 0) - (reservedMiB.get(vm.storage) ?? 0)
 
 /** A replica without a CPU limit counts as an eighth, because it is promised nothing, and most replicas are idle. */
-export const cpusOf = ({ cpus, replica }: Vm): number => replica?.hasCpuLimit === false ? cpus / 8 : cpus
+export const cpusOf = ({ cpus, replica }: Declared): number => replica?.hasCpuLimit === false ? cpus / 8 : cpus
 
-export const cpuLoadWith = (vm: Vm, { cpuLoad, host: { offer } }: NodeCapacity): number =>
+export const cpuLoadWith = (vm: Declared, { cpuLoad, host: { offer } }: NodeCapacity): number =>
   cpuLoad + cpusOf(vm) / Math.max(1, offer?.cpus ?? 1)
 
 const shareOf = (part: number, whole: number): number => Math.min(1, Math.max(0, part / Math.max(1, whole)))
 
-export const scoreNode: Scorer = (vm, capacity) => {
+export const scoreNode = (vm: Declared, capacity: NodeCapacity): Score => {
   const { host: { offer }, freeMemoryMiB, guests, related, hasImage } = capacity
   const memory = shareOf(freeMemoryMiB - vm.memoryMiB, offer?.memoryMiB ?? 0)
   const cpus = 1 - cpuLoadWith(vm, capacity) / CPU_LOAD_MAX

@@ -4,11 +4,12 @@
  * A standby is a copy of a volume on another node, which fetches the changes at an interval. A container needs all its
  * volumes on one node, so the standbys of a group are placed and promoted together.
  */
-import { STANDBY_SECONDS_MAX } from '@hivemind/contracts'
-import { factName } from '../../shared/facts.ts'
-import { isGuest, isMoving, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
+import {
+  hasDisks, linkOf, matchesInstallation, permits, STANDBY_SECONDS_MAX, wasCompleted, wasGivenToNode
+} from '@hivemind/contracts'
+import { isGuest, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
-import { currentFact, isReachable } from '../cluster/nodes.ts'
+import { currentFact, isReachable, lastFact } from '../cluster/nodes.ts'
 import { mountedBy, type RowSet, setsIn } from '../cluster/replacement-sets.ts'
 import type { Host, PlacementView } from '../view.ts'
 
@@ -26,7 +27,7 @@ export interface StandbyGroup {
   readonly volumes: readonly [Volume, ...Volume[]]
   /** The volumes that are configured to have a standby. */
   readonly followed: readonly Volume[]
-  readonly guests: readonly Vm[]
+  readonly guests: ReadonlyArray<Exclude<Vm, Volume>>
   /** Id of the node of the volumes; empty if it has left the cluster. */
   readonly node: string
   readonly everySeconds: number
@@ -34,22 +35,23 @@ export interface StandbyGroup {
   readonly sites: readonly Site[]
 }
 
-const hasDisk = (vm: Vm): vm is Volume =>
-  isVolume(vm) && vm.installed && vm.placed === vm.install && (vm.follows ?? vm.replaces ?? vm.copy) === undefined
+const canFailOver = (vm: Vm): vm is Volume =>
+  isVolume(vm) && permits(vm, 'failover') && wasGivenToNode(vm) && vm.copy === undefined
 
 /** The volume that a standby copies; undefined if that volume was removed, replaced or wiped. */
-export function volumeOf ({ follows }: Standby, { vms }: PlacementView): Volume | undefined {
-  const volume = vms.get(follows.id)
-  return volume !== undefined && hasDisk(volume) && volume.install === follows.install ? volume : undefined
+export function volumeOf (standby: Standby, { vms }: PlacementView): Volume | undefined {
+  const link = linkOf(standby)
+  const volume = vms.get(link.id)
+  return volume !== undefined && canFailOver(volume) && matchesInstallation(volume, link) ? volume : undefined
 }
 
 export const standbyAt = (site: Pick<Site, 'standbys'> | undefined, { id }: Volume): Standby | undefined =>
-  site?.standbys.find(({ follows }) => follows.id === id)
+  site?.standbys.find(one => linkOf(one).id === id)
 
 /** The time up to which a standby has the data; undefined unless its node has reported a complete copy. */
-export function receivedAtOf ({ id, parent, install }: Standby, { hosts }: PlacementView): number | undefined {
-  const fact = hosts.get(parent)?.guests.get(factName(id))
-  return fact?.install === install && fact.kept === undefined ? fact.received?.at : undefined
+export function receivedAtOf (standby: Standby, view: PlacementView): number | undefined {
+  const fact = lastFact(standby, view)
+  return matchesInstallation(standby, fact) && fact?.kept === undefined ? fact?.received?.at : undefined
 }
 
 const cache = new WeakMap<PlacementView, readonly StandbyGroup[]>()
@@ -66,16 +68,17 @@ export const standbyGroupOf = ({ id }: Pick<Vm, 'id'>, view: PlacementView): Sta
 
 function findGroups (view: PlacementView): readonly StandbyGroup[] {
   const all = [...view.vms.values()]
-  const standbys = all.filter(isStandby).filter(one => one.installed && volumeOf(one, view) !== undefined)
-  const byVolume = Map.groupBy(standbys, ({ follows }) => follows.id)
+  const standbys = all.filter(isStandby).filter(one => hasDisks(one) && volumeOf(one, view) !== undefined)
+  const byVolume = Map.groupBy(standbys, one => linkOf(one).id)
   const groups = new Map<Vm, ReadonlySet<Vm>>()
-  for (const volume of all.filter(hasDisk).filter(one => one.standbySeconds !== undefined || byVolume.has(one.id))) {
+  for (const volume of all.filter(canFailOver)) {
+    if (volume.standbySeconds === undefined && !byVolume.has(volume.id)) continue
     const partners = partnersOf(volume, byVolume.get(volume.id) ?? [], view)
     const members = new Set(partners.flatMap(vm => [...groups.get(vm) ?? [vm]]))
     for (const vm of members) groups.set(vm, members)
   }
   return [...new Set(groups.values())].map(members => {
-    const volumes = [...members].filter(hasDisk).sort((one, other) => one.id < other.id ? -1 : 1) as [Volume]
+    const volumes = [...members].filter(canFailOver).sort((one, other) => one.id < other.id ? -1 : 1) as [Volume]
     const followed = volumes.filter(({ standbySeconds }) => standbySeconds !== undefined)
     return {
       volumes, followed, guests: [...members].filter(isGuest), node: volumes[0].parent,
@@ -92,7 +95,7 @@ function findGroups (view: PlacementView): readonly StandbyGroup[] {
 function partnersOf (volume: Volume, standbys: readonly Standby[], view: PlacementView): readonly Vm[] {
   const present = groupOf(volume, view)
   if (present.length > 0 && isReachable(volume.parent, view)) return present
-  const earlier = standbys.flatMap(({ follows }) => follows.group).flatMap(id => view.vms.get(id) ?? [])
+  const earlier = standbys.flatMap(one => linkOf(one).group).flatMap(id => view.vms.get(id) ?? [])
     .filter(({ parent, standbySeconds }) => parent === volume.parent && standbySeconds !== undefined)
   return [volume, ...present, ...earlier]
 }
@@ -100,7 +103,7 @@ function partnersOf (volume: Volume, standbys: readonly Standby[], view: Placeme
 function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: PlacementView): readonly Site[] {
   return [...Map.groupBy(all, ({ parent }) => parent)].flatMap(([node, standbys]): Site[] => {
     const host = view.hosts.get(node)
-    const times = standbys.filter(({ made, install }) => made === install).flatMap(one => receivedAtOf(one, view) ?? [])
+    const times = standbys.filter(wasCompleted).flatMap(one => receivedAtOf(one, view) ?? [])
     const isComplete = times.length === standbys.length && followed.every(one => standbyAt({ standbys }, one))
     return host === undefined ? [] : [{ host, standbys, receivedAt: isComplete ? Math.min(...times) : null }]
   }).sort((one, other) => (other.receivedAt ?? -1) - (one.receivedAt ?? -1) || (one.host.id < other.host.id ? -1 : 1))
@@ -108,7 +111,7 @@ function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: Pl
 
 /** Whether one reachable node has all volumes intact and none is moving, so that new standbys could be made. */
 export const canBeCopied = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
-  volumes.every(vm => vm.parent === node && !isMoving(vm) && currentFact(vm, view)?.install === vm.install)
+  volumes.every(vm => vm.parent === node && permits(vm, 'replicate') && matchesInstallation(vm, currentFact(vm, view)))
 
 /** The restores and promotions that concern these volumes, or those of these containers. */
 export const setsOf = (vms: readonly Vm[], view: PlacementView): readonly RowSet[] =>

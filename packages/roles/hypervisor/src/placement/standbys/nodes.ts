@@ -1,5 +1,5 @@
 /** Which node gets the standbys of a group: one that could run its containers, in another zone if possible. Pure. */
-import type { Vm } from '../../shared/vm.ts'
+import { type Vm, withChange } from '../../shared/vm.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isService } from '../cluster/replicas.ts'
 import type { RankedNode } from '../scheduler/rank.ts'
@@ -33,7 +33,7 @@ export function candidatesFor (group: StandbyGroup, view: PlacementView): Candid
   const volumes = group.followed.map(vm => withRealSize(vm, view.hosts))
   const ranks = volumes.flatMap(vm => {
     const disks = volumes.filter(({ storage }) => storage === vm.storage).flatMap(one => one.disks)
-    return rankAlone({ ...vm, disks, cpus: 0, memoryMiB: 0 }, view)
+    return rankAlone(withChange(vm, { disks, cpus: 0, memoryMiB: 0 }), view)
   })
   const [refusals, crowded] = [refusalsIn(ranks), serviceRefusals(group, view)]
   const refusalOf = ({ id, offer }: Host): string | undefined =>

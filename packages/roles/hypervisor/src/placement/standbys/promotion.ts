@@ -5,11 +5,13 @@
  * replacements, and `replacements/promotion-step.ts` does the rest.
  */
 import { hash } from 'node:crypto'
-import { isMisdated, nextSetTime, type PromotionMode, type Replaces } from '@hivemind/contracts'
+import {
+  enterSet, isMisdated, isMoving, type Membership, nextSetTime, type PromotionMode, refusalText, rulesDuring
+} from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { definedFields, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
-import type { Revision } from '../guests/revisions.ts'
+import { affectsNode, type Revision } from '../guests/revisions.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { changeOf } from '../writes.ts'
 import { type StandbyGroup, setsOf, standbyAt, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
@@ -32,7 +34,8 @@ export interface Promotion {
  */
 export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom = true): Promotion | string {
   const { volumes, everySeconds, node } = group
-  if (setsOf(volumes, view).length > 0) return 'a restore or a promotion of it is underway'
+  const refusal = setsOf(volumes, view).map(set => rulesDuring(set).promote).find(verdict => verdict !== 'yes')
+  if (refusal !== undefined) return refusalText(volumes[0], refusal)
   const sites = group.sites.filter(({ host }) => host.id !== node)
   if (sites.length === 0) return 'it has no standby on another node'
   const refusals = needsRoom ? serviceRefusals(group, view) : undefined
@@ -56,10 +59,10 @@ export const promotionsFrom = (node: string, view: PlacementView): readonly Prom
  * Make a standby a member of a set of replacements. It gets the tags of its volume, so that the deployer sees the
  * promotion and begins no release of the application meanwhile.
  */
-export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 'set' | 'at' | 'head'>): RoleFact =>
+export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Membership, 'set' | 'at' | 'head'>): RoleFact =>
   changeOf(
     { ...row, tags: volume.tags },
-    { problem: '', replaces: { ...set, name: volume.name, fields: settingsOf(volume) } }
+    { problem: '', ...enterSet({ ...set, name: volume.name, fields: settingsOf(volume) }) }
   )
 
 const settingsOf = (volume: Volume): ResourceRow['definition'] =>
@@ -87,7 +90,7 @@ export function promotionOrder (
 export function leavesByStandby (group: StandbyGroup, view: PlacementView): boolean {
   const { node, volumes, followed, guests, sites } = group
   if (view.hosts.get(node)?.isDraining !== true || followed.length < volumes.length) return false
-  if ([...volumes, ...guests].some(({ moveTo, parent }) => moveTo !== '' || (parent || node) !== node)) return false
+  if ([...volumes, ...guests].some(vm => isMoving(vm) || (vm.parent || node) !== node)) return false
   if (sites.some(({ standbys }) => standbys.some(({ problem }) => problem !== ''))) return false
   const refusals = serviceRefusals(group, view)
   return sites.some(site => site.host.reachable && !site.host.isDraining && !refusals.has(site.host.id) &&
@@ -95,10 +98,10 @@ export function leavesByStandby (group: StandbyGroup, view: PlacementView): bool
 }
 
 /** Whether a revision has to wait, because it would move what a promotion brings to another node. */
-export function yieldsToPromotion (vm: Vm, { change: { moveTo } }: Revision, view: PlacementView): boolean {
-  if (moveTo === undefined) return false
-  const sets = setsOf([vm, ...groupOf(vm, view)], view).filter(({ promotion }) => promotion !== undefined)
-  if (moveTo === '') return sets.some(({ phase }) => phase === 'switching')
+export function yieldsToPromotion (vm: Vm, revision: Revision, view: PlacementView): boolean {
+  if (!affectsNode(revision)) return false
+  const rules = setsOf([vm, ...groupOf(vm, view)], view).map(rulesDuring)
+  if (revision.type !== 'begin-move') return rules.some(({ endMove }) => endMove === 'waits')
   const group = standbyGroupOf(vm, view)
-  return sets.length > 0 || (group !== undefined && leavesByStandby(group, view))
+  return rules.some(({ drain }) => drain === 'waits') || (group !== undefined && leavesByStandby(group, view))
 }

@@ -2,7 +2,7 @@
 import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { MISDATED_TRANSFER, restoreAdvice } from '../../shared/advice.ts'
-import { isVolume, type Vm, type Volume } from '../../shared/vm.ts'
+import { isStandby, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
 import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
@@ -63,7 +63,7 @@ const LOSS_REPORTED_MS = 86_400_000
 /** Nobody has ordered an automatic failover, so nobody has read what it cost. The volume works, hence `info`. */
 export function lostWritesProblems (vm: Vm, now: number): readonly Problem[] {
   const { at = 0, lostAfter, lostUntil = at } = vm.replaced ?? {}
-  if (lostAfter === undefined || !isVolume(vm) || vm.follows !== undefined) return []
+  if (lostAfter === undefined || !isVolume(vm) || isStandby(vm)) return []
   return Math.abs(now - lostUntil) > LOSS_REPORTED_MS ? [] : [{
     type: 'writes-lost', object: `vm/${vm.name}`, severity: 'info', since: lostUntil,
     cause: `the volume ${vm.volumeName} has failed over to its standby, and ${lossText(lostAfter, lostUntil)}`,

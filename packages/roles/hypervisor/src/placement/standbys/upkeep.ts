@@ -8,8 +8,12 @@
  */
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
+import {
+  completeDisks, diskLabelOf, diskStateOf, firstInstallation, hasDisks, linkOf, linkStandby, rulesDuring,
+  volumeStateOf, wasCompleted, wasEverCompleted
+} from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
-import { isStandby, type Standby, VM_KIND, type Volume } from '../../shared/vm.ts'
+import { isStandby, type Standby, VM_KIND, type VmChange, type Volume } from '../../shared/vm.ts'
 import { sizeOf, volumeDefinition } from '../../shared/volume.ts'
 import { currentFact, isDeparting, isOff, isReachable, withRealSize } from '../cluster/nodes.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
@@ -50,13 +54,13 @@ export class StandbyUpkeep {
       if (now < dueMs) again(dueMs)
       return now >= dueMs
     })
-    for (const vm of view.vms.values()) if (isStandby(vm) && vm.replaces === undefined) step.review(vm)
+    for (const vm of view.vms.values()) if (isStandby(vm) && volumeStateOf(vm).name === 'standby') step.review(vm)
     for (const group of standbyGroups(view)) step.maintain(group)
     return step.writes.all
   }
 }
 
-const generationOf = (standby: Standby | undefined): number => standby?.follows.generation ?? 0
+const generationOf = (standby: Standby | undefined): number => (standby && linkOf(standby).generation) ?? 0
 
 class UpkeepStep {
   readonly writes: Writes
@@ -76,14 +80,15 @@ class UpkeepStep {
 
   /** What concerns one standby, whatever the others of its group do. */
   review (standby: Standby): void {
-    const { id, parent, installed, install, made, problem } = standby
+    const { id, parent, problem } = standby
+    const disk = diskStateOf(standby).name
     if (parent === '') this.writes.remove(standby, 'its node has left the cluster')
-    else if (!installed) {
+    else if (disk === 'wiping') {
       // The resource stays while the node is unreachable, so that the node finds the order to wipe when it returns.
       if (currentFact(standby, this.#view) !== undefined) this.writes.wipe(standby, 'it is wiped')
     } else if (volumeOf(standby, this.#view) === undefined) this.#release(standby)
-    else if (made !== install && receivedAtOf(standby, this.#view) !== undefined)
-      this.writes.change(standby, { made: install }, 'its first copy is complete')
+    else if (disk === 'filling' && receivedAtOf(standby, this.#view) !== undefined)
+      this.writes.change(standby, completeDisks(standby), 'its first copy is complete')
     else if (problem !== '' && this.#hasLasted('failed', id))
       this.writes.change(standby, { problem: '' }, 'its failed promotion is forgotten')
   }
@@ -93,19 +98,20 @@ class UpkeepStep {
    * only if the volume's node is reachable. Otherwise only its resource is removed, and its node keeps the disk.
    */
   #release (standby: Standby): void {
-    const { id } = standby.follows
+    const { id } = linkOf(standby)
     const isRedundant = isReachable(this.#view.vms.get(id)?.parent ?? '', this.#view) ||
       [...this.#view.hosts.values()].some(({ reachable, guests }) => reachable && guests.get(factName(id))?.kept)
-    if (isRedundant || standby.made === undefined) this.writes.wipe(standby, 'its volume is gone')
+    if (isRedundant || !wasEverCompleted(standby)) this.writes.wipe(standby, 'its volume is gone')
     else if (this.#hasLasted('orphaned', standby.id)) this.writes.remove(standby, 'its volume is gone, so it is kept')
   }
 
   /** Give a group one complete set of standbys on a suitable node, and wipe all others once that is safe. */
   maintain (group: StandbyGroup): void {
     const { volumes, followed, guests, sites } = group
-    if (!canBeCopied(group, this.#view) || setsOf([...volumes, ...guests], this.#view).length > 0) return
+    if (!canBeCopied(group, this.#view)) return
+    if (setsOf([...volumes, ...guests], this.#view).some(set => rulesDuring(set).upkeep === 'waits')) return
     for (const standby of sites.flatMap(({ standbys }) => standbys)) {
-      if (!followed.some(({ id }) => id === standby.follows.id)) this.writes.wipe(standby, 'it is not wanted any more')
+      if (!followed.some(({ id }) => id === linkOf(standby).id)) this.writes.wipe(standby, 'it is not wanted any more')
       else if (this.#isDamaged(standby)) this.writes.wipe(standby, 'its node has lost its copy')
     }
     if (followed.length === 0) return
@@ -115,14 +121,14 @@ class UpkeepStep {
     if (!isSettled) return
     const isComplete = target.receivedAt !== null && target.host.reachable
     const others = sites.filter(site => site !== target).flatMap(({ standbys }) => standbys)
-    for (const standby of others.filter(({ made }) => isComplete || made === undefined))
+    for (const standby of others.filter(one => isComplete || !wasEverCompleted(one)))
       this.writes.wipe(standby, `the standby on ${target.host.name} takes its place`)
     if (others.length === 0) this.#drain(group)
   }
 
   #isDamaged (standby: Standby): boolean {
     const isMissing = currentFact(standby, this.#view) !== undefined && receivedAtOf(standby, this.#view) === undefined
-    return standby.made === standby.install && isMissing && this.#hasLasted('damaged', standby.id)
+    return wasCompleted(standby) && isMissing && this.#hasLasted('damaged', standby.id)
   }
 
   /** The site that should have the standbys. They stay on an unfit node for as long as there is no better node. */
@@ -146,8 +152,8 @@ class UpkeepStep {
   }
 
   #isWiping (host: Host, { volumes }: StandbyGroup): boolean {
-    return [...this.#view.vms.values()].some(({ parent, installed, follows }) =>
-      parent === host.id && !installed && volumes.some(({ id }) => id === follows?.id))
+    return [...this.#view.vms.values()].some(vm =>
+      vm.parent === host.id && !hasDisks(vm) && volumes.some(({ id }) => id === linkOf(vm)?.id))
   }
 
   /**
@@ -156,14 +162,16 @@ class UpkeepStep {
    * @returns whether it was up to date already
    */
   #provide (volume: Volume, target: Site, group: StandbyGroup): boolean {
-    const { id, install, storage } = volume
+    const [{ id, storage }, { install }] = [volume, diskLabelOf(volume)]
     const present = standbyAt(target, volume)
     const rivals = group.sites.filter(site => site !== target).map(site => generationOf(standbyAt(site, volume)))
     const generation = Math.max(generationOf(present), 1 + Math.max(0, ...rivals))
     const sizeMiB = Math.max(sizeOf(withRealSize(volume, this.#view.hosts)), sizeOf(present ?? volume))
-    const fields = {
+    const fields: VmChange = {
       ...volumeDefinition(sizeMiB, storage), standbySeconds: group.everySeconds,
-      follows: { ...present?.follows, id, install, generation, group: group.followed.map(one => one.id) }
+      ...linkStandby({
+        ...present && linkOf(present), id, install, generation, group: group.followed.map(one => one.id)
+      })
     }
     if (present !== undefined) {
       if (isDeepStrictEqual(present, { ...present, ...fields })) return true
@@ -175,7 +183,7 @@ class UpkeepStep {
       this.writes.create({
         id: `R${hash('sha256', `${key} ${this.#now}`).slice(0, 16)}`, kind: VM_KIND, parent: target.host.id, tags: {},
         name: `${volume.name}.standby-${key.slice(0, 6)}`,
-        definition: { ...fields, installed: true, install: 1, placed: 1 }
+        definition: { ...fields, ...firstInstallation(target.host.id) }
       }, `${target.host.name} has room for the standby of ${volume.name}`, volume)
     }
     return false
@@ -196,7 +204,7 @@ class UpkeepStep {
   #expectsContainers ({ id }: Host): boolean {
     const isStarting = ({ volumes, guests }: StandbyGroup): boolean => volumes[0].replaced !== undefined &&
       !guests.some(vm => vm.parent === id && vm.wanted === 'running') && !this.#hasLasted('unused', volumes[0].id)
-    return [...this.#view.vms.values()].some(vm => isStandby(vm) && vm.parent === id && vm.replaces !== undefined) ||
+    return [...this.#view.vms.values()].some(vm => vm.parent === id && volumeStateOf(vm).name === 'promoting') ||
       standbyGroups(this.#view).filter(group => group.node === id && isStarting(group)).length > 0
   }
 }

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { areDependenciesUp, StartPace } from '../../../src/hypervisor/controllers/start-order.ts'
 import { namedGuests } from '../../../src/hypervisor/networks/presence.ts'
-import { newVm, type Vm } from '../../../src/shared/vm.ts'
+import { type Declared, newVm } from '../../../src/shared/vm.ts'
 
 t.test('after a power cut, guests start a few at a time, and new orders do not wait for them', async t => {
   const ids = ['a', 'b', 'c', 'd', 'e']
@@ -29,10 +29,10 @@ t.test('the successor of a replica whose node is late waits as long', async t =>
   t.same([mayStart(180_999, false), mayStart(2_000, true), mayStart(181_000, false)], [false, true, true])
 })
 
-const replicaOf = (service: string, more = {}): Vm => ({
+const replicaOf = (service: string, more = {}): Declared => ({
   ...newVm(service), type: 'replica', id: service, wanted: 'running', ready: true,
   replica: { application: 'shop', service, ...more }
-}) as Vm
+}) as Declared
 const [db, web] = [replicaOf('db'), replicaOf('web', { after: [{ service: 'db', mustBeHealthy: true }] })]
 
 /** @param earlier - the guests from before the boot */

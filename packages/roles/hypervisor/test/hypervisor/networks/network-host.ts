@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { NetworkState, NodeNetworks } from '../../../src/hypervisor/networks/node-networks.ts'
 import type { ChosenServers, NameRecord } from '../../../src/hypervisor/networks/resolver/scopes.ts'
-import type { Vm } from '../../../src/shared/vm.ts'
+import type { PublishedVm } from '../../../src/shared/vm.ts'
 
 const PORT = 7_000
 
@@ -67,9 +67,9 @@ const calls = {
   send: async (address: string, port: number, digits: string) =>
     await new Promise<void>(resolve => socket.send(Buffer.from(digits, 'hex'), port, address, () => resolve())),
   leave: async () => await (await networks()).leave(),
-  attach: async (vm: Vm, device: 'tap' | 'veth') => await (await networks()).attach(vm, device),
-  announce: async (vm: Vm) => await (await networks()).announce(vm),
-  detach: async (vm: Vm) => await (await networks()).detach(vm),
+  attach: async (vm: PublishedVm, device: 'tap' | 'veth') => await (await networks()).attach(vm, device),
+  announce: async (vm: PublishedVm) => await (await networks()).announce(vm),
+  detach: async (vm: PublishedVm) => await (await networks()).detach(vm),
   keepOnly: async (vms: readonly string[]) => await (await networks()).keepOnly(() => vms),
   /** Continue as a user without rights. */
   dropRights: async () => process.setuid?.('nobody'),

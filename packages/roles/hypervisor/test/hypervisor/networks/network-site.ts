@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { findProgram } from '@hivemind/system'
 import type { GuestLink } from '../../../src/hypervisor/driver.ts'
 import { type Network, readNetwork } from '../../../src/shared/network.ts'
-import { readVm, type Vm } from '../../../src/shared/vm.ts'
+import { type PublishedVm, readVm } from '../../../src/shared/vm.ts'
 import { Host } from './hosts.ts'
 import type { HostState } from './network-host.ts'
 
@@ -28,7 +28,7 @@ export function siteUnavailable (): string | false {
   return spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root'
 }
 
-export interface Guest { readonly host: Host, readonly vm: Vm, readonly links: readonly GuestLink[] }
+export interface Guest { readonly host: Host, readonly vm: PublishedVm, readonly links: readonly GuestLink[] }
 
 export class Site {
   readonly #hosts: Host[] = []
@@ -112,7 +112,7 @@ export class Site {
       keys: [],
       version: 1,
       definition: { networks }
-    }) as Vm
+    }) as PublishedVm
     const links = await node.call('attach', vm, 'veth')
     for (const [at, { device, address, prefix }] of links.entries()) {
       await node.call('ip', `link set ${device} netns ${host.pid}`)

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import t from 'tap'
 import type { NetworkNode } from '../../../src/hypervisor/view.ts'
 import { type Network, readNetwork } from '../../../src/shared/network.ts'
-import { readVm, type Vm } from '../../../src/shared/vm.ts'
+import { type PublishedVm, readVm } from '../../../src/shared/vm.ts'
 import { Host } from './hosts.ts'
 import type { HostState } from './network-host.ts'
 
@@ -19,10 +19,10 @@ const network = readNetwork({
 const networkNodes: readonly NetworkNode[] = NAMES.map((node, at) => ({
   id: `R${node}`, network: 'N1', node, address: `10.20.0.${at + 2}`, hosts: [hostOf(node)]
 }))
-const guest = (id: string, at: number): Vm => readVm({
+const guest = (id: string, at: number): PublishedVm => readVm({
   id, kind: 'vm', name: id, tags: {}, parent: '', keys: [], version: 1,
   definition: { networks: [{ network: 'lan', address: `10.20.1.${at}`, mac: `02:00:00:00:01:0${at}` }] }
-}) as Vm
+}) as PublishedVm
 
 const missing =
   spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root and nftables'
@@ -50,7 +50,7 @@ t.test('guests of three nodes reach each other, the nodes and the outside', { sk
   await Promise.all(NAMES.map(async name => await nodes[name].call('update', state(name))))
 
   /** Start a guest on a node, as a driver does. */
-  const boot = async (vm: Vm, node: Host, inside: Host): Promise<void> => {
+  const boot = async (vm: PublishedVm, node: Host, inside: Host): Promise<void> => {
     const [link] = await node.call('attach', vm, 'veth')
     t.match(link, { network: 'lan', prefix: 16, gateway: '10.20.0.1', mtu: 1_450 })
     await node.call('ip', `link set ${link?.device} name eth0 netns ${inside.pid}`)
@@ -71,7 +71,7 @@ t.test('guests of three nodes reach each other, the nodes and the outside', { sk
   })
 
   await t.test('a guest that moves without a word is found at once, and its former node forgets it', async t => {
-    const [vm] = vms as [Vm]
+    const [vm] = vms as [PublishedVm]
     await a.call('detach', vm)
     const inside = await start().ready()
     await boot(vm, b, inside)
@@ -97,7 +97,7 @@ t.test('guests of three nodes reach each other, the nodes and the outside', { sk
     const host = await start().ready()
     await host.call('ip', 'address add 10.20.7.7/24 dev lo')
     await host.call('update', state('a'))
-    const attach = async () => await host.call('attach', vms[0] as Vm, 'tap')
+    const attach = async () => await host.call('attach', vms[0] as PublishedVm, 'tap')
     await t.rejects(attach(), /network lan: this node has 10\.20\.7\.7 on lo, in the same subnet; use another one/)
     await host.call('ip', 'address delete 10.20.7.7/24 dev lo')
     await host.call('dropRights')
@@ -115,7 +115,7 @@ t.test('guests of three nodes reach each other, the nodes and the outside', { sk
   await t.test('a network that is gone is removed when its last guest is disconnected', async t => {
     await c.call('update', { ...state('c'), networks: [], networkNodes: [] })
     t.match(await c.call('links'), /^hn/m)
-    await c.call('detach', vms[2] as Vm)
+    await c.call('detach', vms[2] as PublishedVm)
     t.notMatch(await c.call('links'), /^h[gn]/m)
     t.equal(await c.call('nft'), '')
   })

@@ -13,7 +13,7 @@ import { nameRecords } from '../../../src/hypervisor/networks/resolver/records.t
 import { hostsFile, localDomainOptions } from '../../../src/hypervisor/networks/resolver/scopes.ts'
 import { trackView } from '../../../src/hypervisor/view.ts'
 import { NETWORK_KIND, type Network, readNetwork } from '../../../src/shared/network.ts'
-import { readVm, type Vm } from '../../../src/shared/vm.ts'
+import { type PublishedVm, readVm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 
 const self = { id: 'a', name: 'a' }
@@ -25,7 +25,7 @@ const row = (number: number, parent: string, more: object = {}): ResourceRow => 
   }
 })
 const known = (of: ResourceRow, fact: KnownGuest['fact'], move: KnownGuest['move'] = null): KnownGuest =>
-  ({ vm: readVm(of) as Vm, fact, move, startedWith: {} })
+  ({ vm: readVm(of) as PublishedVm, fact, move, startedWith: {} })
 const member = (id: string, reachable = true) => ({ id, name: id, addresses: ['10.0.0.1:7400'], reachable })
 const feed = (topic: string, origin: string, facts: Readonly<Record<string, unknown>>) =>
   ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })

@@ -13,25 +13,27 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
 import { until } from '../../../../../../test/support/until.ts'
-import type { Guest, ImageFile, Process } from '../../../src/hypervisor/driver.ts'
+import type { ImageFile, Process } from '../../../src/hypervisor/driver.ts'
 import { limitConsoleLog } from '../../../src/hypervisor/drivers/qemu/console.ts'
 import { driver } from '../../../src/hypervisor/drivers/qemu/driver.ts'
 import { findProcess, processId } from '../../../src/hypervisor/drivers/qemu/qemu-process.ts'
 import { snapshots } from '../../../src/hypervisor/drivers/qemu/snapshots.ts'
 import { role } from '../../../src/hypervisor/index.ts'
+import type { Guest } from '../../../src/hypervisor/own-driver.ts'
 import type { GuestFact } from '../../../src/shared/facts.ts'
-import { classify, restoreVm, type Vm } from '../../../src/shared/vm.ts'
+import { type PublishedVm, restoreVm } from '../../../src/shared/vm.ts'
 import { guestImage, lacksForGuests } from '../../support/guest-image.ts'
+import { storedVm } from '../../support/records.ts'
 
 const skip = lacksForGuests() || await driver.problem() || false
 
 /** Its path is longer than that of a unix socket can be. */
-function makeGuest (t: Test, image: ImageFile, definition: Partial<Vm> = {}): Guest {
+function makeGuest (t: Test, image: ImageFile, definition: Partial<PublishedVm> = {}): Guest {
   const base = mkdtempSync(join(tmpdir(), `hm-qemu-${'x'.repeat(100)}-`))
   const [disks, directory] = [join(base, 'disks'), join(base, 'run')]
   for (const path of [disks, directory]) mkdirSync(path)
   const guest: Guest = {
-    vm: classify({ ...restoreVm('V1', 'web, first', { memoryMiB: 128 }), install: 1, run: 1, ...definition }),
+    vm: storedVm(restoreVm('V1', 'web, first', { memoryMiB: 128 }), { install: 1, run: 1, ...definition }),
     disks, directory, image, links: [], signal: AbortSignal.timeout(300_000), log: (_level, text) => t.comment(text)
   }
   t.teardown(async () => {

@@ -9,8 +9,9 @@ import { Readable } from 'node:stream'
 import { run } from '@hivemind/system'
 import t from 'tap'
 import { Survey } from '../../../src/hypervisor/backups/survey.ts'
-import type { Guest, VolumeFile } from '../../../src/hypervisor/driver.ts'
+import type { VolumeFile } from '../../../src/hypervisor/driver.ts'
 import { MIB } from '../../../src/hypervisor/os/files.ts'
+import type { Guest } from '../../../src/hypervisor/own-driver.ts'
 import { protectionProblem, readBtrfs } from '../../../src/hypervisor/volumes/btrfs.ts'
 import { convertVolume, dropConversion, prepareConversion } from '../../../src/hypervisor/volumes/conversion.ts'
 import { pointOf, volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
@@ -26,6 +27,7 @@ import { protectedFileMiB, protectedSizeMiB, sizeOf, volumeDefinition } from '..
 import { until } from '../../support/container-node.ts'
 import { inVolume, MovingNode } from '../../support/moving-node.ts'
 import { ATTRIBUTES, addAttributes, describeFiles, FILES, shell } from '../../support/odd-files.ts'
+import { storedVm } from '../../support/records.ts'
 
 const skip = await volume.problem() ?? await protectionProblem()
 if (skip !== null) {
@@ -214,7 +216,7 @@ t.test('a file that was written just before its snapshot looks changed to the ne
 t.test('a move does not wait for a backup', async t => {
   const guest = await made(16)
   const snapshot = await taken(guest)
-  t.has(await volume.status({ ...guest, vm: { ...guest.vm, moveTo: 'B', move: 1 } }), { process: 'sending' })
+  t.has(await volume.status({ ...guest, vm: storedVm(guest.vm, { moveTo: 'B', move: 1 }) }), { process: 'sending' })
   t.match(snapshot.signal.reason, { message: /the volume moves/ })
   await snapshot.release()
   t.notOk(existsSync(snapshot.path))

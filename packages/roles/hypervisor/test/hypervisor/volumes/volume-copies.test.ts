@@ -10,14 +10,15 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
 import { VolumeCopies } from '../../../src/hypervisor/controllers/volumes/copies.ts'
-import type { GuestPlace, VolumeFile } from '../../../src/hypervisor/driver.ts'
+import type { VolumeFile } from '../../../src/hypervisor/driver.ts'
 import { type PauseUsers, pauseUsers } from '../../../src/hypervisor/guests/volume-users.ts'
+import type { GuestPlace } from '../../../src/hypervisor/own-driver.ts'
 import type { OtherNode } from '../../../src/hypervisor/view.ts'
 import { makeVolume, volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
 import { fileSystemProblem, mountAt } from '../../../src/hypervisor/volumes/file-system.ts'
 import { whileFrozen } from '../../../src/hypervisor/volumes/freeze.ts'
 import { unmountAt } from '../../../src/hypervisor/volumes/mounts.ts'
-import { readVm, type Vm } from '../../../src/shared/vm.ts'
+import { type PublishedVm, readVm } from '../../../src/shared/vm.ts'
 import { volumeDefinition } from '../../../src/shared/volume.ts'
 
 const skip = fileSystemProblem()
@@ -38,7 +39,7 @@ t.teardown(async () => {
 function define (id: string, parent: string, copy?: object): GuestPlace {
   const definition = { ...volumeDefinition(16), copy }
   const row = { id, kind: 'vm', name: id, parent, tags: {}, keys: [], version: 1, definition }
-  const place = { vm: readVm(row) as Vm, disks: join(home, id, 'disks'), directory: join(home, id) }
+  const place = { vm: readVm(row) as PublishedVm, disks: join(home, id, 'disks'), directory: join(home, id) }
   vms.set(id, row)
   mkdirSync(place.disks, { recursive: true })
   return place

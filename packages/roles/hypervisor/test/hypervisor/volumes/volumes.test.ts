@@ -9,18 +9,19 @@ import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { until } from '../../../../../../test/support/until.ts'
 import { copyContainer } from '../../../src/hypervisor/archives/containers.ts'
-import type { Guest } from '../../../src/hypervisor/driver.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { whilePaused } from '../../../src/hypervisor/drivers/container/pause.ts'
 import { findContainer } from '../../../src/hypervisor/drivers/container/runtime.ts'
+import type { Guest } from '../../../src/hypervisor/own-driver.ts'
 import { protectionProblem } from '../../../src/hypervisor/volumes/btrfs.ts'
 import { volume, volumeFile } from '../../../src/hypervisor/volumes/driver.ts'
 import { mountAt } from '../../../src/hypervisor/volumes/file-system.ts'
 import { canGrowMounted } from '../../../src/hypervisor/volumes/formats/ext4.ts'
 import { deviceOf, unmountAt } from '../../../src/hypervisor/volumes/mounts.ts'
-import { classify, restoreVm, type Vm } from '../../../src/shared/vm.ts'
+import { type PublishedVm, restoreVm } from '../../../src/shared/vm.ts'
 import { parseMount, sizeOf, volumeDefinition } from '../../../src/shared/volume.ts'
 import { shell } from '../../support/odd-files.ts'
+import { storedVm } from '../../support/records.ts'
 import { imageFile, tarArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
@@ -59,7 +60,7 @@ function guestOf (id: string, definition: Record<string, unknown>): Guest {
   return guest
 }
 
-const changed = (guest: Guest, change: Partial<Vm>): Guest => ({ ...guest, vm: classify({ ...guest.vm, ...change }) })
+const changed = (guest: Guest, change: Partial<PublishedVm>): Guest => ({ ...guest, vm: storedVm(guest.vm, change) })
 const sized = (guest: Guest, sizeMiB: number): Guest => changed(guest, { disks: [{ name: 'root', sizeMiB }] })
 
 async function makeVolume (name: string, fields: object = {}): Promise<Guest> {

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { lossBeginOf } from '../../../src/placement/standbys/promotion.ts'
 import { factName } from '../../../src/shared/facts.ts'
 import { FENCE_KIND } from '../../../src/shared/fence.ts'
-import { isStandby, type Standby } from '../../../src/shared/vm.ts'
+import { isStandby, type PublishedVm, type Standby } from '../../../src/shared/vm.ts'
 import { PROTECTION_FEATURE } from '../../../src/shared/volume.ts'
 import { Cluster } from '../placement-cluster.ts'
 
@@ -17,7 +17,7 @@ class StandbyCluster extends Cluster {
   /** The moment of the data that standbys report. */
   receivedAt = Date.now()
 
-  get standbys (): readonly Standby[] { return this.rows.map(({ name }) => this.vm(name)).filter(isStandby) }
+  get standbys (): readonly PublishedVm[] { return this.rows.map(({ name }) => this.vm(name)).filter(isStandby) }
   /** The nodes of the standbys, with a question mark for an incomplete one. */
   get sites (): string { return this.standbys.map(({ parent, made }) => made ? parent : `${parent}?`).join() }
 
@@ -96,7 +96,7 @@ t.test('standbys go to another zone, unless only a node of the same zone has roo
 
 t.test('nobody can mount, order or remove a standby, and it ends with its setting', async t => {
   const cluster = await running(t)
-  const [{ name, volumeName }] = cluster.standbys as [Standby]
+  const [{ name, volumeName }] = cluster.standbys as [PublishedVm & Standby]
   await t.rejects(
     cluster.run('define', { name: 'x', driver: 'container', volume: [`${volumeName}:/x`] }),
     /is a standby/

@@ -2,8 +2,11 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { BackupJob, BackupPart } from '@hivemind/contracts'
-import { isMoving, isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
+import {
+  type BackupJob, type BackupPart, expectNotKept, keepsDisks, matchesInstallation, permits, reasonsAgainst,
+  refusalText
+} from '@hivemind/contracts'
+import { isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
 import { copyMachine } from '../../archives/machines.ts'
 import { saveMachine } from '../../backups/machines.ts'
 import { type Repository, restoreImage, saveImage } from '../../backups/repository.ts'
@@ -58,16 +61,16 @@ export class Job {
   #find (id: string): Vm {
     const [vm, node] = [this.#node.lookup.find(id), this.#node.services()]
     if (vm?.parent !== node.self) throw new Error(`${vm?.name ?? id} is not on this node`)
-    if (isMoving(vm)) throw new Error(`${vm.name} moves to another node`)
-    if (this.#node.worker(id)?.fact?.kept !== undefined)
-      throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
+    // `#awaitReady` gives the other reasons time to pass.
+    if (reasonsAgainst(vm, 'backup').includes('moving')) throw new Error(refusalText(vm, 'moving'))
+    expectNotKept(vm.name, this.#node.worker(id)?.fact, 'backup')
     return vm
   }
 
   #isComplete (vm: Vm): boolean {
-    const { install, state } = this.#node.worker(vm.id)?.fact ?? {}
-    const isIdle = isVolume(vm) ? state === 'stopped' : state !== 'unknown'
-    return vm.installed && install === vm.install && isIdle && this.#node.services().isCurrent(vm)
+    const fact = this.#node.worker(vm.id)?.fact
+    const isIdle = isVolume(vm) ? fact?.state === 'stopped' : fact?.state !== 'unknown'
+    return permits(vm, 'backup') && matchesInstallation(vm, fact) && isIdle && this.#node.services().isCurrent(vm)
   }
 
   #fileOf ({ id, volumeName }: Volume): VolumeFile {
@@ -82,7 +85,7 @@ export class Job {
       const vm = this.#find(id)
       if (!this.#isComplete(vm)) {
         if (performance.now() < endMs) continue
-        throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
+        throw new Error(refusalText(vm, 'no-disk'))
       }
       if (!isVolume(vm) || isProtected(this.#fileOf(vm).file)) return vm
       const failure = needsProtection(vm) ? this.#node.conversionFailure(vm) : 'it has no schedule for backups'
@@ -129,7 +132,7 @@ export class Job {
         return await this.#whileFilling([guest.place.disks, work], copyMachine(guest, image, work, signal))
       })
       const now = this.#node.lookup.find(machine.id)
-      if (now?.install !== machine.install || !now.installed)
+      if (!keepsDisks(machine, now))
         throw new Error(`${machine.name} was wiped while it was copied`)
       return { at, parts: [await saveMachine(this.#repository, machine, disks, work)] }
     })

@@ -6,9 +6,10 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
+import { diskLabelOf, isMoving, permits } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../../shared/facts.ts'
-import { isMoving, isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
+import { isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
 import { DisksBusyError, type VolumeFile } from '../../driver.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
@@ -31,7 +32,8 @@ interface Conversion {
 }
 
 /** A conversion begins again when one of these changes. */
-const keyOf = (volume: Volume): string => [volume.id, volume.name, volume.install, needsProtection(volume)].join(' ')
+const keyOf = (volume: Volume): string =>
+  [volume.id, volume.name, diskLabelOf(volume).install, needsProtection(volume)].join(' ')
 
 export class Conversions {
   readonly #node: Node
@@ -51,8 +53,9 @@ export class Conversions {
 
   /** @param vms - the guests that the log puts on this node */
   update (vms: readonly Vm[]): void {
-    this.#vms = vms.filter(vm => vm.parent === this.#node.self && !isMoving(vm) && vm.follows === undefined)
-    const volumes = new Map(this.#vms.filter(isVolume).filter(one => one.installed).map(one => [keyOf(one), one]))
+    this.#vms = vms.filter(vm => vm.parent === this.#node.self)
+      .filter(vm => isVolume(vm) ? permits(vm, 'convert') : !isMoving(vm))
+    const volumes = new Map(this.#vms.filter(isVolume).map(one => [keyOf(one), one]))
     for (const [key, { end }] of this.#all) {
       if (volumes.has(key)) continue
       end.abort()

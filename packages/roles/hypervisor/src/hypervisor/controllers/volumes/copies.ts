@@ -13,10 +13,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { factName, type MoveFact } from '../../../shared/facts.ts'
 import { readVm, type Vm } from '../../../shared/vm.ts'
-import { DisksBusyError, type GuestPlace } from '../../driver.ts'
+import { DisksBusyError } from '../../driver.ts'
 import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
 import type { PauseUsers } from '../../guests/volume-users.ts'
 import { unlessFull } from '../../os/files.ts'
+import type { DiskPlace } from '../../own-driver.ts'
 import type { View } from '../../view.ts'
 import { FileCopy, SnapshotCopy } from '../../volumes/copy.ts'
 import { volumeFile } from '../../volumes/driver.ts'
@@ -37,12 +38,12 @@ export interface VolumeCopiesOptions extends VolumeFinder, Pick<NodeServices, 'c
 
 /** The copies of a set that this node makes. */
 interface Attempt {
-  readonly places: Map<string, GuestPlace>
+  readonly places: Map<string, DiskPlace>
   readonly done: Promise<number>
 }
 
 /** The file that marks a failed copy, and contains the reason. */
-const markOf = ({ directory }: GuestPlace): string => join(directory, 'not-copied')
+const markOf = ({ directory }: DiskPlace): string => join(directory, 'not-copied')
 /** The name of a copy's fact. It differs from the volume's own, which a later move would need. */
 const nameOf = (id: string): string => `copy-${factName(id)}`
 
@@ -70,13 +71,13 @@ export class VolumeCopies {
    *
    * @returns when the originals were frozen, in milliseconds since 1970
    */
-  async take (place: GuestPlace, signal: AbortSignal): Promise<number> {
+  async take (place: DiskPlace, signal: AbortSignal): Promise<number> {
     const { id, copy: { set = '' } = {} } = place.vm
     if (existsSync(markOf(place))) {
       this.#publishStage([id], 'failed')
       throw new Error(readFileSync(markOf(place), 'utf8') || 'it was not copied')
     }
-    const places = this.#attempts.get(set)?.places ?? new Map<string, GuestPlace>()
+    const places = this.#attempts.get(set)?.places ?? new Map<string, DiskPlace>()
     places.set(id, place)
     const done = this.#attempts.get(set)?.done ??
       this.#attempt(place.vm, places, signal).finally(() => this.#attempts.delete(set))
@@ -84,7 +85,7 @@ export class VolumeCopies {
     return await done
   }
 
-  async #attempt (first: Vm, places: ReadonlyMap<string, GuestPlace>, signal: AbortSignal): Promise<number> {
+  async #attempt (first: Vm, places: ReadonlyMap<string, DiskPlace>, signal: AbortSignal): Promise<number> {
     const { count = 0 } = first.copy ?? {}
     await this.#until(first, signal, () => this.#setOf(first).length >= count)
     const members = this.#setOf(first).filter(({ copy }) => copy?.of !== undefined)
@@ -112,7 +113,7 @@ export class VolumeCopies {
     }
   }
 
-  async #begin (place: GuestPlace, signal: AbortSignal): Promise<Copy> {
+  async #begin (place: DiskPlace, signal: AbortSignal): Promise<Copy> {
     const original = await this.#find(place.vm, signal)
     const { snapshots } = formatOf(original)
     if (snapshots === null) return new FileCopy(original, volumeFile(place))

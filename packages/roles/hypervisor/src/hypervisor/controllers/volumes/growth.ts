@@ -8,8 +8,9 @@
 import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { permits } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { isServiceReplica, isVolume, type Vm } from '../../../shared/vm.ts'
+import { isGuest, isServiceReplica, isVolume, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf } from '../../../shared/volume.ts'
 import { DisksBusyError } from '../../driver.ts'
 import { ROOT_FILE, rootOf, volumePointOf } from '../../drivers/container/mounts/volumes.ts'
@@ -54,7 +55,7 @@ export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
 
 /** How long these containers may take to let go of a file system. */
 export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number =>
-  Math.max(shutdownMs, ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
+  Math.max(shutdownMs, ...users.filter(isGuest).map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
 
 /** How long even the fastest writer would take until the file system at a path needs to grow. */
 function slackMsAt (point: string): number {
@@ -82,7 +83,7 @@ export class GrowthWatch {
 
   /** @param vms - the guests that the log puts on this node */
   update (vms: readonly Vm[]): void {
-    const staying = vms.filter(({ parent, moveTo }) => parent === this.#node.self && moveTo === '')
+    const staying = vms.filter(vm => vm.parent === this.#node.self && permits(vm, 'grow'))
     this.#disks = new Map(staying.filter(({ grows }) => grows === true).map(owner => {
       const users = staying.filter(vm => vm.wanted === 'running' && uses(vm, owner))
       const points = users.map(({ id }) => ({ directory: this.#guests.directoryOf(id) }))

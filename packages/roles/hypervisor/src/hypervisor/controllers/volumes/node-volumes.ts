@@ -3,15 +3,16 @@
  * up, sends and receives their standbys, enlarges them, and converts them.
  */
 
-import type { BackupJobFact } from '@hivemind/contracts'
+import { type BackupJobFact, isPlaced, isValidDisk, moveLabelOf, movesTo, permits } from '@hivemind/contracts'
 import type { Problem, ResourceRow } from '@hivemind/role'
 import { restoreAdvice } from '../../../shared/advice.ts'
-import { hasNode, isMoving, isVolume, readVm, type Vm } from '../../../shared/vm.ts'
+import { isVolume, readVm, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../../shared/volume.ts'
-import { DisksBusyError, type GuestPlace, type VolumeFile } from '../../driver.ts'
+import { DisksBusyError, type VolumeFile } from '../../driver.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { BaseServices, Volumes } from '../../guests/services.ts'
 import { type PauseUsers, pauseUsers, usersOf } from '../../guests/volume-users.ts'
+import type { DiskPlace } from '../../own-driver.ts'
 import { Receiver } from '../../standbys/receiver.ts'
 import { Sender } from '../../standbys/sender.ts'
 import type { SendStream } from '../../transfer/file-server.ts'
@@ -88,10 +89,10 @@ export class NodeVolumes implements Volumes {
     if (typeof vm === 'string' || !isVolume(vm))
       throw new Error(`there is no volume "${name}"; hivemind volume list shows all`)
     const worker = this.#guests.get(vm.id)
-    const { state, install, origin, received } = worker?.fact ?? {}
-    const isOrdered = vm.parent === this.#node.self && !isMoving(vm) && vm.installed && this.#node.isCurrent(vm)
+    const { state, received } = worker?.fact ?? {}
+    const isOrdered = vm.parent === this.#node.self && permits(vm, 'mount') && this.#node.isCurrent(vm)
     // A standby reports `received` until it has become a volume.
-    const isComplete = state === 'stopped' && install === vm.install && origin === vm.moved && received === undefined
+    const isComplete = state === 'stopped' && isValidDisk(vm, worker?.fact) && received === undefined
     if (worker !== undefined && isOrdered && isComplete) {
       const place = worker.placeOf(vm)
       return {
@@ -109,23 +110,23 @@ export class NodeVolumes implements Volumes {
     if (volumes.length === 0) return true
     const names = new Set(volumes.map(({ name }) => resourceNameOf(name)))
     return [...this.#view().vms.values()].filter(({ name }) => names.has(name)).map(readVm).every(vm => {
-      if (typeof vm === 'string' || !vm.installed || !hasNode(vm) || vm.parent === self) return true
+      if (typeof vm === 'string' || !isPlaced(vm) || vm.parent === self) return true
       const { move, fact } = this.#guests.get(vm.id) ?? {}
       // A volume that was copied before this role began is not prepared again.
-      return vm.moveTo === self && move?.move === vm.move && (move.prepared === true || Boolean(fact?.exchanged))
+      return movesTo(vm, self) && move?.move === moveLabelOf(vm) && (move.prepared === true || Boolean(fact?.exchanged))
     })
   }
 
   mustUnmount (vm: Vm): boolean { return this.#growth.needsStopped(vm) || this.#conversions.needsStopped(vm) }
 
-  async copy (place: GuestPlace, signal: AbortSignal): Promise<number> { return await this.#copies.take(place, signal) }
+  async copy (place: DiskPlace, signal: AbortSignal): Promise<number> { return await this.#copies.take(place, signal) }
 
   /** Serve the node that has standbys of these volumes. */
   async answerStandby (request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
     await this.#sender.answer(request, send, signal)
   }
 
-  async tendStandbys (place: GuestPlace): Promise<void> {
+  async tendStandbys (place: DiskPlace): Promise<void> {
     await this.#receiver.promoteIfOrdered(place)
     await this.#sender.dropParents(place)
   }

@@ -1,7 +1,7 @@
 /** Where the control groups of containers are, as absolute paths in each hierarchy. Pure. */
 import { hash } from 'node:crypto'
 import { dirname } from 'node:path'
-import type { GuestPlace } from '../../driver.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 
 const ROOT = '/hivemind'
 

@@ -7,9 +7,10 @@ import { appendFileSync, linkSync, readFileSync, renameSync, rmSync, statSync } 
 import { join } from 'node:path'
 import { migrateOutputFiles } from '../../../compat.ts'
 import { isReplica } from '../../../shared/vm.ts'
-import type { GuestPlace, OutputFiles } from '../../driver.ts'
+import type { OutputFiles } from '../../driver.ts'
 import { decodeOutput } from '../../logs/output-files.ts'
 import { addSegment, logDirectoryOf } from '../../logs/segments.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { bundleOf } from './paths.ts'
 import { outputBytesMax, outputOf } from './runtime.ts'
 

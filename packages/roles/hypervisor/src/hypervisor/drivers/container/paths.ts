@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import type { GuestPlace } from '../../driver.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 
 const TEXT_MAX = 4_194_304
 const LINKS_MAX = 40

@@ -1,8 +1,8 @@
 /** Pauses containers, so that their files can be copied as they are at one moment. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { GuestPlace } from '../../driver.ts'
 import { type Holder, startHolder } from '../../os/holder.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
 import { findContainer, resumeContainer, runcOptions } from './runtime.ts'
 

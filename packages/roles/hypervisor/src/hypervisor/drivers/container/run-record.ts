@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { identityOf, replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
-import type { GuestPlace } from '../../driver.ts'
 import { jsonReader } from '../../os/polled-files.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
 
 export const check = z.object({

@@ -1,12 +1,15 @@
 /** What cloud-init reads in a guest: the files of its data source NoCloud. Pure. */
+
+import { diskLabelOf, isFirstInstallation } from '@hivemind/contracts'
 import type { Vm } from '../../../shared/vm.ts'
-import type { Guest, GuestLink } from '../../driver.ts'
+import type { GuestLink } from '../../driver.ts'
+import type { Guest } from '../../own-driver.ts'
 
 /** The names of resources may contain more than those of hosts. */
 export const hostName = (name: string): string =>
   name.replaceAll(/[^A-Za-z0-9-]+/g, '-').replaceAll(/^-+|-+$/g, '').slice(0, 63) || 'guest'
 
-const ownInstance = ({ id, install }: Vm): string => `${id}-${install}`
+const ownInstance = (vm: Vm): string => `${vm.id}-${diskLabelOf(vm).install}`
 
 /**
  * For a new instance, cloud-init does everything again: it writes files and makes host keys. An installation and a
@@ -15,7 +18,7 @@ const ownInstance = ({ id, install }: Vm): string => `${id}-${install}`
  * @returns empty if it is unknown
  */
 export function instanceOf (vm: Vm): string {
-  if (vm.install !== 1) return ownInstance(vm)
+  if (!isFirstInstallation(vm)) return ownInstance(vm)
   return vm.restored === undefined ? vm.imported?.instance ?? ownInstance(vm) : ''
 }
 

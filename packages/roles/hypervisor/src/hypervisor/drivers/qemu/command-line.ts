@@ -1,8 +1,9 @@
 /** The options that QEMU is started with. Pure. */
 import { join } from 'node:path'
 import { PROCESSORS, type Processor, processorOf } from '../../../shared/processors.ts'
-import type { Vm } from '../../../shared/vm.ts'
-import type { Guest, GuestLink, ImageFile } from '../../driver.ts'
+import type { Declared } from '../../../shared/vm.ts'
+import type { GuestLink, ImageFile } from '../../driver.ts'
+import type { Guest } from '../../own-driver.ts'
 import { hostName } from './cloud-init.ts'
 
 /** Names in the directory of a guest. QEMU is started there, since paths of sockets must be short. */
@@ -21,7 +22,7 @@ export const VARIABLES = 'uefi_variables'
 /** What a guest writes to, and so what moves with it and is in its snapshots. */
 export interface BlockFile { readonly node: string, readonly name: string, readonly sizeMiB: number }
 
-export const blockFiles = (vm: Vm, { uefi }: Architecture): readonly BlockFile[] => [
+export const blockFiles = (vm: Declared, { uefi }: Architecture): readonly BlockFile[] => [
   ...vm.disks.map((disk, index) => ({ ...disk, node: diskNode(index) })),
   ...vm.firmware === 'uefi' && uefi !== undefined ? [{ node: VARIABLES, name: VARIABLES, sizeMiB: 0 }] : []
 ]
@@ -88,7 +89,7 @@ export function commandLine (
 }
 
 /** With `enforce`, QEMU refuses to start if it lacks a feature, which a migrated guest may already be using. */
-function processorOption (vm: Vm, architecture: Architecture): string {
+function processorOption (vm: Declared, architecture: Architecture): string {
   const name = processorOf(vm)
   if (name === '') return architecture.processor
   const known: Readonly<Record<string, Processor>> = PROCESSORS

@@ -4,8 +4,9 @@ import { appendFileSync, closeSync, existsSync, openSync, readSync, renameSync, 
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { replaceFileSync } from '@hivemind/system'
-import type { GuestPlace, OutputFiles } from '../../driver.ts'
+import type { OutputFiles } from '../../driver.ts'
 import { unlessFull } from '../../os/files.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { FILES } from './command-line.ts'
 import { connectSocket } from './qemu-process.ts'
 

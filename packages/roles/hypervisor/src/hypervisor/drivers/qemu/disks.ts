@@ -11,10 +11,11 @@ import {
 import { join } from 'node:path'
 import { replaceFileSync, run, syncDirectory, syncFile } from '@hivemind/system'
 import * as z from 'zod'
-import type { Guest, GuestPlace, ImageFile } from '../../driver.ts'
+import type { ImageFile } from '../../driver.ts'
 import { QCOW2_HEADER_BYTES, referencesOf } from '../../images/formats/recognize.ts'
 import { MIB } from '../../os/files.ts'
 import { changedDisk, exists, ownEntries } from '../../os/untrusted-paths.ts'
+import type { Guest, GuestPlace } from '../../own-driver.ts'
 import { architecture } from './capabilities.ts'
 import { diskPath, isDisk, VARIABLES } from './command-line.ts'
 

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, replaceFileSync, sendSignal } from '@hivemind/system'
 import * as z from 'zod'
-import type { GuestPlace } from '../../driver.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { FILES } from './command-line.ts'
 import { Qmp } from './qmp.ts'
 

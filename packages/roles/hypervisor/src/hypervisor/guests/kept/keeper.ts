@@ -8,13 +8,14 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { expiresWith, lifeOf } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import { earliestNow, latestNow } from '../../clock.ts'
-import type { GuestPlace } from '../../driver.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { neededNames } from '../../view.ts'
 import type { GuestActions } from '../guest-actions.ts'
 import { type GuestReport, guestFactOf } from '../guest-report.ts'
@@ -39,7 +40,7 @@ const savedRow = ({ id, kind, name, definition, tags }: ResourceRow): SavedRow =
 
 /** Whether `vm undefine` was about to remove the resource. `placement/kept/removal.ts` sets the mark. */
 const hasRemovalMark = ({ binding, saved }: Provenance): boolean =>
-  saved.row.definition['removed'] === binding.version
+  expiresWith(lifeOf({ ...saved.row, parent: '' }), binding.version)
 
 export class Keeper {
   readonly #id: string
@@ -124,7 +125,7 @@ export class Keeper {
       file.write({ binding, saved: { row: savedRow(row), needs: [...needs.map(savedRow), ...lost] } })
       this.#rows = rows
     }
-    if (vm.removed === row.version && file.isSaved) this.marks = { ...this.marks, mayExpire: true }
+    if (expiresWith(vm, row.version) && file.isSaved) this.marks = { ...this.marks, mayExpire: true }
     return isUnfinished ? 'again' : 'use'
   }
 

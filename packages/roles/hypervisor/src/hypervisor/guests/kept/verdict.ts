@@ -6,6 +6,10 @@
  * again. So disks belong to the log in which they were last seen. Another log gets them only if it describes exactly
  * these disks on this node, which is what an adoption writes.
  */
+
+import {
+  hasDisks, identityOfDisks, isOfLaterInstallation, isOfLaterMove, isValidDisk, matchesInstallation
+} from '@hivemind/contracts'
 import { hasNode, type Vm } from '../../../shared/vm.ts'
 import type { Log } from '../services.ts'
 
@@ -50,8 +54,8 @@ export const logName = ({ cluster, lineage, self }: Log, isShared: boolean): str
   `${cluster} ${lineage} ${isShared ? '' : self} `
 
 /** An adoption starts a new binding too, so that it gives no orders for copies of the disks on other nodes. */
-export const bindingName = (log: Log, isShared: boolean, { adopted = '' }: Vm): string =>
-  `${logName(log, isShared)}${adopted}`
+export const bindingName = (log: Log, isShared: boolean, vm: Vm): string =>
+  `${logName(log, isShared)}${identityOfDisks(vm).adoption}`
 
 /** @param binding - null for disks of release 0.1.1 */
 export function judgeDisks (vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
@@ -74,35 +78,35 @@ const OLDER = 'the log is older than they are'
 const USED_ELSEWHERE = 'another node has used them last'
 
 /** Whether no sequence of orders could have led from these disks to that resource. */
-function contradicts (vm: Vm, { install, origin, isShared }: Disks, self: string): boolean {
-  if (install > vm.install) return true
-  if (isShared) return false
-  const isValid = vm.installed && install === vm.install && origin === vm.moved
-  return origin > vm.move || (isValid && vm.parent !== self && hasNode(vm))
+function contradicts (vm: Vm, disks: Disks, self: string): boolean {
+  if (isOfLaterInstallation(vm, disks)) return true
+  if (disks.isShared) return false
+  return isOfLaterMove(vm, disks) || (isValidDisk(vm, disks) && vm.parent !== self && hasNode(vm))
 }
 
 /** @returns null if the resource describes these disks, on this node or on none yet */
 function differenceOf (vm: Vm, disks: Disks, binding: Binding | null, { self, lineage }: Log): string | null {
-  const { stamp = '', adopted = '' } = vm
-  if (disks.install > vm.install) return OLDER
-  if (!vm.installed) return 'the log says that the guest has no disks'
+  const { stamp, adoption } = identityOfDisks(vm)
+  if (isOfLaterInstallation(vm, disks)) return OLDER
+  if (!hasDisks(vm)) return 'the log says that the guest has no disks'
   const isOtherStamp = stamp !== '' && binding !== null && binding.stamp !== '' && binding.stamp !== stamp
-  if (disks.install !== vm.install || isOtherStamp || disks.driver !== vm.driver || disks.storage !== vm.storage)
+  if (!matchesInstallation(vm, disks) || isOtherStamp || disks.driver !== vm.driver || disks.storage !== vm.storage)
     return 'the log knows another installation'
   if (vm.parent !== self && hasNode(vm)) return 'the log has the guest on another node'
   if (binding?.disks.some(name => !vm.disks.some(disk => disk.name === name)) === true) return OLDER
-  if (!disks.isShared) return disks.origin === vm.moved ? null : 'the log knows another copy of them'
+  if (!disks.isShared) return isValidDisk(vm, disks) ? null : 'the log knows another copy of them'
   // `placement` never chooses the next node for shared disks by itself.
   if (!hasNode(vm)) return 'the log has the guest on no node'
-  return disks.isHolder || binding === null || adopted.startsWith(`${lineage}/`) ? null : USED_ELSEWHERE
+  return disks.isHolder || binding === null || adoption.startsWith(`${lineage}/`) ? null : USED_ELSEWHERE
 }
 
 /** What to remember after the verdict `bind`. */
 export function bind (vm: Vm, version: number, disks: Disks, before: Binding | null, log: Log): Binding {
   // While another installation is only ordered, the disks are still those of the last one.
-  const stamp = disks.install === vm.install || disks.install === 0 ? vm.stamp ?? '' : before?.stamp ?? ''
+  const isPresent = matchesInstallation(vm, disks) || disks.install === 0
+  const stamp = isPresent ? identityOfDisks(vm).stamp : before?.stamp ?? ''
   return {
-    log: bindingName(log, disks.isShared, vm), version, stamp, isInstalled: vm.installed,
+    log: bindingName(log, disks.isShared, vm), version, stamp, isInstalled: hasDisks(vm),
     disks: vm.disks.map(({ name }) => name)
   }
 }

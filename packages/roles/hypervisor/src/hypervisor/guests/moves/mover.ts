@@ -7,15 +7,15 @@
 import { randomInt } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
+import { diskLabelOf, isCopyForMove, moveLabelOf, moveOf } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
-import { isMoving, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
-import {
-  DisksBusyError, type Driver, type Guest, type GuestPlace, MoveRefusedError, type ReportProgress
-} from '../../driver.ts'
+import { type Declared, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
+import { DisksBusyError, MoveRefusedError, type ReportProgress } from '../../driver.ts'
 import { usedBytes } from '../../os/files.ts'
 import { UnpackError } from '../../os/tar.ts'
 import { ChangedDiskError } from '../../os/untrusted-paths.ts'
+import type { Driver, Guest, GuestPlace } from '../../own-driver.ts'
 import { freeBytesAt } from '../../volumes/mounts.ts'
 import { shortDefinition } from '../guest-report.ts'
 import type { GuestFile } from '../record.ts'
@@ -59,9 +59,9 @@ export class Mover {
   /** The order may have changed: end a step that is not wanted any more. */
   update (): void {
     if (this.#current === null) return
-    const { vm: { id, move, wanted }, end } = this.#current
-    const vm = this.#node.find(id)
-    if (vm === null || !isMoving(vm) || vm.move !== move || vm.wanted !== wanted) end.abort()
+    const { vm: before, end } = this.#current
+    const vm = this.#node.find(before.id)
+    if (vm === null || moveOf(vm)?.number !== moveLabelOf(before) || vm.wanted !== before.wanted) end.abort()
   }
 
   /**
@@ -73,7 +73,8 @@ export class Mover {
   }
 
   /** Count a failure during a move, and give the move up if it keeps failing. */
-  noteFailure ({ move }: Vm, error: Error): void {
+  noteFailure (vm: Vm, error: Error): void {
+    const move = moveLabelOf(vm)
     if (this.#failures.add(move, error, performance.now())) this.refused = move
   }
 
@@ -109,7 +110,7 @@ export class Mover {
       else await this.#receive(place, driver, work)
     } catch (error) {
       if (end.signal.aborted) return
-      if (error instanceof MoveRefusedError) this.refused = vm.move
+      if (error instanceof MoveRefusedError) this.refused = moveLabelOf(vm)
       throw error
     } finally { this.#current = null }
   }
@@ -126,7 +127,7 @@ export class Mover {
     }
     // The space is checked last, because the image takes space, too.
     await expectRoomForDisks(place, bytes)
-    this.preparation.ready = vm.move
+    this.preparation.ready = moveLabelOf(vm)
   }
 
   async #send (place: GuestPlace, driver: Driver, { peer: { fact, host }, signal, say }: Work): Promise<void> {
@@ -155,6 +156,7 @@ export class Mover {
   async #fetch (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
     const { vm, disks } = place
     const before = this.#file.present
+    const { install } = diskLabelOf(vm)
     if (this.#isShared(vm)) {
       // The guest has ended during a live migration to this node.
       if (before?.copy === 'live') return this.#file.write(vm, { copy: '' })
@@ -163,19 +165,19 @@ export class Mover {
     if (leavesFilesBehind(vm)) {
       await this.#clear(place, driver, 'files')
       await driver.provision({ ...await this.#prepare(place, driver), signal })
-      return this.#file.write(vm, { install: vm.install })
+      return this.#file.write(vm, { install })
     }
-    const isBegun = before?.copy === 'files' && before.origin === vm.move && before.copied === vm.install
+    const isBegun = before?.copy === 'files' && isCopyForMove(vm, { install: before.copied, origin: before.origin })
     if (!isBegun) {
       await this.#clear(place, driver, 'files')
-      this.#file.write(vm, { copied: vm.install })
+      this.#file.write(vm, { copied: install })
     }
     const copy = fetchChecked(place, driver, peer, this.#node, signal)
     await showCopy(copy, disks, driver.fileSystem?.pointOf(place), peer.fact.needs?.bytes ?? 0, say)
     // Fetch the image before the disks count as complete. The other node may have the last copy, and delete it then.
     const image = driver.imageOf?.(place) ?? null
     if (image !== null) await this.#node.images.get(image, signal, say)
-    this.#file.write(vm, { install: vm.install })
+    this.#file.write(vm, { install })
   }
 
   /** Stop and delete what this node has of the guest, which is out of date. */
@@ -183,14 +185,16 @@ export class Mover {
     const { vm } = place
     // This node writes the record before any file, so files without a record are not its own.
     if (this.#file.present === null && !this.#isShared(vm)) checkEmpty(place)
-    this.#file.write(vm, { install: 0, copy, copied: 0, origin: vm.move, ports: {} })
+    this.#file.write(vm, { install: 0, copy, copied: 0, origin: moveLabelOf(vm), ports: {} })
     await driver.stop(place)
     if (!this.#isShared(vm)) await driver.deprovision(place)
   }
 
   #isShared ({ storage }: Vm): boolean { return this.#node.storage(storage).isShared }
 
-  async #keyOf ({ id, move }: Vm): Promise<Buffer> { return await this.#node.transfer.keyFor(`move ${id} ${move}`) }
+  async #keyOf (vm: Vm): Promise<Buffer> {
+    return await this.#node.transfer.keyFor(`move ${vm.id} ${moveLabelOf(vm)}`)
+  }
 }
 
 const PROGRESS_MS = 2_000
@@ -278,7 +282,7 @@ export async function fetchChecked (
  *
  * @throws {MoveRefusedError}
  */
-function startedGuest (vm: Vm, driver: Driver, definition: Readonly<Record<string, unknown>>): Vm {
+function startedGuest (vm: Declared, driver: Driver, definition: Readonly<Record<string, unknown>>): Declared {
   if (driver.migration === undefined)
     throw new MoveRefusedError(`the other node offers it while it runs, and the driver ${vm.driver} moves no such guest`)
   const started = { ...withDefinition(vm, definition), driver: vm.driver, storage: vm.storage }

@@ -3,12 +3,14 @@
  * checks its space and tries the networks. A guest that cannot move while it runs is shut down only after that.
  */
 import { statfs } from 'node:fs/promises'
+import { moveOf } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { isStillPreparing } from '../../../compat.ts'
 import type { MoveFact } from '../../../shared/facts.ts'
-import { isMoving, type Vm } from '../../../shared/vm.ts'
-import { type GuestPlace, MoveRefusedError } from '../../driver.ts'
+import { isReplica, type Vm } from '../../../shared/vm.ts'
+import { MoveRefusedError } from '../../driver.ts'
 import { usedBytes } from '../../os/files.ts'
+import type { GuestPlace } from '../../own-driver.ts'
 import { completedTransfer, type LocalGuest, type Step, type StepContext } from '../step.ts'
 
 /**
@@ -37,20 +39,22 @@ export class Preparation {
   /** Replace the chosen step while the move is not prepared. Otherwise return it as it is. */
   before (step: Step, vm: Vm, local: LocalGuest, context: StepContext, nowMs = performance.now()): PreparedStep {
     const { self, peer, refused } = context
-    if (!isMoving(vm) || vm.moveTo === vm.parent) return step
-    if (vm.moveTo === self) {
-      const isDue = peer?.needs !== undefined && this.ready !== vm.move && completedTransfer(vm, local, context) === ''
-      return isDue ? { ...step, action: refused === vm.move ? 'rest' : 'prepare' } : step
+    const move = moveOf(vm)
+    if (move === undefined || move.to === vm.parent) return step
+    if (move.to === self) {
+      const isDue = peer?.needs !== undefined && this.ready !== move.number &&
+        completedTransfer(vm, local, context) === ''
+      return isDue ? { ...step, action: refused === move.number ? 'rest' : 'prepare' } : step
     }
-    const isWaiting = peer === null || isStillPreparing(peer) || refused === vm.move
+    const isWaiting = peer === null || isStillPreparing(peer) || refused === move.number
     if (step.action !== 'shutdown' || step.state !== 'migrating') return step
-    const hasRoutes = vm.replica?.runtime !== undefined && (vm.services ?? []).length > 0
-    const state = hasRoutes && refused !== vm.move ? this.#handOver(vm, isWaiting, nowMs) : step.state
+    const hasRoutes = isReplica(vm) && vm.replica.runtime !== undefined && (vm.services ?? []).length > 0
+    const state = hasRoutes && refused !== move.number ? this.#handOver(move.number, isWaiting, nowMs) : step.state
     return isWaiting || state !== step.state ? { action: 'rest', state } : step
   }
 
   /** @returns the state that the replica shows; `migrating` once it may be shut down */
-  #handOver ({ move }: Vm, isWaiting: boolean, nowMs: number): Step['state'] {
+  #handOver (move: number, isWaiting: boolean, nowMs: number): Step['state'] {
     if (this.#handover.move !== move) {
       if (isWaiting) return 'running'
       this.#handover = { move, sinceMs: nowMs }

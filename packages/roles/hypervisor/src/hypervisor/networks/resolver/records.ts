@@ -4,11 +4,11 @@ import type { NamedGuest } from '@hivemind/contracts'
 import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
 import { contains, type Network } from '../../../shared/network.ts'
-import { hasNode, readVm, type Vm } from '../../../shared/vm.ts'
+import { type Declared, declared, hasNode, readVm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
 import { type Applications, type ChosenServers, composeName, type NameRecord } from './scopes.ts'
 
-export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([labelOf(name), ...aliases])]
+export const namesOf = ({ name, aliases = [] }: Declared): string[] => [...new Set([labelOf(name), ...aliases])]
 
 /** Twelve hexadecimal digits, like the ID by which Docker names a container. */
 export const dockerHostName = (guest: string): string => createHash('sha256').update(guest).digest('hex').slice(0, 12)
@@ -19,7 +19,7 @@ export const dockerHostName = (guest: string): string => createHash('sha256').up
  * if the owner has one of that name.
  */
 function replicaNames (
-  { name: guest, replica, networks }: Vm, address: string, claimants: Claimants
+  { name: guest, replica, networks }: Declared, address: string, claimants: Claimants
 ): readonly string[] {
   if (replica?.runtime === undefined || replica.names.length === 0) return replica?.names ?? []
   const { application, service, hostname = dockerHostName(guest), names } = replica
@@ -36,7 +36,7 @@ function replicaNames (
 /** By a name, the applications that have a service or an alias of that name. */
 type Claimants = ReadonlyMap<string, ReadonlySet<string>>
 
-function claimantsIn (vms: readonly Vm[]): Claimants {
+function claimantsIn (vms: readonly Declared[]): Claimants {
   const claimants = new Map<string, Set<string>>()
   for (const { application, names, reservedNames = [] } of vms.flatMap(({ replica }) => replica ?? []))
     for (const name of [...names, ...reservedNames])
@@ -48,7 +48,7 @@ function claimantsIn (vms: readonly Vm[]): Claimants {
  * Whether a node may report its guest at an address. A guest of `vm define` keeps its addresses until it restarts, even
  * if the log has others by now. But only the log puts a guest into the network of an application, such as `shop.back`.
  */
-function isCredible (address: string, vm: Vm, networks: readonly Network[]): boolean {
+function isCredible (address: string, vm: Declared, networks: readonly Network[]): boolean {
   if (vm.networks.some(card => card.address === address)) return true
   return vm.replica === undefined && !networks.some(network => network.name.includes('.') && contains(network, address))
 }
@@ -64,7 +64,7 @@ export function nameRecords (
   const reachable = new Set(net.members.filter(one => one.reachable || one.id === self.id).map(({ id }) => id))
   const reported = new Map([...net.reports].map(([node, { guests }]) =>
     [node, new Map<string, NamedGuest>(guests.map(guest => [guest.id, guest]))]))
-  const all = [...vms.values()].map(readVm).filter(vm => typeof vm !== 'string')
+  const all = [...vms.values()].map(readVm).filter(vm => typeof vm !== 'string').map(declared)
   const claimants = claimantsIn(all)
   const guests = all.flatMap(vm => {
     if (!hasNode(vm)) return []
@@ -87,9 +87,9 @@ export function nameRecords (
   return [...guests, ...services]
 }
 
-const byAddress = <Value>({ here }: Pick<View, 'here'>, pick: (vm: Vm) => Value): Record<string, Value> =>
+const byAddress = <Value>({ here }: Pick<View, 'here'>, pick: (vm: Declared) => Value): Record<string, Value> =>
   Object.fromEntries([...here.values()].map(readVm).flatMap(vm =>
-    typeof vm === 'string' ? [] : vm.networks.map(({ address }) => [address, pick(vm)])))
+    typeof vm === 'string' ? [] : declared(vm).networks.map(({ address }) => [address, pick(declared(vm))])))
 
 /** Where the replicas of this node want all other names to be looked up. */
 export const chosenServers = (view: Pick<View, 'here'>): ChosenServers =>

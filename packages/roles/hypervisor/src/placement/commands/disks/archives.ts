@@ -5,19 +5,24 @@
  * file creates the resources for its volumes and its guest. With `--replace`, these are ordered as replacements, so the
  * existing disks stay in use until the new ones are complete.
  */
-import { APPLICATION_TAG, checkRestore, type ReplacementDraft, volumeLike } from '@hivemind/contracts'
+import {
+  APPLICATION_TAG, checkRestore, firstInstallation, type ReplacementDraft, unassignNode, volumeLike
+} from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { archivedGuest } from '../../../shared/archive.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { IMAGE_KIND, imageFields } from '../../../shared/image.ts'
-import { definedFields, isContainer, isQemuMachine, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { newStamp } from '../../../shared/kept.ts'
+import {
+  type Declared, declared, definedFields, isContainer, isQemuMachine, type NetworkCard, restoreVm, VM_KIND,type Vm,
+  withChange
+} from '../../../shared/vm.ts'
 import { resourceNameOf, sizeOf, volumeDefinition } from '../../../shared/volume.ts'
 import { storedCards, vmKeys } from '../../addresses.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectVm, guestName, rowNamed } from '../../cluster/lookup.ts'
 import { awaitGuests } from '../../guests/order-execution.ts'
-import { nextInstallation } from '../../guests/revisions.ts'
 import { type Messages, newSetId, orderReplacements } from '../../replacements/order.ts'
 import { ClusterCapacity } from '../../scheduler/rank.ts'
 import type { PlacementAskContext, PlacementView } from '../../view.ts'
@@ -42,11 +47,12 @@ const refusal = (problem: string): Error => new Error(`${problem}. Nothing was i
  * The guest that an archive describes. Under another name it is a clone, which gets its own addresses and volumes, and
  * no aliases, services, ports or backups.
  */
-function guestOf ({ guest, name = guest.name, storage, network }: Input, view: PlacementView): Vm {
+function guestOf ({ guest, name = guest.name, storage, network }: Input, view: PlacementView): Declared {
   const old = restoreVm('', name, guest.definition)
   const isClone = name !== guest.name
-  const taken = [...view.vms.values()].flatMap(vm => vm.networks).flatMap(({ address, mac }) => [address, mac])
-  const isFree = ({ address, mac }: Vm['networks'][number]): boolean =>
+  const taken = [...view.vms.values()].flatMap(vm => declared(vm).networks)
+    .flatMap(({ address, mac }) => [address, mac])
+  const isFree = ({ address, mac }: NetworkCard): boolean =>
     !isClone && address !== '' && !taken.includes(address) && !taken.includes(mac)
   const networks = old.networks.map(card => isFree(card) ? card : { network: card.network })
   const volumes = old.volumes?.map(mount => ({ ...mount, name: volumeIn(mount.name, name, isClone) }))
@@ -62,7 +68,7 @@ const volumeIn = (volume: string, guest: string, isClone: boolean): string => is
  * Choose the image of the imported guest. A kernel is needed for each start, so it is added if the cluster lacks it.
  * Other images matter only for a reinstallation: a container keeps its image if that exists, and a machine gets none.
  */
-function imageOf (vm: Vm, { image }: Input, { images }: PlacementView): { name: string, isNew: boolean } {
+function imageOf (vm: Declared, { image }: Input, { images }: PlacementView): { name: string, isNew: boolean } {
   const named = images.find(({ name }) => name === vm.image)
   if (image?.format !== 'kernel')
     return { name: isContainer(vm) && named?.format === 'rootfs' ? vm.image : '', isNew: false }
@@ -73,7 +79,7 @@ function imageOf (vm: Vm, { image }: Input, { images }: PlacementView): { name: 
 
 /** A new resource whose first installation comes from the archive that a node has unpacked. */
 function importedRow (name: string, node: string, fields: ResourceRow['definition'], imported: Imported): ResourceRow {
-  const definition = { ...fields, ...nextInstallation({ install: 0, placed: 0, parent: node }), imported }
+  const definition = { ...fields, ...firstInstallation(node, newStamp()), imported }
   const keys = vmKeys({ keys: [], definition: {} }, definition)
   return { id: `new ${name}`, kind: VM_KIND, name, parent: node, version: 1, tags: {}, definition, keys }
 }
@@ -111,7 +117,7 @@ function expectImportable (vm: Vm, rows: readonly ResourceRow[], node: string, v
     if (problem !== null) throw refusal(problem)
   }
   // Rank the new resources as if they had no node yet, so that the node must have space for all of them together.
-  const planned = rows.map(row => ({ ...expectVm(row), parent: '', placed: 0 }))
+  const planned = rows.map(row => withChange(expectVm(row), unassignNode(), ''))
   const capacity = new ClusterCapacity({
     ...view,
     vms: new Map([...view.vms, ...planned.map(one => [one.id, one] as const)])
@@ -169,7 +175,7 @@ async function * importGuest (given: Input, context: PlacementAskContext): Messa
   if (given.replace) {
     const unused = vm.volumes?.filter(({ name }) => !given.guest.volumes.some(one => one.name === name))
     const drafts = rows.map(row => draftOf(row, given, context.view))
-    await createMissingVolumes({ ...vm, volumes: unused }, context)
+    await createMissingVolumes(withChange(vm, { volumes: unused }), context)
     return yield * orderReplacements(drafts, newSetId(), context)
   }
   const created: Vm[] = []

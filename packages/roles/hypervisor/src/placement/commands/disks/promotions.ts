@@ -1,8 +1,8 @@
 /** The asks behind `hivemind volume promote`, which runs in the client because it shows the loss before it asks. */
-import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
+import { hasDisks, membershipOf, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
 import { defineAsk, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
-import type { Vm } from '../../../shared/vm.ts'
+import { isStandby, type Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
 import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
@@ -42,7 +42,7 @@ async function promote (
     from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,
     losesAfter: mode === 'failover' ? lossBeginOf(promotion.receivedAt, group.node, view, steadyNow()) : null,
     containers: group.guests.filter(isService).length,
-    reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && vm.installed).map(vm => vm.name)
+    reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && hasDisks(vm)).map(vm => vm.name)
   }
 }
 
@@ -65,9 +65,9 @@ function startOf (volume: Vm, containers: number, view: PlacementView): Promotio
 function progressOf ({ id, containers }: z.output<typeof progressRequest>, view: PlacementView): PromotionProgress {
   const head = view.vms.get(id)
   if (head === undefined) return { phase: 'failed', problem: 'its standby is gone' }
-  const { follows, replaces, problem } = head
-  if (follows === undefined) return startOf(head, containers, view)
-  const { phase = 'cancelled' } = replaces?.head ?? {}
+  const { problem } = head
+  if (!isStandby(head)) return startOf(head, containers, view)
+  const { phase = 'cancelled' } = membershipOf(head)?.head ?? {}
   if (phase === 'cancelled') return { phase: 'failed', problem: problem || 'its promotion was cancelled' }
   return { phase: phase === 'filling' ? 'preparing' : phase, problem }
 }

@@ -1,17 +1,17 @@
 /** `hivemind volume restore` and `vm restore-backup`. The deployer restores the volumes of applications. */
 import {
-  APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, partIn,
-  type ReplacementDraft, restoredFields, restoreOptions, undoDraft, volumeLike
+  APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, expectPermitted,
+  partIn, type ReplacementDraft, restoredFields, restoreOptions, undoDraft, volumeLike
 } from '@hivemind/contracts'
 import { defineAsk, notFound, steadyNow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import * as z from 'zod'
 import { exposureFields } from '../../../shared/exposure.ts'
-import { isQemuMachine, isReplica, isVolume } from '../../../shared/vm.ts'
+import { declared, isQemuMachine, isReplica, isVolume } from '../../../shared/vm.ts'
 import { resourceNameOf, volumeName } from '../../../shared/volume.ts'
 import { allKept } from '../../cluster/kept-disks.ts'
 import { expectVm, findVm, guestName, rowNamed, rowsOf } from '../../cluster/lookup.ts'
-import { expectNoReplacement, setsIn, usersOf } from '../../cluster/replacement-sets.ts'
+import { setsIn, usersOf } from '../../cluster/replacement-sets.ts'
 import { guestLike } from '../../replacements/drafts.ts'
 import { type Messages, newSetId, orderReplacements } from '../../replacements/order.ts'
 import type { PlacementAskContext } from '../../view.ts'
@@ -32,7 +32,7 @@ const refusal = (problem: string): Error => new Error(`${problem}. Nothing was c
 /** @throws unless the caller may replace these resources */
 function checkTargets (names: readonly string[], { view, caller }: PlacementAskContext): void {
   for (const vm of names.flatMap(name => rowNamed(name, view) ?? []).map(expectVm)) {
-    expectNoReplacement(vm)
+    expectPermitted(vm, 'restore')
     const app = vm.tags[APPLICATION_TAG]
     if (app !== undefined) throw refusal(`${vm.name} belongs to an application: hivemind app restore ${app}`)
   }
@@ -123,7 +123,7 @@ async function * restoreMachine (request: z.output<typeof machineRequest>, conte
   if (request.cancel || request.undo) return yield * (request.undo ? undo : cancel)([name], context)
   const { backup, part, message } = sourceOf('vm', name, at, context)
   const row = rowNamed(name, view)
-  const vm = row && expectVm(row)
+  const vm = row && declared(expectVm(row))
   if (vm === undefined || !isQemuMachine(vm))
     throw notFound(`there is no virtual machine "${name}"; first run: hivemind vm define ${name}`)
   if (as?.startsWith(resourceNameOf('')) === true) throw refusal(`${as} is a name for a volume`)

@@ -1,5 +1,5 @@
 /** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
-import { APPLICATION_TAG } from '@hivemind/contracts'
+import { APPLICATION_TAG, hasDisks } from '@hivemind/contracts'
 import { defineAsk, didYouMean, notFound, type ResourceRow, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { isProtected, isStandby, isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
@@ -64,7 +64,7 @@ function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext
   const standby = standbyStatus(volume, view, steadyNow())
   const application = volume.tags[APPLICATION_TAG]
   return {
-    name: volume.volumeName, state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
+    name: volume.volumeName, state: state !== 'stopped' ? state : hasDisks(volume) ? 'ready' : 'empty', node,
     size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
@@ -87,7 +87,7 @@ function protectionNotes (
   const app = volume.tags[APPLICATION_TAG]
   if (app !== undefined && containersOf(volume, view).some(({ replica }) => replica?.application === app))
     refuse(`the volume ${volume.volumeName} belongs to the application ${app}; set x-hivemind.${key} in its file`)
-  return given.some(([, value]) => value !== 'none') && volume.installed && !isProtected(volume)
+  return given.some(([, value]) => value !== 'none') && hasDisks(volume) && !isProtected(volume)
     ? ['its node converts it for snapshots as soon as no container uses it; restart those that run: hivemind vm reboot']
     : []
 }
@@ -120,7 +120,7 @@ export const volumeAsks: Asks = {
         }
         const realMiB = sizeOf(withRealSize(present, context.view.hosts))
         const shrinks = sizeOf(definition) !== sizeOf(present) && sizeOf(definition) < realMiB
-        if (present.installed && (shrinks || definition.storage !== present.storage))
+        if (hasDisks(present) && (shrinks || definition.storage !== present.storage))
           refuse(`the volume ${name} has ${sizeText(realMiB)} in the storage ${present.storage}, and can only grow`)
         refuse(resourceProblem({ ...now, definition }, context.view))
         if (!context.caller.isAdmin) refuse(applicationProblem({ ...now, definition }, context.view))

@@ -5,7 +5,7 @@
 import { chmod, copyFile, mkdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
-import type { GuestPlace } from '../../../driver.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
 import { bundleOf } from '../paths.ts'
 import type { IdleProcess } from '../spec/runtime-config.ts'
 

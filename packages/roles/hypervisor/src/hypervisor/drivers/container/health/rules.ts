@@ -5,7 +5,7 @@
  * one failure in each interval counts.
  */
 import type { HealthCheck } from '../../../../shared/run-options.ts'
-import type { Vm } from '../../../../shared/vm.ts'
+import type { Declared } from '../../../../shared/vm.ts'
 import type { Check } from '../run-record.ts'
 
 /** The time between checks of a starting container, so that a rollout need not wait for a whole interval. */
@@ -32,7 +32,7 @@ export function effectiveCheck (own: HealthCheck = {}, image: Check | null = nul
 }
 
 /** The TCP ports that its image exposes, and those to which its routes and published ports lead. */
-export function servedPorts (exposed: readonly string[], vm: Pick<Vm, 'services' | 'ports'>): readonly number[] {
+export function servedPorts (exposed: readonly string[], vm: Pick<Declared, 'services' | 'ports'>): readonly number[] {
   const published = (vm.ports ?? []).map(({ target, protocol }) => ({ port: target, protocol }))
   return [
     ...exposed.filter(text => /^[1-9]\d{0,4}(\/tcp)?$/.test(text)).map(text => Number.parseInt(text, 10)),

@@ -8,8 +8,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSyn
 import { dirname, join } from 'node:path'
 import { replaceFileSync, run } from '@hivemind/system'
 import * as z from 'zod'
-import type { GuestPlace } from '../../../driver.ts'
 import { removeTree } from '../../../os/files.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
 import { bundleOf } from '../paths.ts'
 
 export const FILES = 'files'

@@ -9,7 +9,8 @@ import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
-import { type GuestLink, type GuestPlace, WaitingError } from '../../../driver.ts'
+import { type GuestLink, WaitingError } from '../../../driver.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
 import { isAlive, type ProcessId, readRun, type Supervision } from '../run-record.ts'
 
 export type Namespace =

@@ -7,7 +7,7 @@
  */
 import { PIDS_DEFAULT, UNLIMITED } from '@hivemind/contracts'
 import type { RunFields } from '../../../../shared/run-options.ts'
-import type { Vm } from '../../../../shared/vm.ts'
+import type { Declared } from '../../../../shared/vm.ts'
 import type { ImageConfig } from '../../../images/formats/image-config.ts'
 import type { Namespace } from '../network/namespace.ts'
 import type { BindMount, Mount } from '../paths.ts'
@@ -19,7 +19,7 @@ import type { Ids } from './users.ts'
 export interface IdleProcess { readonly files: BindMount, readonly args: readonly string[] }
 
 export interface ContainerInput {
-  readonly vm: Pick<Vm, 'cpus' | 'memoryMiB' | 'command' | 'environment' | 'replica'> & RunFields
+  readonly vm: Pick<Declared, 'cpus' | 'memoryMiB' | 'command' | 'environment' | 'replica'> & RunFields
   readonly image: ImageConfig
   readonly ids: Ids
   /** What runs if neither the guest nor the image says it. */
@@ -70,7 +70,7 @@ export function commandOf ({ vm, image, init }: Pick<ContainerInput, 'vm' | 'ima
   return command.length > 0 ? command : [init]
 }
 
-export const hasTerminal = ({ replica }: Pick<Vm, 'replica'>): boolean =>
+export const hasTerminal = ({ replica }: Pick<Declared, 'replica'>): boolean =>
   replica?.runtime === undefined || replica.runtime.tty === true
 
 /** The JSON of a configuration, or of a part. JavaScript rounds RLIM_INFINITY up to a number that runc refuses. */
@@ -172,7 +172,7 @@ function rlimitsOf ({ vm: { replica }, filesMax }: ContainerInput): readonly obj
 }
 
 /** Each variable appears once, because programs would use the first of two values. */
-function mergeEnvironment (lines: readonly string[], own: Vm['environment']): readonly string[] {
+function mergeEnvironment (lines: readonly string[], own: Declared['environment']): readonly string[] {
   const values = new Map(lines.map(line => [line.split('=', 1)[0] ?? '', line]))
   for (const [name, value] of Object.entries(own)) values.set(name, `${name}=${value}`)
   return [...values.values()]

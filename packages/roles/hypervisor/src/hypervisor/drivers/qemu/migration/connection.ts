@@ -9,7 +9,7 @@ import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
-import type { GuestPlace } from '../../../driver.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
 import type { Qmp } from '../qmp.ts'
 
 type Place = Pick<GuestPlace, 'directory'>

@@ -6,7 +6,7 @@
 import * as z from 'zod'
 import { needsWholeMiB } from '../../../../compat.ts'
 import { processorOf } from '../../../../shared/processors.ts'
-import type { GuestPlace } from '../../../driver.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
 import type { Accelerator } from '../capabilities.ts'
 import { readRun } from '../qemu-process.ts'
 import type { Qmp } from '../qmp.ts'

@@ -6,12 +6,12 @@
  */
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
+import { moveLabelOf } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
-import {
-  type Guest, type GuestPlace, type LiveMigration, type Machine, MoveRefusedError, type Peer
-} from '../../../driver.ts'
+import { type Machine, MoveRefusedError, type Peer } from '../../../driver.ts'
 import { Waker } from '../../../os/waker.ts'
+import type { Guest, GuestPlace, LiveMigration } from '../../../own-driver.ts'
 import { architecture, startOptions } from '../capabilities.ts'
 import { blockFiles, commandLine, diskPath } from '../command-line.ts'
 import { createDisks, ensureVariables, expectSelfContainedDisks, originOf } from '../disks.ts'
@@ -53,7 +53,7 @@ async function receive (
   const isShared = vm.disks.some(({ name }) => existsSync(diskPath(guest.disks, name)))
   if (!isShared) await createDisks(guest)
   await ensureVariables(guest)
-  writeRun(guest, { run: vm.run, ended: 0, move: vm.move, paddingKiB })
+  writeRun(guest, { run: vm.run, ended: 0, move: moveLabelOf(vm), paddingKiB })
   const options = commandLine(guest, { ...await startOptions(), paddingKiB, more: ['-incoming', 'defer'] })
   const { qmp } = await startProcess(guest, architecture().program, options, signal)
   await addCredentials(guest, qmp, key, 'server')
@@ -154,7 +154,7 @@ async function sendMemory (
   const progress = new MigrationProgress()
   let hasBegun = false
   await setUp(qmp, await missesWrites(guest, qmp) ? WHOLE_PAUSE_MS : PAUSE_MS)
-  writeRun(guest, { move: guest.vm.move })
+  writeRun(guest, { move: moveLabelOf(guest.vm) })
   await qmp.execute('migrate', { uri: `tcp:${host.includes(':') ? `[${host}]` : host}:${memory}` })
   for (;;) {
     const { status, ram, ...state } = await migrationState(qmp)
