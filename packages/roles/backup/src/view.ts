@@ -20,21 +20,19 @@ import {
   defineTopic,
   GUEST_KINDS,
   GUEST_TOPICS,
-  type LifeRecord,
   lifeOf,
   membershipOf,
   needsAdmin,
   newestBackupFirst,
+  owesBackups,
   PROTECTED_VOLUMES,
   publishersOf,
   readFacts,
   readRows,
-  reasonsAgainst,
   restoredFrom,
   serviceSpec,
   VOLUME_DRIVER,
-  volumeResourceName,
-  wasEverPlaced
+  volumeResourceName
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import * as z from 'zod'
@@ -125,10 +123,6 @@ export const hasData = ({ parts }: BackupRecord): boolean => parts.some(({ type 
 export const newestWith = ({ backups }: Subject, part: string): Backup | undefined =>
   backups.find(({ parts }) => parts.some(({ name }) => name === part))
 
-/** Data that is only out of reach stays on the schedule, so that its missing backups are noticed. */
-const needsBackups = (record: LifeRecord): boolean =>
-  reasonsAgainst(record, 'backup').every(code => code === 'moving' || (code === 'no-node' && wasEverPlaced(record)))
-
 const logged = ({ id, name, version, changedIndex = 0 }: ResourceRow): Logged => ({ id, name, version, changedIndex })
 
 export function selectView ({ resources, members, feeds, lineage = '', capabilities = [] }: RoleState): BackupView {
@@ -195,7 +189,7 @@ function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<stri
       subject(restored.subject).hosts.push(node)
     }
     if (replica !== undefined && app !== undefined) subject(`app/${app}`).hosts.push(node)
-    if (backup === undefined || copy !== undefined || !needsBackups(lifeOf(row))) continue
+    if (backup === undefined || copy !== undefined || !owesBackups(lifeOf(row))) continue
     const isVolume = driver === VOLUME_DRIVER
     const name = isVolume ? rowName.replace(volumeResourceName(''), '') : rowName
     // The tag is not enough: operators can set it, and a volume that has left the file must not hold up the others.

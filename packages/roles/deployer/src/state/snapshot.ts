@@ -23,6 +23,7 @@ import {
   replacementSets,
   replicaStatus,
   routeStatusOf,
+  rulesDuring,
   type ServiceSpec,
   SHADOW,
   SHADOW_TALLIES
@@ -168,8 +169,11 @@ export class Snapshot {
   isNetworkUsed (name: string): boolean { return this.#resources.usedNetworks.has(name) }
 
   /** Whether a restore of a volume is underway, and in the given phase if one is named. */
-  isRestoring (volume: string, phase?: Restore['phase']): boolean {
-    return this.#resources.restores.some(one => one.names.has(volume) && one.phase === (phase ?? one.phase))
+  isRestoring (volume: string): boolean { return this.#resources.restores.some(({ names }) => names.has(volume)) }
+
+  /** Whether no container may run with a volume, because it is being exchanged. */
+  isSwitching (volume: string): boolean {
+    return this.#resources.restores.some(set => set.names.has(volume) && rulesDuring(set).start === 'waits')
   }
 
   /** Whether the standby of a volume still waits for its last changes. */

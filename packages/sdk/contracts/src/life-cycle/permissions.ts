@@ -3,9 +3,13 @@
  *
  * `BY_STATE` has a row for each state of `state.ts`. Two things are not in a volume's own record, and restrict it
  * further: a restore or promotion that is about to replace it (`BY_STAGE`), and a node that keeps its disk (`IF_KEPT`).
+ *
+ * A permitted operation can still wait for two things that are no state of the volume. Backups and transfers to a
+ * standby wait until its node has converted it to btrfs. A drain, a switchover and the switch of a restore wait until
+ * the jobs that mount it have ended.
  */
 import type { LifeRecord } from './record.ts'
-import { membershipOf, type VolumeState, volumeStateOf } from './state.ts'
+import { membershipOf, type VolumeState, volumeStateOf, wasEverPlaced } from './state.ts'
 import type { SetHead } from './transitions.ts'
 
 export type VolumeOperation =
@@ -17,21 +21,21 @@ export type VolumeOperation =
   | 'restore'
   /** `placement` gives it a node, records that its disk is complete, and ends its moves. */
   | 'tend'
-  /** A user moves it. Repeating the order of the present move does nothing. */
+  /** A user moves it, and its group follows. `placement/guests/revisions.ts` says when a move ends or is given up. */
   | 'move'
-  /** `placement` moves it off a drained node. A refused drain waits. */
+  /** `placement` moves it off a drained node, unless it can switch over to a standby. A refused drain waits. */
   | 'drain'
   /** Its node opens it, to start a container or to copy it. A refused start waits. */
   | 'mount'
-  /** Its node backs it up. With `moving` or `no-node` the backup stays due, and fails until that is over. */
+  /** Its node backs it up. A move aborts a running backup; see also `owesBackups`. */
   | 'backup'
-  /** Its node exports a guest, or works with its snapshots. */
+  /** Its node exports a guest, or works with its snapshots. A move waits for a snapshot that has begun. */
   | 'snapshot'
   /** It gets standbys, and sends them its changes. A switchover needs that, so a move cancels the switchover. */
   | 'replicate'
   /** A standby takes its place with the data that it has. In a state that refuses this, its standbys are released. */
   | 'failover'
-  /** Its node enlarges it before it is full. Refused growth waits. */
+  /** Its node enlarges it, before it is full or as a user has ordered. Refused growth waits. */
   | 'grow'
   /** Its node converts it to btrfs. A conversion that is refused midway is aborted, and begins again later. */
   | 'convert'
@@ -118,13 +122,13 @@ type Stage = `${'restore' | 'promotion'}-${SetHead['phase']}` | 'promotion-tenta
 interface StageRules {
   /** A new container of the volume gets a node, or one that the switch has stopped starts again. */
   readonly start: typeof YES | 'waits'
-  /** `placement` begins to move the volume or its containers, as for a drain. */
+  /** A drain begins to move the volume and its containers. With a usable standby, `promote` applies instead. */
   readonly drain: typeof YES | 'waits'
   /** `placement` completes or gives up such a move. */
   readonly endMove: typeof YES | 'waits'
   /** Another restore is always accepted and filled. It `wins`, which cancels this one, or its switch `waits`. */
   readonly restore: typeof YES | 'wins' | 'waits'
-  /** A user, a drain or a fence orders a promotion. */
+  /** A user, a drain or a fence orders a promotion. A refused drain waits, and does not move the volume instead. */
   readonly promote: typeof YES | RefusalCode
   /** `placement` creates, resizes or replaces its standbys. Their transfers go on regardless. */
   readonly upkeep: typeof YES | 'waits'
@@ -161,10 +165,10 @@ export const BY_STAGE = {
 
 /**
  * A node keeps a disk that the log does not describe. It ignores all orders for it, gives up its moves, and does not
- * report it as complete, so nothing mounts it. These requests do not come as orders, and are refused.
+ * report it as complete, so nothing mounts it. These operations do not come as orders, and are refused.
  */
 const IF_KEPT = {
-  backup: 'differs', export: 'differs', replicate: 'differs', snapshot: 'kept'
+  backup: 'differs', export: 'differs', replicate: 'differs', snapshot: 'kept', grow: 'kept', convert: 'kept'
 } as const satisfies Record<string, RefusalCode>
 
 function refusalsIn (state: VolumeState, operation: VolumeOperation): readonly RefusalCode[] {
@@ -179,6 +183,10 @@ export const reasonsAgainst = (record: LifeRecord, operation: VolumeOperation): 
 
 export const permits = (record: LifeRecord, operation: VolumeOperation): boolean =>
   reasonsAgainst(record, operation).length === 0
+
+/** Data that is only out of reach stays on the schedule, so that its missing backups are noticed. */
+export const owesBackups = (record: LifeRecord): boolean =>
+  reasonsAgainst(record, 'backup').every(code => code === 'moving' || (code === 'no-node' && wasEverPlaced(record)))
 
 export const refusalText = (record: LifeRecord, code: RefusalCode): string =>
   REFUSALS[code](record.name, membershipOf(record)?.name)
@@ -195,10 +203,12 @@ export function expectPermitted (record: LifeRecord, operation: VolumeOperation)
   if (refusal !== null) throw new Error(`${refusal}. Nothing was changed`)
 }
 
+/** @param Refusal - the class of the error */
 export function expectNotKept (
-  name: string, report: { readonly kept?: unknown } | null | undefined, operation: keyof typeof IF_KEPT
+  name: string, report: { readonly kept?: unknown } | null | undefined, operation: keyof typeof IF_KEPT,
+  Refusal: new (message: string) => Error = Error
 ): void {
-  if (report?.kept !== undefined) throw new Error(REFUSALS[IF_KEPT[operation]](name))
+  if (report?.kept !== undefined) throw new Refusal(REFUSALS[IF_KEPT[operation]](name))
 }
 
 /** What the volumes that a set replaces permit now. */

@@ -79,7 +79,7 @@ export class RolloutState {
       ? []
       : [...this.target.values()].filter(({ spec }) => spec.runtime?.networkOf === networkOf)
     return [version, ...partners].some(({ spec }) =>
-      spec.volumes.some(volume => this.snapshot.isRestoring(volumeResource(this.name, volume), 'switching')))
+      spec.volumes.some(volume => this.snapshot.isSwitching(volumeResource(this.name, volume))))
   }
 
   /** Look up any revision, also one of a release that was replaced before it had passed. */

@@ -137,7 +137,7 @@ export interface Evictions extends Planned { readonly unaffected: readonly Repli
 export function evictForRestores (replicas: readonly Replica[], rollout: RolloutState): Evictions {
   const { snapshot } = rollout
   const { users = [], partners = [], unaffected = [] } = Object.groupBy(replicas, replica => {
-    if (mountedBy(replica).some(name => snapshot.isRestoring(name, 'switching'))) return 'users'
+    if (mountedBy(replica).some(name => snapshot.isSwitching(name))) return 'users'
     const version = replica.isPinned ? rollout.versionOf(replica.revision) : undefined
     return version !== undefined && rollout.awaitsSwitch(version) ? 'partners' : 'unaffected'
   })

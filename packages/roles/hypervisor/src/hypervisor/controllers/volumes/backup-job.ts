@@ -85,7 +85,7 @@ export class Job {
       const vm = this.#find(id)
       if (!this.#isComplete(vm)) {
         if (performance.now() < endMs) continue
-        throw new Error(refusalText(vm, 'no-disk'))
+        throw new Error(refusalText(vm, reasonsAgainst(vm, 'backup')[0] ?? 'no-disk'))
       }
       if (!isVolume(vm) || isProtected(this.#fileOf(vm).file)) return vm
       const failure = needsProtection(vm) ? this.#node.conversionFailure(vm) : 'it has no schedule for backups'

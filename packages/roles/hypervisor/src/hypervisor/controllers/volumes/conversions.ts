@@ -6,7 +6,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { diskLabelOf, isMoving, permits } from '@hivemind/contracts'
+import { diskLabelOf, expectNotKept, isMoving, permits } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isServiceReplica, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
@@ -109,7 +109,7 @@ export class Conversions {
     const { volume } = conversion
     const find = (): VolumeFile => {
       signal.throwIfAborted()
-      if (this.#guests.get(volume.id)?.fact?.kept !== undefined) throw new DisksBusyError('it is kept as it is')
+      expectNotKept(volume.name, this.#guests.get(volume.id)?.fact, 'convert', DisksBusyError)
       if (this.#node.find(volume.id)?.name !== volume.name) throw new DisksBusyError('another volume has its name')
       return this.#node.volume(volume.volumeName)
     }

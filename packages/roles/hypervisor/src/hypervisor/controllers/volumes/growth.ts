@@ -8,7 +8,7 @@
 import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { permits } from '@hivemind/contracts'
+import { expectNotKept, permits } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { isGuest, isServiceReplica, isVolume, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf } from '../../../shared/volume.ts'
@@ -153,8 +153,8 @@ export class GrowthWatch {
 
   /** @throws unless the disk still belongs to this node */
   #fileOf (owner: Vm): string {
-    if (!this.#disks.has(owner.id) || this.#guests.get(owner.id)?.fact?.kept !== undefined)
-      throw new DisksBusyError('it moves, or is kept as it is')
+    if (!this.#disks.has(owner.id)) throw new DisksBusyError('it moves')
+    expectNotKept(owner.name, this.#guests.get(owner.id)?.fact, 'grow', DisksBusyError)
     if (isVolume(owner)) return this.#node.volume(owner.volumeName).file
     return join(this.#node.storage(owner.storage).path, owner.id, ROOT_FILE)
   }
