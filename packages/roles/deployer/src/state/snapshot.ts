@@ -168,7 +168,6 @@ export class Snapshot {
   routeWith (key: string): ResourceRow | undefined { return this.#resources.byKey.get(key) }
   isNetworkUsed (name: string): boolean { return this.#resources.usedNetworks.has(name) }
 
-  /** Whether a restore of a volume is underway, and in the given phase if one is named. */
   isRestoring (volume: string): boolean { return this.#resources.restores.some(({ names }) => names.has(volume)) }
 
   /** Whether no container may run with a volume, because it is being exchanged. */
