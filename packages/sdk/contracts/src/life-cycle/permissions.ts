@@ -137,7 +137,8 @@ interface StageRules {
 /**
  * What the old volume permits while it is being replaced. No other operation looks at the stage: mounts, backups,
  * growth, conversions and users' orders go on as `BY_STATE` says, until the switch stops the containers and removes the
- * old resource, even in the middle of a move. Its node then keeps the disk.
+ * old resource. Its node then keeps the disk. The switch does not wait for a move of replicas, which the deployer
+ * removes, but a container of `vm define` counts as stopped only when the move of its group has ended.
  */
 export const BY_STAGE = {
   // The replacements get their data, while the containers run on the old volumes.
