@@ -103,8 +103,9 @@ class Cycles {
     if (victim === 'leader' || victim === 'placement')
       return { summary: `${killed}; the transfers go on`, lossFromMs: Infinity }
     await killAtStep(() => standby.limit(0))
-    await this.#promote(old, '--force')
-    standby.limit(Infinity)
+    // The command waits for the database, whose image comes through the same port as the transfers.
+    const switched = until('the switch', async () => (await standby.volume()).id !== old.id)
+    await Promise.all([this.#promote(old, '--force'), switched.then(() => standby.limit(Infinity))])
     return { summary: `${killed} twice; the transfers go on, and the standby is promoted`, lossFromMs: receivedAt ?? 0 }
   }
 
