@@ -238,7 +238,9 @@ export class NodeNetworks {
   #withResolvers (cards: ReadonlyArray<{ readonly link: GuestLink, readonly network: Network }>): GuestLink[] {
     const hasOwn = cards.some(({ network: { bridge, nameServers } }) => bridge !== '' && nameServers.length > 0)
     return cards.map(({ link, network }) => {
-      const isServed = this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address))
+      // A guest keeps its name server while it runs, so it would otherwise lack all names long after the repair.
+      const isServed = this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address)) ||
+        (network.nameServers.length === 0 && this.#resolvers.isAwaitedBy(link.address))
       return isServed && !hasOwn && isVxlan(network)
         ? { ...link, nameServers: [resolverAddress(network)], searchDomain: GUEST_ZONE }
         : link

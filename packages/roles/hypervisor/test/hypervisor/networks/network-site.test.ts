@@ -256,6 +256,17 @@ t.test('tunnel and resolvers go on while the role starts again, and another node
   t.equal(await db.host.call('ask', '10.22.0.11'), '10.22.0.12')
 })
 
+t.test('a guest that starts while its resolver fails has names after the repair', async t => {
+  const directory = '/run/hivemind-resolvers'
+  await a.call('shell', `mount --no-mtab --bind -o ro ${directory} ${directory}`)
+  const early = await site.boot(a, 'early', { secret: '10.22.0.41', closed: '10.23.0.41' })
+  t.match(Object.values(await a.call('failures')).join(), /its guests have no resolver: .*mkdir/)
+  await a.call('shell', `umount ${directory}`)
+  await a.call('repair')
+  t.equal(await look(early, 'lonely'), '10.23.0.13')
+  await a.call('detach', early.vm)
+})
+
 /** Let node a find only the programs that release 0.1.1 needed. */
 async function hideNewPrograms (): Promise<void> {
   await a.call('shell', 'mkdir /run/bin; for name in ip bridge nft; do ln -s $(command -v $name) /run/bin; done')

@@ -3,12 +3,12 @@
  * again by their files.
  *
  * Virtual machines learn the address of their resolver at their first boot, and containers at each start. A guest that
- * starts while there is none gets the name servers of its network (`--dns`) directly.
+ * starts while there is none gets the name servers of its network (`--dns`) directly, if that has any.
  */
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
+import { commandLineOf, findProgram, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
 import { closeResolverDirectory } from '../../../compat.ts'
 import { localDomainOptions, RESOLVER_PORTS, resolverOptions, type Scope, visitingApplication } from './scopes.ts'
 
@@ -22,6 +22,7 @@ const GROUP = 'daemon'
 const START_MS = 10_000
 /** The exit code of dnsmasq when it cannot listen. */
 const NETWORK_FAILURE = 2
+const NO_PROGRAM = 'this node lacks the program dnsmasq: apt install dnsmasq-base'
 
 export interface Resolver {
   readonly scope: Scope
@@ -45,10 +46,14 @@ function findProcess (directory: string): { readonly pid: number, readonly port:
 export class Resolvers {
   #running: readonly Resolver[] = []
   #failures: ReadonlyMap<Scope, string> = new Map()
+  #awaited: readonly Scope[] = []
 
   get running (): readonly Resolver[] { return this.#running }
   /** Why a scope has no running resolver. */
   get failures (): ReadonlyMap<Scope, string> { return this.#failures }
+
+  /** Whether the resolver of a guest has failed although dnsmasq is installed, so that a repair may bring it back. */
+  isAwaitedBy (address: string): boolean { return this.#awaited.some(({ clients }) => clients.includes(address)) }
 
   /** Run the resolvers of exactly these scopes. @param owner - tells the nodes of one machine apart */
   async keep (owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
@@ -61,6 +66,7 @@ export class Resolvers {
     for (const name of present) if (name.startsWith(`${owner}-`) && !wanted.has(name)) stop(name)
     const running: Resolver[] = []
     const failures = new Map<Scope, string>()
+    const awaited: Scope[] = []
     for (const [name, scope] of wanted) {
       const directory = join(RESOLVERS_DIRECTORY, name)
       try {
@@ -69,10 +75,15 @@ export class Resolvers {
         if (found !== null) closeResolverDirectory(directory, found.pid)
         const port = found?.port ?? await start(directory, scope)
         running.push({ scope, directory, port, pid: pidIn(directory) })
-      } catch (error) { failures.set(scope, `its guests have no resolver: ${explain(error as ProgramError)}`) }
+      } catch (error) {
+        const isInstalled = findProgram('dnsmasq') !== undefined
+        failures.set(scope, `its guests have no resolver: ${isInstalled ? (error as Error).message : NO_PROGRAM}`)
+        if (isInstalled) awaited.push(scope)
+      }
     }
     this.#running = running
     this.#failures = failures
+    this.#awaited = awaited
   }
 
   /** Give the running resolvers their new names. */
@@ -80,9 +91,6 @@ export class Resolvers {
     for (const { scope, directory } of this.#running) writeHosts(directory, hostsOf(scope))
   }
 }
-
-const explain = ({ code, message }: ProgramError): string =>
-  code === 'ENOENT' ? 'this node lacks the program dnsmasq: apt install dnsmasq-base' : message
 
 function writeHosts (directory: string, text: string): void {
   const file = join(directory, 'hosts')

@@ -25,7 +25,8 @@ export function tunnelProblems (
     : `the tunnel between ${both} loses large packets, so large answers hang; an MTU of ${mtu} works between them`
   const remedy = passingBytes === 0
     ? `Open ${port} between ${both} in both directions, in the firewalls of the nodes and of their provider. ` +
-      'The firewall of a node must also accept what arrives on the devices hn*.'
+      'The firewall of a node must also accept what arrives on the devices hn*. ' +
+      'If the port is open, look for lost packets with ping.'
     : `Repair the network between them. Or give the network cards of ${both} that MTU (ip link set DEVICE mtu ${mtu}), ` +
       'also in their network configuration, and restart the guests that are then reported.'
   return [
