@@ -122,13 +122,13 @@ type Stage = `${'restore' | 'promotion'}-${SetHead['phase']}` | 'promotion-tenta
 interface StageRules {
   /** A new container of the volume gets a node, or one that the switch has stopped starts again. */
   readonly start: typeof YES | 'waits'
-  /** A drain begins to move the volume and its containers. With a usable standby, `promote` applies instead. */
-  readonly drain: typeof YES | 'waits'
+  /** A drain begins to move it. A volume with a usable standby leaves by a promotion instead, and waits for that. */
+  readonly drain: 'waits-if-standby' | 'waits'
   /** `placement` completes or gives up such a move. */
   readonly endMove: typeof YES | 'waits'
   /** Another restore is always accepted and filled. It `wins`, which cancels this one, or its switch `waits`. */
   readonly restore: typeof YES | 'wins' | 'waits'
-  /** A user, a drain or a fence orders a promotion. A refused drain waits, and does not move the volume instead. */
+  /** A user, a drain or a fence orders a promotion. */
   readonly promote: typeof YES | RefusalCode
   /** `placement` creates, resizes or replaces its standbys. Their transfers go on regardless. */
   readonly upkeep: typeof YES | 'waits'
@@ -143,13 +143,13 @@ interface StageRules {
 export const BY_STAGE = {
   // The replacements get their data, while the containers run on the old volumes.
   'restore-filling':
-    { start: YES, drain: YES, endMove: YES, restore: 'wins', promote: 'underway', upkeep: 'waits' },
+    { start: YES, drain: 'waits-if-standby', endMove: YES, restore: 'wins', promote: 'underway', upkeep: 'waits' },
   // The containers stop, and the names change hands. Nothing cancels it any more.
   'restore-switching':
-    { start: 'waits', drain: YES, endMove: YES, restore: 'waits', promote: 'underway', upkeep: 'waits' },
+    { start: 'waits', drain: 'waits-if-standby', endMove: YES, restore: 'waits', promote: 'underway', upkeep: 'waits' },
   // The replacements are being discarded.
   'restore-cancelled':
-    { start: YES, drain: YES, endMove: YES, restore: YES, promote: 'underway', upkeep: 'waits' },
+    { start: YES, drain: 'waits-if-standby', endMove: YES, restore: YES, promote: 'underway', upkeep: 'waits' },
   // The standbys catch up, while the containers run.
   'promotion-filling':
     { start: YES, drain: 'waits', endMove: YES, restore: 'wins', promote: 'underway', upkeep: 'waits' },
