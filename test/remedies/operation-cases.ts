@@ -70,7 +70,7 @@ async function failingBackups (isDamage: boolean): Promise<ReturnType<typeof pro
   world.now += 86_400_000
   for (const worker of world.holder.workers.values()) {
     worker.lost = worker.subject.backups.map(({ name }) => name)
-    for (const activity of ['backup', 'save-images', 'fetch-images', 'prune'] as const)
+    for (const activity of ['backup', 'upload-snapshot', 'save-images', 'fetch-images', 'prune'] as const)
       worker.failures.set(activity, { cause: 'access denied', tries: 2, isDamage })
   }
   return problemsOf(world.holder).filter(({ object }) => object === 'app/shop')
@@ -92,7 +92,7 @@ const BACKUP = casesOf('backup', [
   {
     raises: [
       'backup-failed', 'image-backup-failed', 'image-restore-failed', 'backup-prune-failed', 'backup-missing',
-      'backup-damaged', 'backup-overdue'
+      'backup-damaged', 'backup-overdue', 'snapshot-upload-failed'
     ],
     values: REPOSITORY, compute: async () => [...await failingBackups(false), ...await failingBackups(true)]
   }

@@ -1,6 +1,6 @@
 /** The asks behind `backup enable`, `backup list` and `app backup`, and the warnings of `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { type BackupEntry, type BackupProgress, newestBackupFirst } from '@hivemind/contracts'
+import { applicationName, type BackupEntry, type BackupProgress, newestBackupFirst } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, incomplete, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
@@ -8,8 +8,9 @@ import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
 import type { Holder } from './holder.ts'
 import { readOnlyProblem, roleProblems } from './problems.ts'
+import { awaitingUpload } from './release-snapshots.ts'
 import { unsavedImages, workingHosts } from './steps.ts'
-import { type Backup, type BackupView, CLUSTER, hasData, type Subject } from './view.ts'
+import { type Backup, type BackupView, CLUSTER, hasData, isRegular, type Subject } from './view.ts'
 import { mayWrite, type Worker } from './worker.ts'
 
 type Asked = AskContext<Config, BackupView>
@@ -23,7 +24,7 @@ function subjectNamed ({ subjects }: BackupView, name: string): Subject | undefi
   return found === undefined ? undefined : subjects[found]
 }
 
-function entryOf ({ name, subject, at, parts, isAdminOnly }: Backup): BackupEntry {
+function entryOf ({ name, subject, at, parts, beforeRelease, isAdminOnly }: Backup): BackupEntry {
   const sum = (field: 'files' | 'bytes' | 'addedBytes'): number =>
     parts.reduce((total, part) => total + part[field], 0)
   return {
@@ -31,6 +32,7 @@ function entryOf ({ name, subject, at, parts, isAdminOnly }: Backup): BackupEntr
     subject,
     at,
     parts,
+    ...beforeRelease !== undefined && { beforeRelease },
     isAdminOnly,
     files: sum('files'),
     bytes: sum('bytes'),
@@ -59,6 +61,33 @@ async function workerOf (holder: Holder, subject: string, context: Asked): Promi
   throw notFound(`${subject} was removed`)
 }
 
+function withBytesDone (text: string, { jobs }: Subject): string {
+  const bytes = jobs.reduce((sum, { fact }) => sum + (fact?.state === 'running' ? fact.doneBytes : 0), 0)
+  return bytes === 0 ? text : `${text}, ${formatSize(bytes)}`
+}
+
+/** Stream the progress until the snapshot before a release is uploaded or gone, or until an attempt has failed. */
+async function * followUpload (
+  holder: Holder, subject: string, release: number, context: Asked
+): AsyncGenerator<BackupProgress> {
+  await context.refresh()
+  let worker = await workerOf(holder, subject, context)
+  const earlier = worker.failures.get('upload-snapshot')
+  const isAwaited = (): boolean => awaitingUpload(worker.subject).some(one => one.release === release)
+  if (isAwaited()) worker.endBackoff()
+  for (let shown = ''; isAwaited(); await delay(POLL_MS, null, { signal: context.signal })) {
+    worker = await workerOf(holder, subject, context)
+    const failure = worker.failures.get('upload-snapshot')
+    if (failure !== undefined && failure !== earlier) {
+      throw new Error(`the snapshot before release ${release} cannot be uploaded yet: ${failure.cause}. Its node keeps ` +
+        'it, so remove the cause and repeat this command. Nothing was changed')
+    }
+    const text = withBytesDone(`uploading the snapshot before release ${release}`, worker.subject)
+    if (text !== shown) yield { text }
+    shown = text
+  }
+}
+
 /** Ask a worker for a backup, and stream its progress until it is recorded or has failed. */
 async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress, Backup, void> {
   const earlier = new Map(worker.failures)
@@ -66,12 +95,12 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
   const requestedAt = worker.request()
   for (let shown = ''; ; await delay(POLL_MS, null, { signal: context.signal })) {
     const { subject } = worker
-    const { name, backups, sources, jobs } = subject
+    const { name, backups, sources } = subject
     const needsData = name === CLUSTER || sources.length > 0
     const needsImages = unsavedImages(subject).length > 0 && workingHosts(subject, context.view).length > 0
     const earliestAt = Math.min(requestedAt, worker.requestedAt) // The clock may have been set back.
     const backup = backups.find(one =>
-      needsData ? hasData(one) && one.at >= earliestAt && !known.has(one.name) : !hasData(one))
+      needsData ? isRegular(one) && one.at >= earliestAt && !known.has(one.name) : !hasData(one))
     if (backup !== undefined && !needsImages) return backup
     if (!needsData && !needsImages) throw new Error(`${name} has no volume with a backup schedule, and no image to save`)
     if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; order it again`)
@@ -82,8 +111,7 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
       const what = isDataOpen ? name : `the images of ${name}`
       throw incomplete(`the backup of ${what} has failed, and will be tried again: ${failure.cause}`)
     }
-    const bytes = jobs.reduce((sum, { fact }) => sum + (fact?.state === 'running' ? fact.doneBytes : 0), 0)
-    const text = `backing up ${name}${bytes === 0 ? '' : `, ${formatSize(bytes)}`}`
+    const text = withBytesDone(`backing up ${name}`, subject)
     if (text !== shown) yield { text }
     shown = text
   }
@@ -112,6 +140,13 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
     z.strictObject({}),
     () => roleProblems(holder).map(({ object, cause, remedy }) => ({ object, cause, remedy })),
     { reads: true, scoped: { app: null } }
+  ),
+
+  // `app restore --before-release` waits with this, so it is open to whoever may restore.
+  'snapshot-upload': defineAsk(
+    z.strictObject({ name: applicationName, release: z.int().min(1) }),
+    ({ name, release }, context: Asked) => followUpload(holder, `app/${name}`, release, context),
+    { needs: 'operator', audit: ({ name }) => name, scoped: { app: ({ name }) => name, grant: 'restores' } }
   ),
 
   'app-backup': defineAsk(

@@ -1,7 +1,14 @@
 /**
  * The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/how-to/backups.md.
  */
-import { BACKUP_JOB, BACKUP_RECORD, BACKUP_ROLE, logSchemas, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import {
+  BACKUP_JOB,
+  BACKUP_RECORD,
+  BACKUP_ROLE,
+  logSchemas,
+  RELEASE_SNAPSHOT_SUPPORT,
+  REPLICA_SECRET_FIELD
+} from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { asksOf } from './commands.ts'
 import { config } from './config.ts'
@@ -23,6 +30,7 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'stop',
   stallMs: 600_000,
+  performs: [RELEASE_SNAPSHOT_SUPPORT.uploads],
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

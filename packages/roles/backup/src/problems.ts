@@ -32,6 +32,7 @@ const GRACE_MS = 10 * MINUTE_MS
 
 const FAILURES: Readonly<Record<Activity, Pick<Problem, 'type' | 'cause'>>> = {
   'backup': { type: 'backup-failed', cause: 'cannot be backed up' },
+  'upload-snapshot': { type: 'snapshot-upload-failed', cause: 'has a snapshot that cannot be uploaded' },
   'save-images': { type: 'image-backup-failed', cause: 'has images that cannot be backed up' },
   'fetch-images': { type: 'image-restore-failed', cause: 'has images that cannot be restored' },
   'prune': { type: 'backup-prune-failed', cause: 'has old backups that cannot be deleted' }

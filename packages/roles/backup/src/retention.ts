@@ -3,7 +3,8 @@
  * log decides this and not restic, because any node with the password can add snapshots with any time. Pure.
  */
 import type { Config } from './config.ts'
-import { type Backup, CLUSTER, hasData, newestWith, type Subject } from './view.ts'
+import { keptBeforeReleases } from './release-snapshots.ts'
+import { type Backup, CLUSTER, isRegular, newestWith, type Subject } from './view.ts'
 
 export const MINUTE_MS = 60_000
 export const HOUR_MS = 60 * MINUTE_MS
@@ -29,9 +30,10 @@ export function expiredBackups (subject: Subject, config: Config): Backup[] {
   // Backups under an earlier recovery key leave the list. They stay in a repository that the cluster cannot open.
   const isOfOldKey = ({ parts }: Backup): boolean =>
     subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
-  const candidates = backups.filter(backup => hasData(backup) && !isOfOldKey(backup))
+  const candidates = backups.filter(backup => isRegular(backup) && !isOfOldKey(backup))
   const retained = new Set(PERIODS.flatMap(([setting, periodOf]) =>
     [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(latestOf)))
+  for (const backup of keptBeforeReleases(subject)) retained.add(backup)
   // A machine that was removed needs its kernel when it is restored.
   const keepsImages = subject.name.startsWith('vm/')
   const isNeeded = (backup: Backup): boolean => backup.parts.some(({ type, name, snapshot }) =>

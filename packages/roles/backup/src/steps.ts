@@ -4,18 +4,19 @@
  */
 import { type BackupJob, type BackupPart, isMisdated } from '@hivemind/contracts'
 import type { Config } from './config.ts'
+import { awaitingUpload, type Moment, momentOf, uploadedBy, uploadOrders } from './release-snapshots.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
-import { type Backup, type BackupView, CLUSTER, type Job, newestWith, type Subject } from './view.ts'
+import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith, type Subject } from './view.ts'
 
 /** Each activity has its own failures and its own backoff, so that one does not hold up the others. */
-export type Activity = 'backup' | 'save-images' | 'fetch-images' | 'prune'
+export type Activity = 'backup' | 'upload-snapshot' | 'save-images' | 'fetch-images' | 'prune'
 
-export type Order = { readonly node: string } & Partial<Pick<BackupJob, 'guests' | 'images' | 'restoreImages'>>
+export type Order = { readonly node: string } & Partial<Pick<BackupJob, 'guests' | 'from' | 'images' | 'restoreImages'>>
 
 export type Step = { readonly activity: Activity } & (
   | { readonly type: 'grant' | 'save-cluster' | 'prune' }
   | { readonly type: 'order', readonly orders: readonly Order[] }
-  | { readonly type: 'record', readonly run: Run, readonly at: number, readonly parts: readonly BackupPart[] }
+  | { readonly type: 'record', readonly run: Run, readonly moment: Moment, readonly parts: readonly BackupPart[] }
   | { readonly type: 'end', readonly jobs: readonly Job[], readonly failure?: string }
   | { readonly type: 'expire', readonly backups: readonly Backup[] }
 )
@@ -51,15 +52,17 @@ const STARTING_MS = 10 * MINUTE_MS
 /** The most images in one job, so that the node's report fits into one fact. */
 const IMAGES_MAX = 24
 
-const activityOf = ({ guests, images }: Job): Activity =>
-  guests.length > 0 ? 'backup' : images.length > 0 ? 'save-images' : 'fetch-images'
+function activityOf ({ guests, from, images }: Job): Activity {
+  if (guests.length > 0) return from === undefined ? 'backup' : 'upload-snapshot'
+  return images.length > 0 ? 'save-images' : 'fetch-images'
+}
 
 /** All steps that are possible now, the most urgent first. */
 export function * stepsFor (state: SubjectState): Generator<Step, void, void> {
   const { subject, mayWrite } = state
   const { name, sources, backups, jobs, images, repository } = subject
-  if (name !== CLUSTER && repository === undefined && sources.length + backups.length + images.serving.length === 0)
-    return
+  const isEmpty = [sources, backups, images.serving, awaitingUpload(subject)].every(({ length }) => length === 0)
+  if (name !== CLUSTER && repository === undefined && isEmpty) return
   if (repository?.granted !== state.granted) return yield { type: 'grant', activity: 'backup' }
   for (const [first, ...others] of Map.groupBy(jobs, ({ run }) => run.name).values())
     if (first !== undefined) yield * follow([first, ...others], state)
@@ -69,7 +72,11 @@ export function * stepsFor (state: SubjectState): Generator<Step, void, void> {
   const expired = expiredBackups(subject, state.config)
   if (expired.length > 0) yield { type: 'expire', activity: 'prune', backups: expired }
   if (name === CLUSTER && isClusterDue(state)) yield { type: 'save-cluster', activity: 'backup' }
-  if (isIdle('backup')) yield * saveSources(state)
+  // One run with data at a time, so that `momentOf` knows every backup that has begun earlier.
+  if (isIdle('backup') && isIdle('upload-snapshot')) {
+    yield * uploadSnapshot(state)
+    yield * saveSources(state)
+  }
   if (isIdle('save-images')) yield * saveImages(state)
   if (isPruneDue(state)) yield { type: 'prune', activity: 'prune' }
 }
@@ -83,20 +90,26 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   // A holder has crashed while it created or removed these jobs, or they came with a restored log.
   if (jobs.length < run.jobs || state.subject.backups.some(({ name }) => name === run.name)) return yield end
   if (jobs.some(({ node }) => node === '') || !(state.mayWrite || isFetch)) return yield end
+  const snapshot = uploadedBy(jobs[0], state.subject)
+  const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
+  // An upload that was complete when its snapshot was dropped still counts.
+  const isCalledOff = snapshot === undefined || (snapshot.state !== 'taken' && done.length < jobs.length)
+  if (activity === 'upload-snapshot' && isCalledOff) return yield end
   const [failure] = jobs.flatMap(job => failureOf(job, state) ?? [])
   if (failure !== undefined) return yield { ...end, failure }
-  const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
   if (done.length < jobs.length) return
   if (isFetch || isMisdated(run.orderedAt, state.now)) return yield end
   // An impossible time gives way to that of the order. A later one would promise writes that the backup lacks.
   const at = Math.max(run.orderedAt, Math.min(...done.map(fact => fact.at > state.now ? 0 : fact.at)))
-  yield { type: 'record', activity, run: jobs, at, parts: done.flatMap(({ parts }) => parts) }
+  const moment = snapshot === undefined ? { at } : momentOf(snapshot, state.subject, state.now)
+  yield { type: 'record', activity, run: jobs, moment, parts: done.flatMap(({ parts }) => parts) }
 }
 
 function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): string | null {
   const { name: node = job.node, reachable = false } = view.nodes[job.node] ?? {}
   const { fact, guests, images } = job
-  const sources = subject.sources.filter(({ id }) => guests.includes(id))
+  const ofSnapshot = uploadedBy(job, subject)?.volumes.map(volume => ({ ...volume, type: 'volume' }))
+  const sources = (ofSnapshot ?? subject.sources).filter(({ id }) => guests.includes(id))
   if (sources.length < guests.length) return 'a volume or machine was replaced or removed meanwhile'
   if (fact?.state === 'failed') return `on ${node}: ${fact.problem}`
   if (fact?.state === 'done') {
@@ -112,7 +125,8 @@ function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): strin
 
 /** When a part was last backed up. A time in the future comes from a wrong clock, and must not delay the schedule. */
 export const newestAt = (subject: Subject, part: string, now: number): number | undefined =>
-  subject.backups.find(({ at, parts }) => !isMisdated(at, now) && parts.some(({ name }) => name === part))?.at
+  subject.backups.filter(isRegular)
+    .find(({ at, parts }) => !isMisdated(at, now) && parts.some(({ name }) => name === part))?.at
 
 function isDue ({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
   const last = newestAt(subject, part, now)
@@ -156,6 +170,16 @@ function * saveSources (state: SubjectState): Generator<Step, void, void> {
   const orders = [...Map.groupBy(sources, ({ node }) => node)]
     .map(([node, there]) => ({ node, guests: there.map(({ id }) => id) }))
   yield { type: 'order', activity: 'backup', orders }
+}
+
+function * uploadSnapshot ({ subject, view: { nodes } }: SubjectState): Generator<Step, void, void> {
+  const [snapshot] = awaitingUpload(subject)
+  if (snapshot === undefined) return
+  const activity = 'upload-snapshot'
+  const away = snapshot.volumes.find(({ node }) => nodes[node]?.reachable !== true)
+  yield away === undefined
+    ? { type: 'order', activity, orders: uploadOrders(snapshot) }
+    : { type: 'end', activity, jobs: [], failure: `the node of volume ${away.name} is unreachable` }
 }
 
 export const unsavedImages = (subject: Subject): string[] =>

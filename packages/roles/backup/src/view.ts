@@ -27,6 +27,8 @@ import {
   owesBackups,
   PROTECTED_VOLUMES,
   publishersOf,
+  RELEASE_SNAPSHOT,
+  type ReleaseSnapshot,
   readFacts,
   readRows,
   restoredFrom,
@@ -62,12 +64,14 @@ const REVISION = defineKind('hivemind-revision', {
 })
 const OFFERS = defineTopic(GUEST_TOPICS.hypervisors, z.object({ node: z.object({ images: z.array(z.string()) }) }))
 
-export const READ_KINDS = [GUEST.name, KERNEL.name, GUEST_KINDS.network, APP.name, RELEASE.name, REVISION.name]
+export const READ_KINDS =
+  [GUEST.name, KERNEL.name, GUEST_KINDS.network, APP.name, RELEASE.name, REVISION.name, RELEASE_SNAPSHOT.name]
 export const READ_TOPICS = [BACKUP_JOBS, OFFERS.name]
 
 type Logged = Pick<ResourceRow, 'id' | 'name' | 'version'> & { readonly changedIndex: number }
 
 export type Backup = BackupRecord & Logged
+export type LoggedSnapshot = ReleaseSnapshot & Logged
 export type Job = BackupJob & Logged & { readonly node: string, readonly fact: BackupJobFact | undefined }
 
 /** A volume or virtual machine that has a schedule. */
@@ -86,6 +90,7 @@ export interface Subject {
   /** The newest first. */
   readonly backups: Backup[]
   readonly jobs: Job[]
+  readonly releaseSnapshots: LoggedSnapshot[]
   /** The snapshots that a node is restoring at the moment. */
   readonly restoring: string[]
   /** The nodes that run or restore the subject. Only they handle its images, so no other node needs its password. */
@@ -114,11 +119,14 @@ type SubjectNamed = (name: string) => Subject
 
 export const emptySubject = (name: string): Subject => ({
   name, sources: [], backups: [], jobs: [], restoring: [], hosts: [], images: { serving: [], wanted: [], kept: [] },
-  isAdminOnly: false, isStarting: false
+  releaseSnapshots: [], isAdminOnly: false, isStarting: false
 })
 
 /** A backup has either data or images, so that an image that cannot be saved does not hold up a database. */
 export const hasData = ({ parts }: BackupRecord): boolean => parts.some(({ type }) => type !== 'image')
+
+/** Schedules and the retention ignore the backups before releases, so that many releases displace no history. */
+export const isRegular = (backup: BackupRecord): boolean => hasData(backup) && backup.beforeRelease === undefined
 
 export const newestWith = ({ backups }: Subject, part: string): Backup | undefined =>
   backups.find(({ parts }) => parts.some(({ name }) => name === part))
@@ -142,6 +150,8 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
     const { data: fact } = backupJobFact.safeParse(facts?.[row.id.toLowerCase()])
     subject(definition.subject).jobs.push({ ...definition, ...logged(row), node: row.parent, fact })
   }
+  for (const { row, definition } of readRows(RELEASE_SNAPSHOT, resources))
+    subject(`app/${definition.app}`).releaseSnapshots.push({ ...definition, ...logged(row) })
   const offers = readFacts(OFFERS, feeds)
   const nodes = Object.fromEntries(members.map(({ id, name, reachable }) =>
     [id, { name, reachable, images: offers.get(id)?.facts.node.images ?? null }]))

@@ -11,6 +11,7 @@ import type { Context } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
 import { clusterAccess, clusterFolder, isDamaged, isMissing, type Snapshot } from '@hivemind/system/restic'
 import type { Config } from './config.ts'
+import type { Moment } from './release-snapshots.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Activity, isSourceDue, type Order, type Step, type SubjectState, stepsFor } from './steps.ts'
 import type { OpenStore, Store } from './store.ts'
@@ -87,7 +88,7 @@ export class Worker {
    * @returns the time of the request; an older backup does not satisfy it
    */
   request (): number {
-    this.#endBackoff()
+    this.endBackoff()
     this.requestedAt = this.#session.now()
     return this.requestedAt
   }
@@ -121,8 +122,8 @@ export class Worker {
     return steps.find(({ activity }) => now >= (this.#notBefore.get(activity) ?? 0))
   }
 
-  #endBackoff (): void {
-    for (const activity of ['backup', 'save-images'] as const) this.#notBefore.delete(activity)
+  endBackoff (): void {
+    for (const activity of ['backup', 'upload-snapshot', 'save-images'] as const) this.#notBefore.delete(activity)
   }
 
   /** The clock was set back, so the remembered times may lie in the future. */
@@ -139,7 +140,7 @@ export class Worker {
     if (now < Math.max(this.#observedAt, this.requestedAt)) this.#restartTimers(now)
     this.#observedAt = now
     const absent = sources.map(({ node }) => node).filter(id => !this.#session.context.view.nodes[id]?.reachable)
-    if (this.#absentNodes.some(id => !absent.includes(id))) this.#endBackoff()
+    if (this.#absentNodes.some(id => !absent.includes(id))) this.endBackoff()
     this.#absentNodes = absent
     this.#progress = new Map(jobs.map(({ id, fact }) => {
       const doneBytes = fact?.state === 'running' ? fact.doneBytes : 0
@@ -182,7 +183,7 @@ export class Worker {
       case 'record':
         if (!isWhole(step, await this.#list(store)))
           return await this.#end(step.run, 'the repository lacks a snapshot that a node has reported')
-        await this.#record(step.activity, step.run[0].run.name, { at: step.at, parts: [...step.parts] })
+        await this.#record(step.activity, step.run[0].run.name, { ...step.moment, parts: [...step.parts] })
         return await this.#end(step.run)
       case 'end':
         // Back off even after a success: a node announces its images with a delay, and only some if it has very many.
@@ -252,7 +253,7 @@ export class Worker {
   }
 
   async #record (
-    activity: Activity, name: string, content: Pick<BackupRecord, 'at' | 'parts' | 'throughIndex'>
+    activity: Activity, name: string, content: Moment & Pick<BackupRecord, 'parts' | 'throughIndex'>
   ): Promise<void> {
     const { context: { resources }, now } = this.#session
     const { name: subject, isAdminOnly } = this.subject

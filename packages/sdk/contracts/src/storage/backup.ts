@@ -76,6 +76,8 @@ export const BACKUP_JOB = defineKind('hivemind-backup-job', {
     .default({ name: '', jobs: 1, orderedAt: 0 })
     .describe('The backup that it is a part of: its name, the number of its jobs, and when they were ordered.'),
   guests: z.array(z.string()).default([]).describe('Ids of the volumes to save as of one moment, or of one machine.'),
+  from: z.object({ snapshot: z.string(), takenAt: time }).optional()
+    .describe('The id and time of the snapshot before a release, if the volumes are to be saved as they were then.'),
   images: z.array(sha256).default([]).describe('The images to save.'),
   restoreImages: z.array(z.object({ sha256, snapshot: sha256 })).default([])
     .describe('The images to fetch from the repository, because no node has them.')
@@ -101,12 +103,14 @@ export const BACKUP_RECORD = defineKind('hivemind-backup-record', {
   secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
   parts: z.array(backupPart).describe('Its snapshots.'),
   throughIndex: count.optional().describe('For the cluster: the log index of the last backup or release in it.'),
+  beforeRelease: count.optional().describe('The release of its application before which its snapshot was taken.'),
+  olderThanIndex: count.optional().describe('If it was uploaded late: the log index of the first newer backup.'),
   isAdminOnly: z.boolean().default(false).describe('Whether only an admin could change its subject then.')
 })
 export type BackupRecord = DefinitionOf<typeof BACKUP_RECORD>
 
 /** A record as `backup list` shows it, with the sums of its parts. */
-export type BackupEntry = Pick<BackupRecord, 'subject' | 'at' | 'parts' | 'isAdminOnly'> &
+export type BackupEntry = Pick<BackupRecord, 'subject' | 'at' | 'parts' | 'beforeRelease' | 'isAdminOnly'> &
   Pick<BackupPart, 'name' | 'files' | 'bytes' | 'addedBytes'>
 
 /** What the asks `app-backup` and `backup-enable` stream. */
@@ -119,11 +123,14 @@ export type BackupProgress = { readonly text: string } | { readonly backup: Back
 export const restoredFrom = z.object({ subject: backupSubject, snapshot: sha256, at: time })
 export type RestoredFrom = z.output<typeof restoredFrom>
 
-interface Recorded { readonly at: number, readonly changedIndex: number }
+interface Recorded extends Pick<BackupRecord, 'at' | 'olderThanIndex'> { readonly changedIndex: number }
+
+const placeOf = ({ changedIndex, olderThanIndex }: Recorded): number =>
+  olderThanIndex === undefined ? changedIndex : olderThanIndex - 0.5
 
 /** Records are never changed, so the log has their true order, whatever clock has dated them. */
 export const newestBackupFirst = (one: Recorded, other: Recorded): number =>
-  other.changedIndex - one.changedIndex || other.at - one.at
+  placeOf(other) - placeOf(one) || other.changedIndex - one.changedIndex || other.at - one.at
 
 const CLOCK_SKEW_MS_MAX = 60_000
 
