@@ -7,8 +7,9 @@ import { isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { substitutesOf } from './clusters/monitoring.ts'
 import type { Exchange } from './clusters/other-clusters.ts'
+import { HANG_ADVICE, pathAdvice, shortageOf } from './monitoring/connect-advice.ts'
 import { admitsByName, heldPools } from './routes/groups.ts'
-import type { Instance } from './routes/instance.ts'
+import { endpointOf, type Instance } from './routes/instance.ts'
 import type { Route } from './routes/route.ts'
 import { isProxied } from './routes/target.ts'
 import { permitFor } from './routes/target-rule.ts'
@@ -31,6 +32,8 @@ export interface RouteStatus {
   readonly route: Route
   /** The instances that get requests. `failure` says why one accepts no connections, and is empty if it does. */
   readonly instances: ReadonlyArray<Instance & { readonly failure: string }>
+  /** The instances on the balancer's own node, of all routes. */
+  readonly local?: readonly Instance[]
   /** Why instances have not passed its test; empty if all have. */
   readonly untested: string
   readonly errors: Errors | null
@@ -190,35 +193,39 @@ function noInstanceRemedy ({ route, untested, application }: RouteStatus): strin
     : `See ${show}`
 }
 
-const REPLICA_TRAFFIC = 'Both ends must admit UDP port 7457, and forward packets for the devices hn*.'
-const HANG_ADVICE = 'If the application hangs, restart it. A replica with a healthcheck is restarted automatically.'
-
 const othersText = (count: number, singular: string, plural: string): string =>
   count === 0 ? '' : `; ${count} more ${count === 1 ? `instance ${singular}` : `instances ${plural}`} too`
 
 function refusedConnections (status: RouteStatus): Finding {
-  const { instances } = status
+  const { instances, local = [], application } = status
   const failing = instances.filter(({ failure }) => failure !== '')
   const [first] = failing
   if (first === undefined) return null
-  const isRefused = first.failure.includes('ECONNREFUSED')
-  const what = isRefused
-    ? 'refuses connections; it may listen on 127.0.0.1 only'
-    : `takes no connections: ${first.failure}`
   const more = othersText(failing.length - 1, 'fails', 'fail')
   const isAll = failing.length === instances.length
   // The instances that can be reached may be cut off from their database by the same fault.
   const others = !isAll && mostFail(status) ? '; most requests fail' : ''
-  const needs = status.application === undefined ? '' : ` ${REPLICA_TRAFFIC}`
-  return {
-    type: 'connection-refused', severity: isAll || others !== '' ? 'critical' : 'warning',
-    cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}${others}`,
-    dependsOn: [...isRefused ? [] : [`node/${first.node}`], ...providersOf(status)],
-    remedy: isRefused
-      ? `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
+  const { id, node, address, port, failure } = first
+  const about = { type: 'connection-refused', severity: isAll || others !== '' ? 'critical' : 'warning' } as const
+  const causeOf = (what: string): string => `instance ${id} on ${node} passes its check, but ${what}${more}${others}`
+  const shortage = shortageOf(failure)
+  if (shortage !== undefined) {
+    return {
+      ...about, cause: causeOf(`the balancer lacks ${shortage.lacks}: ${failure}`),
+      remedy: `On the balancers that report this, ${shortage.advice}.`
+    }
+  }
+  if (failure.includes('ECONNREFUSED')) {
+    return {
+      ...about, cause: causeOf('refuses connections; it may listen on 127.0.0.1 only'), dependsOn: providersOf(status),
+      remedy: `Make the application listen on ${address} or on all addresses, and open port ${port} for ` +
         'the nodes with the role nginx.'
-      : `Check the network and the firewalls between ${first.node} and the balancers that report this.${needs} ` +
-        HANG_ADVICE
+    }
+  }
+  const isLocal = local.some(one => one.node === node)
+  return {
+    ...about, cause: causeOf(`takes no connections: ${failure}`), dependsOn: [`node/${node}`, ...providersOf(status)],
+    remedy: pathAdvice({ failure, host: endpointOf(first).host, node, isLocal, isReplica: application !== undefined })
   }
 }
 

@@ -237,6 +237,7 @@ export class WebProxy {
         .map(one => ({
           ...one,
           ...view.applications[one.route.id],
+          local: view.ownServices,
           exchange: this.clusters.exchangeOf(one.route),
           closed: this.guard.problemOf(one.route, view.targetRule)
         })),

@@ -69,6 +69,27 @@ for (const [what, over, expected] of CASES) {
   })
 }
 
+t.test('the remedy for a failed connection names only what can explain it', async t => {
+  const hints = ['7457', 'ip route', 'ip neigh', 'hangs', 'ip_local_port_range', 'LimitNOFILE', 'file-max', 'dmesg']
+  for (const [failure, local, expected] of [
+    ['no answer in 1000 ms', [], ['7457', 'hangs']],
+    ['no answer in 1000 ms', [instance()], ['ip route', 'ip neigh', 'hangs']],
+    ['connect EHOSTUNREACH', [], ['7457']],
+    ['connect ENETUNREACH', [], ['ip route']],
+    ['connect EADDRNOTAVAIL', [], ['ip_local_port_range']],
+    ['connect EMFILE', [], ['LimitNOFILE']],
+    ['connect ENFILE', [instance()], ['file-max']],
+    ['connect ENOBUFS', [], ['dmesg']]
+  ] as const) {
+    const found = routeProblem({ ...WELL, application: 'shop', instances: [instance(failure)], local })
+    t.strictSame(hints.filter(hint => found?.remedy.includes(hint)), expected, failure)
+  }
+})
+
+t.test('a shortage on the balancer is not blamed on the instance or its node', async t => {
+  t.equal(routeProblem({ ...WELL, instances: [instance('connect EMFILE')] })?.dependsOn, undefined)
+})
+
 t.test('an outage depends on the service of its route, and not on the whole application', async t => {
   const found = routeProblem({ ...WELL, instances: [], application: 'shop', service: 'web' })
   t.strictSame(found?.dependsOn, ['app/shop/web'])
