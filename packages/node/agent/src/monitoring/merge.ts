@@ -18,7 +18,7 @@ const CLUSTER_PROBLEMS_MAX = 1_000
 /** What an agent finds on its own node, and the kind of object that each type is about. */
 const LOCAL_TYPES: ReadonlyMap<string, string> = new Map([
   ['running-out', 'node'], ['data-directory-fails', 'node'], ['clock-differs', 'node'], ['expires-soon', 'node'],
-  ['programs-outdated', 'node'], ['address-lost', 'node'],
+  ['programs-outdated', 'node'], ['address-lost', 'node'], ['default-route-lost', 'node'],
   ['disk-full', 'node'], ['https-closed', 'node'], ['more-problems', 'node'], ['process-failed', 'process'],
   ['role-failing', 'role'], ['role-not-ready', 'role'], ['problems-unknown', 'role'], ['entries-dropped', 'node'],
   ['open-files', 'node'], ['log-level-changed', 'node'], ['trace-on', 'node'], ['log-forged', 'node'],

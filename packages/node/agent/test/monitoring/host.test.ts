@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { DataDirectoryCheck } from '../../src/monitoring/host/data-directory.ts'
+import { DefaultRouteCheck } from '../../src/monitoring/host/default-route.ts'
 import { accessTokenFindings } from '../../src/monitoring/host/expiry.ts'
 import { findOutdated, outdatedFindings } from '../../src/monitoring/host/outdated-programs.ts'
 import { kernelSupplies, lowSupplies, type Supply } from '../../src/monitoring/host/supplies.ts'
@@ -41,6 +42,17 @@ t.test('each table of the kernel can be low, and one that cannot be read is not'
   const low = lowSupplies(kernelSupplies(path => files[path] ?? ''), [])
   t.strictSame(low.map(({ left }) => left), [51_200_000, 768, 1_000, 5, 500, 536])
   t.strictSame(lowSupplies(kernelSupplies(() => ''), []), [])
+})
+
+t.test('a default route is missed only after it was seen, and an unreadable table changes nothing', async t => {
+  const through = (device: string): string => `${device} 00000000 FE00000A 0003 0 0 0 00000000 0 0 0`
+  const subnet = 'eth0 0000000A 00000000 0001 0 0 0 00FFFFFF 0 0 0'
+  const check = new DefaultRouteCheck()
+  for (const [table, expected] of [
+    [subnet, []], [through('eth0'), []], [null, []], [subnet, ['eth0']], [null, ['eth0']], [through('eth1'), []],
+    [through('*'), ['eth1']]
+  ] as const)
+    t.strictSame(check.findings('a', table).map(({ cause }) => /through (\w+)/.exec(cause)?.[1]), expected)
 })
 
 t.test('a token warns near its end, unless it was made to be short-lived', async t => {

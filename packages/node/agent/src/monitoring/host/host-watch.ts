@@ -1,12 +1,13 @@
 /**
- * The checks of what changes slowly: supplies, the data directory, addresses, the clock, expiry and outdated programs.
- * They run beside the monitor and less often, and the monitor takes their latest findings.
+ * The checks of what changes slowly: supplies, the data directory, addresses, the default route, the clock, expiry and
+ * outdated programs. They run beside the monitor and less often, and the monitor takes their latest findings.
  */
 import type { HistorySource } from '../../history/history.ts'
 import type { AgentContext } from '../../runtime/runtime.ts'
 import type { Finding } from '../finding.ts'
 import { ClockCheck } from './clock.ts'
 import { DataDirectoryCheck } from './data-directory.ts'
+import { DefaultRouteCheck } from './default-route.ts'
 import { certificateFindings, TokenCheck } from './expiry.ts'
 import { addressFindings, lostAddresses } from './listen-addresses.ts'
 import { ProgramCheck } from './outdated-programs.ts'
@@ -39,6 +40,7 @@ export class HostWatch {
   constructor (options: HostWatchOptions) {
     const { kernel, runtime, dataDirectory, https, history, fixedAddresses, restoreSockets, log } = options
     const directory = new DataDirectoryCheck(dataDirectory)
+    const route = new DefaultRouteCheck()
     const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
     this.#log = log
     this.#checks = [
@@ -49,6 +51,7 @@ export class HostWatch {
         return []
       },
       async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(fixedAddresses()))),
+      async () => ifRepeated(route.findings(kernel.name)),
       async () => {
         this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)
         return ifRepeated(supplyFindings(kernel.name, this.#low))
