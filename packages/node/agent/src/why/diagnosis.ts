@@ -36,11 +36,7 @@ interface Visit {
 export function diagnose (asked: string, graph: DependencyGraph): Diagnosis {
   const visits = walk(asked, graph)
   const objects = visits.toSorted((one, other) => one.path.length - other.path.length).map(({ object }) => object)
-  const reached = new Set(objects)
-  const isNearby = ({ nodes = [], nodeCount = 0 }: Fault): boolean =>
-    nodeCount === 0 || nodeCount > nodes.length || nodes.some(node => reached.has(`node/${node}`))
-  const found = visits.flatMap(visit => graph.faults(visit.object, visit.object === asked)
-    .filter(fault => visit.type !== 'local' || isNearby(fault)).map(fault => ({ visit, fault })))
+  const found = faultsOf(asked, visits, graph)
   const suspects = ranked(found, visits).map(({ visit: { path }, fault }) => ({ ...fault, path }))
   return { suspects, objects }
 }
@@ -76,6 +72,38 @@ function walk (asked: string, graph: DependencyGraph): readonly Visit[] {
 
 interface Found { readonly visit: Visit, readonly fault: Fault }
 
+const isTunnel = (object: string): boolean => object.startsWith('tunnel/')
+
+/** The nodes that have a fault; null if they are not all known. Often only one end of `tunnel/a/b` reports it. */
+function nodesOf ({ object, dependsOn = [], nodes = [], nodeCount = 0 }: Fault): readonly string[] | null {
+  const ends = [object, ...dependsOn].filter(isTunnel).flatMap(tunnel => tunnel.split('/').slice(1))
+  return nodeCount === 0 || nodeCount > nodes.length ? null : [...nodes, ...ends]
+}
+
+/**
+ * The faults of all visits. A fault of a `local` dependency, or of one of its tunnels, matters as much as the nodes
+ * that have it: a firewall on a node that runs only a related service is itself only related.
+ */
+function faultsOf (asked: string, visits: readonly Visit[], graph: DependencyGraph): readonly Found[] {
+  const byObject = new Map(visits.map(visit => [visit.object, visit]))
+  /** For each of them, the path from a guest. */
+  const locals = new Map<string, readonly string[]>()
+  for (const { object, below } of visits.filter(({ type }) => type === 'local')) {
+    locals.set(object, [object])
+    for (const next of below) if (isTunnel(next.object)) locals.set(next.object, [object, next.object])
+  }
+  // Balancers would see the failing requests of a route, whereas nothing sees those of a worker.
+  const isWorkingRoute = asked.startsWith('route/') && graph.faults(asked, true).length === 0
+  return visits.flatMap(visit => graph.faults(visit.object, visit.object === asked).flatMap((fault): Found[] => {
+    const fromGuest = locals.get(visit.object)
+    const nodes = nodesOf(fault)?.flatMap(node => byObject.get(`node/${node}`) ?? [])
+    if (fromGuest === undefined || nodes === undefined || nodes.some(node => !node.isRelated)) return [{ visit, fault }]
+    if (nodes[0] === undefined || isWorkingRoute) return []
+    const path = [...nodes[0].path.slice(0, -1), ...fromGuest]
+    return [{ visit: visit.isRelated ? visit : { ...visit, isRelated: true, below: [], path }, fault }]
+  }))
+}
+
 /** First the causes that nothing deeper explains, then their effects, then what is related, and then the rest. */
 function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Found[] {
   const reached = new Set(visits.map(({ object }) => object))
@@ -88,13 +116,16 @@ function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Fo
   const outageSince = Math.max(...critical.flatMap(({ fault }) => fault.since ?? []))
   const belowOutage = new Set(critical.map(({ visit }) => visit))
   for (const visit of visits) if (belowOutage.has(visit)) for (const next of visit.below) belowOutage.add(next)
+  /** A lost default route explains an application that runs and answers with errors, but no other outage. */
+  const failsOnlyRequests = critical.every(({ visit, fault }) => visit.isRelated || fault.type === 'server-errors')
 
   function explains (one: Found): boolean {
     const { visit, fault: { type, severity, since = Infinity } } = one
     if (isOfOtherRole(one) || (isAside(one) && (critical.length > 0 || visit.path.length > 1))) return false
     if (severity === 'critical') return true
     if (critical.length > 0 && !belowOutage.has(visit) && visit.path.length > 1) return false
-    return type === 'unreachable' || (visit.type === 'part' && since >= outageSince - PREEXISTING_MS)
+    const isNeeded = visit.type === 'part' || (type === 'default-route-lost' && failsOnlyRequests)
+    return type === 'unreachable' || (isNeeded && since >= outageSince - PREEXISTING_MS)
   }
 
   const faulty = new Set(found.filter(explains).map(({ visit }) => visit))

@@ -21,7 +21,8 @@ export interface Observations {
 type Reported = 'since' | 'nodes' | 'nodeCount'
 
 /** A problem, or a state that explains one. */
-export type Fault = Omit<Cause, Reported | 'path'> & Partial<Pick<ClusterProblem, Reported | 'role' | 'adminOnly'>>
+export type Fault =
+  Omit<Cause, Reported | 'path'> & Partial<Pick<ClusterProblem, Reported | 'role' | 'adminOnly' | 'dependsOn'>>
 
 /** An object as problems name it. */
 export const objectOf = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>

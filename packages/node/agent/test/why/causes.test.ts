@@ -83,6 +83,42 @@ t.test('a route whose problem names its application is not explained by a servic
   t.equal(await causesOf(cluster, 'shop.test'), 'route/shop.test vm/cache')
 })
 
+t.test('a fault of the network matters as much as the nodes that have it', async t => {
+  const cluster = await shop(t)
+  for (const service of ['web', 'cache']) {
+    const definition = { replica: { application: 'shop', service }, networks: [{ network: 'lan' }] }
+    cluster.change(`vm/${service}`, { definition })
+  }
+  // This places the cache on b.
+  const cache = critical('vm/cache', { severity: 'info', dependsOn: ['node/b'] })
+  const on = (node: string, object = 'network/lan', dependsOn: string[] = []) =>
+    critical(object, { nodes: [node], nodeCount: 1, dependsOn })
+  const split = (node: string, tunnel: string) => [on(node, 'network/lan', [tunnel]), on(node, tunnel)]
+  for (const [asked, problems, expected] of [
+    ['shop.test', [ROUTE, on('a')], 'network/lan route/shop.test'],
+    ['shop.test', [ROUTE, on('b')], 'route/shop.test network/lan'],
+    ['shop.test', [ROUTE, on('c')], 'route/shop.test'],
+    ['shop.test', [on('b')], ''],
+    ['shop/web', [on('b')], 'network/lan'],
+    ['shop.test', [ROUTE, ...split('b', 'tunnel/a/b')], 'tunnel/a/b network/lan route/shop.test'],
+    ['shop.test', [ROUTE, ...split('b', 'tunnel/b/c')], 'route/shop.test tunnel/b/c network/lan'],
+    ['shop.test', [ROUTE, ...split('c', 'tunnel/c/d')], 'route/shop.test'],
+    ['network/lan', split('c', 'tunnel/c/d'), 'tunnel/c/d network/lan']
+  ] as const) {
+    cluster.problems = [cache, ...problems]
+    t.equal(await causesOf(cluster, asked), expected)
+  }
+})
+
+t.test('a lost default route explains failing requests, but no failing connections', async t => {
+  const cluster = await shop(t)
+  const lost = warning('node/a', { type: 'default-route-lost' })
+  cluster.problems = [lost, { ...ROUTE, type: 'server-errors' }]
+  t.equal(await causesOf(cluster, 'shop.test'), 'node/a route/shop.test')
+  cluster.problems = [lost, { ...ROUTE, type: 'connection-refused' }]
+  t.equal(await causesOf(cluster, 'shop.test'), 'route/shop.test node/a')
+})
+
 t.test('services, volumes and roles are found by the names that users know', async t => {
   const cluster = await shop(t)
   const names = ['app/shop', 'shop/web', 'service/shop-web', 'shop_pg', 'nginx', 'mail']
