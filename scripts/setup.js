@@ -5,7 +5,7 @@
  * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
  */
 // @ts-check
-import { installS3Server } from './setup/conda.js'
+import { installCondaPackages } from './setup/conda.js'
 import { installLine, installPackages, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
 import { installModules, missingModules } from './setup/npm.js'
 
@@ -24,7 +24,7 @@ async function setUpDebian (wanted) {
 async function setUpModules () {
   if (missingModules('.').length > 0) await installModules()
   // It is kept in node_modules, which npm empties.
-  if (process.argv.includes('--long-tests')) await installS3Server()
+  if (process.argv.includes('--long-tests')) await installCondaPackages()
 }
 
 // Side by side: npm mostly waits for its registry, and then builds on one core.

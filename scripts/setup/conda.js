@@ -6,15 +6,23 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runProgram } from './program.js'
 
-const PREFIX = fileURLToPath(new URL('../../node_modules/.cache/seaweedfs', import.meta.url))
+/** @param {string} name */
+const prefixOf = name => fileURLToPath(new URL(`../../node_modules/.cache/${name}`, import.meta.url))
 
 /** SeaweedFS, as an S3 server. */
-export const WEED = join(PREFIX, 'bin/weed')
+export const WEED = join(prefixOf('seaweedfs'), 'bin/weed')
+/** Debian 12 has restic 0.14, and Debian 13 has 0.18, which fails in other ways. */
+export const NEW_RESTIC = join(prefixOf('restic'), 'bin/restic')
+
+const PACKAGES = [
+  { name: 'seaweedfs', version: '4.18', program: WEED }, { name: 'restic', version: '0.18.1', program: NEW_RESTIC }
+]
 
 /** @returns {Promise<void>} */
-export async function installS3Server () {
-  if (existsSync(WEED)) return
-  if (spawnSync('micromamba', ['--version']).error === undefined)
-    await runProgram(['micromamba', 'create', '--quiet', '--yes', '-p', PREFIX, '-c', 'conda-forge', 'seaweedfs=4.18'])
-  else console.error('Tests that need an S3 server are skipped. To run them, install micromamba.')
+export async function installCondaPackages () {
+  for (const { name, version } of PACKAGES.filter(({ program }) => !existsSync(program))) {
+    const words = ['create', '--quiet', '--yes', '-p', prefixOf(name), '-c', 'conda-forge', `${name}=${version}`]
+    if (spawnSync('micromamba', ['--version']).error === undefined) await runProgram(['micromamba', ...words])
+    else console.error(`Tests that need ${name} ${version} are skipped. To run them, install micromamba.`)
+  }
 }
