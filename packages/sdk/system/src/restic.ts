@@ -26,6 +26,8 @@ export interface ResticOptions {
   readonly input?: Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
   /** A command that executes restic in its own process, such as `unshare --mount`. */
   readonly through?: readonly string[]
+  /** Is called once, as soon as restic complains of damage. Some of its commands still exit with 0 afterwards. */
+  readonly onDamage?: ((error: ResticError) => void) | undefined
 }
 
 const S3_KEYS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']
@@ -39,17 +41,30 @@ const GRACE_MS = 1_000
 const STDERR_MAX = 16_384
 const COMPLAINT_MAX = 300
 
+/** What restic says about a file that the server has delivered with wrong content, or has declared absent. */
+const DAMAGE = new RegExp([
+  /invalid data returned|ciphertext verification failed|Pack ID does not match|unexpected pack id|wrong data returned/,
+  /unexpected file size|file.(is )?too.short|(ReadFull|StreamPack).*(unexpected EOF|range is not satisfiable)/,
+  /pack \w+: does not exist|(<data\/|StreamPack).*(key does not exist|file does not exist|no such file)/,
+  /not found in (repository|index)|packs from index missing in repo|index is not complete/,
+  /config or key \w+ is damaged|config cannot be loaded|config file has zero size|Fatal: Unmarshal:/,
+  /repository already contains (keys|snapshots)/
+].map(({ source }) => source).join('|'))
+
+const RETRY = / returned error, retrying after \S+/
+/** restic 0.18 would try to open a repository for 15 minutes. This many attempts take about three seconds. */
+const OPENINGS_MAX = 3
+
 /** restic 0.14 exits with 1 for all of these, so only its words tell them apart. The first match counts. */
 const FAILURES = [
   ['password', /wrong password or no key found/, 'the password does not open the repository'],
   ['locked', /repository is already locked/, 'the repository is locked, by a dead program for at most 30 minutes'],
   ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
-  ['damaged', /packs from index missing in repo|index is not complete/, 'the repository has lost data'],
-  ['missing', /unable to open config file.*(does not exist|no such file)/, 'there is no repository']
+  ['missing', /(unable to open config file|Stat\(<config).*(does not exist|no such file)/, 'there is no repository']
 ] as const
 
 export class ResticError extends Error {
-  readonly reason: typeof FAILURES[number][0] | 'other'
+  readonly reason: typeof FAILURES[number][0] | 'damaged' | 'other'
   /** The end of what restic has printed there. */
   readonly stderr: string
 
@@ -70,9 +85,15 @@ export const isDamaged = (error: unknown): boolean => error instanceof ResticErr
 export const clusterFolder = (recoveryKey: string): string =>
   `cluster/${hash('sha256', recoveryKey, 'hex').slice(0, 16)}`
 
+/** A repair begins the next generation of a repository beside the damaged one. No name of a subject has an `@`. */
+export const folderOf = (first: string, generation: number): string =>
+  generation === 1 ? first : `${first}@${generation}`
+
 export const clusterAccess = (
-  { location, keys }: { readonly location: string, readonly keys: ResticAccess['keys'] }, recoveryKey: string
-): ResticAccess => ({ repository: `${location}/${clusterFolder(recoveryKey)}`, password: recoveryKey, keys })
+  { location, keys }: { readonly location: string, readonly keys: ResticAccess['keys'] }, recoveryKey: string,
+  generation = 1
+): ResticAccess =>
+  ({ repository: `${location}/${folderOf(clusterFolder(recoveryKey), generation)}`, password: recoveryKey, keys })
 
 /**
  * Why restic must not be started; null if it may. Without keys, its clients for S3 and other clouds would ask the
@@ -92,17 +113,18 @@ export function accessProblem ({ repository, keys }: Omit<ResticAccess, 'passwor
  */
 export async function resticStream<Result> (
   access: ResticAccess, args: readonly string[], read: (output: Readable) => Promise<Result>,
-  { signal, cwd, cacheDir, input = [], through = [] }: ResticOptions = {}
+  { signal: given, cwd, cacheDir, input = [], through = [], onDamage }: ResticOptions = {}
 ): Promise<Result> {
-  signal?.throwIfAborted()
+  const complaints = new Complaints(onDamage)
+  const signal = AbortSignal.any([complaints.hopeless, ...given === undefined ? [] : [given]])
+  signal.throwIfAborted()
   const problem = accessProblem(access)
   if (problem !== null) throw new ResticError(problem)
   if (findProgram('restic') === undefined) throw new ResticError('restic is not installed: apt-get install restic')
   const cache = cacheDir === undefined ? ['--no-cache'] : ['--cache-dir', cacheDir, '--cleanup-cache']
   const words = ['--pdeathsig', 'KILL', ...LOW_PRIORITY, ...through, 'restic', ...cache, ...args]
   const child = spawn('setpriv', words, { cwd, env: environmentFor(access) })
-  let stderr = ''
-  child.stderr.setEncoding('utf8').on('data', (more: string) => { stderr = (stderr + more).slice(-STDERR_MAX) })
+  createInterface({ input: child.stderr }).on('line', line => complaints.add(line))
   const errors: unknown[] = []
   const fail = (error: unknown): void => {
     errors.push(error)
@@ -113,18 +135,18 @@ export async function resticStream<Result> (
   let grace: NodeJS.Timeout | undefined
   const interrupt = (): void => {
     child.kill('SIGINT')
-    grace = setTimeout(fail, GRACE_MS, signal?.reason)
+    grace = setTimeout(fail, GRACE_MS, signal.reason)
   }
-  signal?.addEventListener('abort', interrupt)
+  signal.addEventListener('abort', interrupt)
   const source = async function * () { try { yield * input } catch (error) { fail(error) } }
   pipeline(source, child.stdin).catch(() => {}) // If restic ends early, its exit code says why.
   const [result] = await Promise.all([read(child.stdout).catch(fail), closed])
-  signal?.removeEventListener('abort', interrupt)
+  signal.removeEventListener('abort', interrupt)
   clearTimeout(grace)
-  signal?.throwIfAborted()
-  if ((child.exitCode ?? 0) > 0) throw failureOf(`exited with ${child.exitCode}`, stderr)
+  signal.throwIfAborted()
+  if ((child.exitCode ?? 0) > 0) throw complaints.failure(`exited with ${child.exitCode}`)
   if (errors.length > 0) throw errors[0]
-  if (child.signalCode !== null) throw failureOf(`was ended by ${child.signalCode}`, stderr)
+  if (child.signalCode !== null) throw complaints.failure(`was ended by ${child.signalCode}`)
   return result as Result
 }
 
@@ -171,6 +193,37 @@ function unwrapped (line: string): string {
     const { message } = JSON.parse(line) as { readonly message?: unknown }
     return typeof message === 'string' ? message : line
   } catch { return line }
+}
+
+/** Reads the standard error of one restic while it runs. */
+class Complaints {
+  readonly #onDamage: ResticOptions['onDamage']
+  readonly #giveUp = new AbortController()
+  /** Is aborted, with the cause, when restic keeps trying what will not work. */
+  readonly hopeless = this.#giveUp.signal
+  #text = ''
+  #damage: string | undefined
+  #openings = 0
+
+  constructor (onDamage: ResticOptions['onDamage']) { this.#onDamage = onDamage }
+
+  add (line: string): void {
+    this.#text = `${this.#text}${line}\n`.slice(-STDERR_MAX)
+    if (RETRY.test(line)) {
+      const error = failureOf('cannot reach the repository', line.replace(RETRY, ':'))
+      if (line.includes('Stat(<config')) this.#openings++
+      if (error.reason !== 'other' || this.#openings >= OPENINGS_MAX) this.#giveUp.abort(error)
+    } else if (this.#damage === undefined && DAMAGE.test(line) && !line.includes('<lock/')) {
+      this.#damage = unwrapped(line).replace('Fatal: ', '').trim().slice(-COMPLAINT_MAX)
+      this.#onDamage?.(this.failure(''))
+    }
+  }
+
+  failure (ending: string): ResticError {
+    return this.#damage === undefined
+      ? failureOf(ending, this.#text)
+      : new ResticError(`the repository has lost data: ${this.#damage}`, 'damaged', this.#text)
+  }
 }
 
 function failureOf (ending: string, stderr: string): ResticError {
