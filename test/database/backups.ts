@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
 import type { BackupEntry } from '@hivemind/contracts'
-import { clusterAccess, restic, resticStream } from '@hivemind/system/restic'
+import { clusterAccess, type ResticAccess, restic, resticStream } from '@hivemind/system/restic'
 import type { AppHosts } from '../support/app-hosts.ts'
 import type { Cleanup } from '../support/cleanup.ts'
 import { S3_KEYS, S3Server, s3Unavailable } from '../support/s3.ts'
@@ -43,12 +43,17 @@ export class Backups {
     return JSON.parse(await this.#cluster.hivemind('app', 'backup', 'bank', '-o', 'json')).item
   }
 
-  /** Read all of a backup with plain restic, which checks the hash of each block. @throws unless it is whole */
-  async readBack ({ parts }: BackupEntry): Promise<void> {
+  /** What opens the first repository of the bank. */
+  async access (): Promise<ResticAccess> {
     const ofCluster = clusterAccess({ location: this.s3.repository, keys: S3_KEYS }, this.#recoveryKey)
     this.#password ??=
       String(JSON.parse(await restic(ofCluster, ['dump', '--no-lock', 'latest', '/passwords.json']))['app/bank'])
-    const access = { repository: `${this.s3.repository}/app/bank`, password: this.#password, keys: S3_KEYS }
+    return { repository: `${this.s3.repository}/app/bank`, password: this.#password, keys: S3_KEYS }
+  }
+
+  /** Read all of a backup with plain restic, which checks the hash of each block. @throws unless it is whole */
+  async readBack ({ parts }: BackupEntry): Promise<void> {
+    const access = await this.access()
     for (const { snapshot } of parts)
       await resticStream(access, ['dump', '--no-lock', snapshot, '/'], async output => await finished(output.resume()))
   }

@@ -62,13 +62,14 @@ const NOTIFIER = casesOf('notifier', [
 
 const REPOSITORY = { REPOSITORY: '$PWD/repository', FILE: 'recovery.key' }
 
-/** The role's model, in which everything fails a day after its first backups. */
+/** The role's model, in which everything fails three days after its first backups. */
 async function failingBackups (isDamage: boolean): Promise<ReturnType<typeof problemsOf>> {
   const world = new World()
   await world.enable()
   await world.run(10)
-  world.now += 86_400_000
+  world.now += 3 * 86_400_000
   for (const worker of world.holder.workers.values()) {
+    if (isDamage) worker.reader.suspicion = 'a wrong hash'
     worker.lost = worker.subject.backups.map(({ name }) => name)
     for (const activity of ['backup', 'upload-snapshot', 'save-images', 'fetch-images', 'prune'] as const)
       worker.failures.set(activity, { cause: 'access denied', tries: 2, isDamage })
@@ -92,7 +93,7 @@ const BACKUP = casesOf('backup', [
   {
     raises: [
       'backup-failed', 'image-backup-failed', 'image-restore-failed', 'backup-prune-failed', 'backup-missing',
-      'backup-damaged', 'backup-overdue', 'snapshot-upload-failed'
+      'backup-damaged', 'backup-overdue', 'backup-unread', 'snapshot-upload-failed'
     ],
     values: REPOSITORY, compute: async () => [...await failingBackups(false), ...await failingBackups(true)]
   }

@@ -1,4 +1,4 @@
-/** The asks behind `backup enable`, `backup list` and `app backup`, and the warnings of `apply`. */
+/** The asks behind the commands `backup` and `app backup`, and the warnings of `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { applicationName, type BackupEntry, type BackupProgress, newestBackupFirst } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, incomplete, notFound } from '@hivemind/role'
@@ -6,8 +6,10 @@ import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
+import { presentBackups } from './health/generations.ts'
+import { readWhole, repair } from './health/orders.ts'
 import type { Holder } from './holder.ts'
-import { readOnlyProblem, roleProblems } from './problems.ts'
+import { damageProblems, readOnlyProblem, roleProblems } from './problems.ts'
 import { awaitingUpload } from './release-snapshots.ts'
 import { unsavedImages, workingHosts } from './steps.ts'
 import { type Backup, type BackupView, CLUSTER, hasData, isRegular, type Subject } from './view.ts'
@@ -119,9 +121,42 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
 
 /** A backup survives the loss of all nodes only once the cluster's own backup lists it. */
 async function * backUpWithCluster (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress> {
-  const backup = yield * backUp(holder, worker, context)
-  if (backup.subject !== CLUSTER) yield * backUp(holder, await workerOf(holder, CLUSTER, context), context)
+  const { name } = worker.subject
+  for (const { object, cause, remedy } of damageProblems(holder))
+    if (name === CLUSTER || [name, CLUSTER].includes(object))
+      yield { text: `warning: ${cause}. ${remedy}`, isNote: true }
+  const backup = yield* backUp(holder, worker, context)
+  if (backup.subject !== CLUSTER) yield* backUp(holder, await workerOf(holder, CLUSTER, context), context)
   yield { backup: entryOf(backup) }
+}
+
+function expectSubject (view: BackupView, name: string): Subject {
+  const subject = subjectNamed(view, name)
+  if (subject === undefined) throw notFound(`there are no backups of "${name}"; hivemind backup list shows all`)
+  return subject
+}
+
+async function * readBack (holder: Holder, name: string | undefined, context: Asked): AsyncGenerator<object> {
+  await context.refresh()
+  const subjects = name === undefined
+    ? Object.values(context.view.subjects).filter(one => one.name === CLUSTER || presentBackups(one).length > 0)
+    : [expectSubject(context.view, name)]
+  for (const subject of subjects) {
+    yield { text: `reading ${subject.name}` }
+    yield await readWhole(holder, await workerOf(holder, subject.name, context), context)
+  }
+}
+
+async function * repairAndBackUp (holder: Holder, given: string, context: Asked): AsyncGenerator<BackupProgress> {
+  await context.refresh()
+  const { name, sources } = expectSubject(context.view, given)
+  const folder = await repair(holder, await workerOf(holder, name, context), context)
+  const text = folder === undefined
+    ? `no damage of ${name} is known, so it keeps its repository`
+    : `backups of ${name} now go to the folder ${folder}; the damaged one stays as it is`
+  yield { text, isNote: true }
+  if (name !== CLUSTER && sources.length === 0) return
+  yield * backUpWithCluster(holder, await workerOf(holder, name, context), context)
 }
 
 export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, BackupView>>> => ({
@@ -130,6 +165,16 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
     await enable(holder, input, context)
     if (!input.readOnly) yield * backUpWithCluster(holder, await workerOf(holder, CLUSTER, context), context)
   }, { needs: 'admin', audit: ({ location }) => location }),
+
+  'backup-read-back': defineAsk(
+    z.strictObject({ name: name.optional() }), ({ name }, context: Asked) => readBack(holder, name, context),
+    { needs: 'operator', audit: ({ name = 'all' }) => name }
+  ),
+
+  'backup-repair': defineAsk(
+    z.strictObject({ name }), ({ name }, context: Asked) => repairAndBackUp(holder, name, context),
+    { needs: 'admin', audit: ({ name }) => name }
+  ),
 
   'backup-list': defineAsk(
     z.strictObject({ name: name.optional() }), ({ name }, { view }: Asked) => list(view, name), { fromLog: true }

@@ -1,4 +1,4 @@
-/** Settings of the role: the retention. Where backups go is a secret (target.ts), since it comes with keys. */
+/** Settings of the role. Where backups go is a secret (target.ts), since it comes with keys. */
 import * as z from 'zod'
 
 const periods = (unit: string, count: number): z.ZodDefault<z.ZodInt> =>
@@ -9,6 +9,9 @@ export const config = z.strictObject({
   keepHourly: periods('hours', 24),
   keepDaily: periods('days', 7),
   keepWeekly: periods('weeks', 4),
-  keepMonthly: periods('months', 6)
+  keepMonthly: periods('months', 6),
+  // restic divides a repository into at most 256 parts.
+  readBackDays: z.int().min(0).max(256).default(30)
+    .describe('Number of days in which all data of each repository is read back, a part each day; 0 for never.')
 })
 export type Config = z.output<typeof config>

@@ -1,12 +1,14 @@
 /** `backup enable`: checks a target, and then lets the cluster use it. */
 import { isDeepStrictEqual } from 'node:util'
 import { backupLocation, repositoryAccess } from '@hivemind/contracts'
-import { accessProblem, clusterAccess, isMissing } from '@hivemind/system/restic'
+import { accessProblem, isDamaged, isMissing } from '@hivemind/system/restic'
 import * as z from 'zod'
+import { damageOf, newHealth, showsDamage, writeHealth } from './health/damage.ts'
+import { healthOf, presentAccess, presentBackups } from './health/generations.ts'
 import { type Holder, readTarget } from './holder.ts'
-import { accessTo, derive, TARGET_SECRET, type Target } from './target.ts'
-import { type Backup, CLUSTER } from './view.ts'
-import { type BackupContext, backupsUnder, isWhole } from './worker.ts'
+import { derive, TARGET_SECRET, type Target } from './target.ts'
+import { type Backup, CLUSTER, emptySubject, isWhole, type Subject, storedBytes } from './view.ts'
+import type { BackupContext } from './worker.ts'
 
 export const enableInput = z.strictObject({
   location: backupLocation,
@@ -30,21 +32,44 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
     throw new Error('that is not the present recovery key of this cluster; hivemind secret rotate makes a new one')
   const before = await readTarget(context)
   const target = targetOf(input, before, context.view.lineage)
-  const store = holder.openStore(clusterAccess(target, recoveryKey), context.signal)
-  const found = await store.snapshots().catch(error => { if (readOnly || !isMissing(error)) throw error })
+  const cluster = context.view.subjects[CLUSTER] ?? emptySubject(CLUSTER)
+  const access = presentAccess(target, cluster, recoveryKey)
+  const store = holder.openStore(access, context.signal)
+  const found = await store.probe().then(store.snapshots).catch((error: unknown) => {
+    if (isMissing(error) && !readOnly) return undefined
+    // A damaged repository must not keep out new keys, which its repair may need.
+    if (before !== null && !isMissing(error) && showsDamage(error, access)) return []
+    throw error
+  })
   // A cluster without a target may have been restored from a file that is older than the first `backup enable`.
   const isTakeover = before === null ? (found ?? []).length > 0 : before.writer !== target.writer
   if (isTakeover && !readOnly && !yes)
     throw new Error('this cluster may be a copy; if no other cluster writes to that repository any more, add --yes')
-  const lost = readOnly ? [] : await lostBackups(holder, target, recoveryKey, context)
+  const findings = readOnly ? [] : await inspect(holder, target, recoveryKey, context)
+  const lost = findings.flatMap(one => one.lost)
   if (lost.length > 0 && !forgetMissing) {
     throw new Error(`${target.location} lacks ${lost.length} of the listed backups; copy them there, or add ` +
       '--forget-missing to take them off the list')
   }
-  if (found === undefined) await store.create()
+  const isMove = before?.location !== target.location
+  const damaged = findings.find(({ damage }) => damage !== undefined)
+  if (damaged !== undefined && isMove && !forgetMissing) {
+    throw new Error(`${target.location} has no whole copy of ${damaged.subject.name}: ${damaged.damage}; copy it ` +
+      'again, or add --forget-missing to use it as it is')
+  }
+  // The worker tries again, and then reports the remains of a repository as damage.
+  if (found === undefined) await store.create().catch(error => { if (!isDamaged(error)) throw error })
   await holder.interrupt(async () => {
     await context.writeSecret(TARGET_SECRET, JSON.stringify({ ...target, confirmedAt: holder.now() }))
     for (const backup of lost) await context.resources.remove(backup, { reason: 'the repository lacks it' })
+    for (const { subject, damage, lost } of context.view.keepsHealth ? findings : []) {
+      const health = healthOf(context.view.subjects[subject.name] ?? subject, recoveryKey) ??
+        newHealth(subject, recoveryKey, holder.now())
+      // Known damage is no longer certain in another place, or without the lost backups, so it is checked again.
+      const cause = damage ?? (isMove || lost.length > 0 ? health.damage?.cause : undefined)
+      if (cause !== undefined)
+        await writeHealth(context, subject, { ...health, damage: damageOf(cause) }, 'backup enable has checked it')
+    }
   })
 }
 
@@ -62,17 +87,29 @@ function targetOf (input: EnableInput, before: Target | null, lineage: string): 
   return { location, keys, hypervisorKeys, borrowsKeys, seed, writer: readOnly ? null : lineage, confirmedAt: 0 }
 }
 
-/** The recorded backups that a new target does not have. */
-async function lostBackups (
+interface Finding { readonly subject: Subject, readonly lost: readonly Backup[], readonly damage?: string }
+
+/** Which recorded backups a target lacks, and whether it has all files that the others need. */
+async function inspect (
   { openStore }: Holder, target: Target, recoveryKey: string, { view, signal }: BackupContext
-): Promise<readonly Backup[]> {
-  const lost: Backup[] = []
+): Promise<readonly Finding[]> {
+  const findings: Finding[] = []
   for (const subject of Object.values(view.subjects)) {
-    const backups = backupsUnder(subject, recoveryKey)
+    const backups = presentBackups(subject, recoveryKey)
     if (backups.length === 0) continue
-    const access = subject.name === CLUSTER ? clusterAccess(target, recoveryKey) : accessTo(target, subject.name)
-    const found = await openStore(access, signal).snapshots().catch(error => { if (!isMissing(error)) throw error })
-    lost.push(...backups.filter(backup => !isWhole(backup, found ?? [])))
+    const access = presentAccess(target, subject, recoveryKey)
+    const store = openStore(access, signal)
+    let lost: readonly Backup[] = []
+    try {
+      const found = await store.snapshotIds()
+      lost = backups.filter(backup => !isWhole(backup, found))
+      await store.check(storedBytes(backups))
+      findings.push({ subject, lost })
+    } catch (error) {
+      if (isMissing(error)) findings.push({ subject, lost: backups })
+      else if (showsDamage(error, access)) findings.push({ subject, lost, damage: (error as Error).message })
+      else throw error
+    }
   }
-  return lost
+  return findings
 }

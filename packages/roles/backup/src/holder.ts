@@ -2,7 +2,7 @@
 import type { Step } from './steps.ts'
 import type { OpenStore } from './store.ts'
 import { TARGET_SECRET, type Target, target } from './target.ts'
-import { type BackupContext, type Session, Worker } from './worker.ts'
+import { type BackupContext, mayWrite, type Session, Worker } from './worker.ts'
 
 /** The limit is low because the holder is a voter, and each start of restic uses half a second of CPU for its key. */
 const RUNNING_MAX = 3
@@ -51,7 +51,7 @@ export class Holder {
   async interrupt (change?: () => Promise<void>): Promise<void> {
     await this.#inTurn(async () => {
       this.#stop.abort()
-      await Promise.all([...this.workers.values()].map(({ running }) => running?.ended))
+      await Promise.all([...this.workers.values()].flatMap(one => [one.running?.ended, one.reader.running?.ended]))
       this.workers.clear()
       this.session = undefined
       this.obstacle = null
@@ -85,6 +85,16 @@ export class Holder {
       // The worker goes to the end of the queue, so that subjects that keep failing do not starve the others.
       workers.delete(name)
       workers.set(name, worker)
+    }
+    this.#startReaders(session, recoveryKey)
+  }
+
+  /** Readers have a limit of their own, one step of each type, so that they take no place from a backup. */
+  #startReaders (session: Session, recoveryKey: string): void {
+    const workers = [...this.workers.values()]
+    for (const { reader, running } of workers) {
+      const step = reader.nextStep(recoveryKey, mayWrite(session) && running?.step.type !== 'prune')
+      if (step !== undefined && workers.every(one => one.reader.running?.step.type !== step.type)) reader.start(step)
     }
   }
 

@@ -2,11 +2,7 @@
  * The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/how-to/backups.md.
  */
 import {
-  BACKUP_JOB,
-  BACKUP_RECORD,
-  BACKUP_ROLE,
-  logSchemas,
-  RELEASE_SNAPSHOT_SUPPORT,
+  BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY, BACKUP_ROLE, logSchemas, READ_BACK, RELEASE_SNAPSHOT_SUPPORT,
   REPLICA_SECRET_FIELD
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
@@ -15,10 +11,10 @@ import { config } from './config.ts'
 import { Holder } from './holder.ts'
 import { backupMetrics, NOT_ENABLED, problemsOf } from './problems.ts'
 import { resticStore } from './store.ts'
-import { READ_KINDS, READ_TOPICS, REPOSITORY, selectView } from './view.ts'
+import { READ_KINDS, READ_TOPICS, selectView } from './view.ts'
 
 /** The reference manual describes the fields of these kinds. */
-export const kinds = [BACKUP_JOB, BACKUP_RECORD, REPOSITORY]
+export const kinds = [BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY]
 const names = kinds.map(({ name }) => name)
 
 const holder = new Holder(resticStore(process.cwd()), steadyNow)
@@ -30,7 +26,7 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'stop',
   stallMs: 600_000,
-  performs: [RELEASE_SNAPSHOT_SUPPORT.uploads],
+  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads],
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

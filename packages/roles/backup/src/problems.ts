@@ -1,6 +1,7 @@
 /** Problems and metrics. The age of the last success counts most, since it also shows a failure that nobody reports. */
 import { BACKUP_ROLE } from '@hivemind/contracts'
 import { gauge, type Metric, type Problem } from '@hivemind/role'
+import { repairRemedy } from './health/damage.ts'
 import type { Holder } from './holder.ts'
 import { MINUTE_MS } from './retention.ts'
 import { type Activity, CLUSTER_INTERVAL_MS, newestAt } from './steps.ts'
@@ -61,7 +62,23 @@ export function problemsOf (holder: Holder): Problem[] {
   if (obstacle !== null) return roleProblems(holder)
   const enable = enableCommand(session?.target.location)
   const ofSubjects = [...workers.values()].flatMap(worker => [...subjectProblems(worker, now(), enable)])
-  return [...roleProblems(holder), ...ofSubjects]
+  return [...roleProblems(holder), ...ofSubjects, ...damageProblems(holder), ...unreadProblems(holder)]
+}
+
+export const damageProblems = ({ workers }: Holder): Problem[] =>
+  [...workers].filter(([, { reader }]) => reader.damage !== undefined).map(([object, { reader }]) => ({
+    object, severity: 'warning', type: 'backup-damaged', remedy: repairRemedy(object),
+    cause: `even new backups of ${object} may not be restorable: ${reader.damage}`
+  }))
+
+function unreadProblems ({ workers, session }: Holder): Problem[] {
+  if (session === null || session === undefined || !mayWrite(session)) return []
+  const late = [...workers].filter(([, { reader }]) => reader.isOverdue && reader.damage === undefined)
+  return late.map(([object, { reader: { failure } }]) => ({
+    object, severity: 'warning', type: 'backup-unread',
+    cause: `reading back ${object} is more than a day late${failure === undefined ? '' : `: ${failure.cause}`}`,
+    remedy: `Read all of it now, which also shows what fails: hivemind backup verify --read-back --app ${object}`
+  }))
 }
 
 function * subjectProblems (worker: Worker, now: number, enable: string): Generator<Problem, void, void> {
@@ -75,20 +92,15 @@ function * subjectProblems (worker: Worker, now: number, enable: string): Genera
     const remedy = `Make one, which also shows what fails: hivemind app backup ${object}`
     yield { ...about, type: 'backup-overdue', cause, remedy }
   }
+  const isDamaged = worker.reader.damage !== undefined
   for (const [activity, { cause, tries, isDamage }] of failures) {
-    if (isDamage) {
-      yield {
-        ...about, type: 'backup-damaged', cause: `even new backups of ${object} may not be restorable: ${cause}`,
-        remedy: 'Bring its files back, or repair it: docs/how-to/backups.md#repair-a-repository'
-      }
-      continue
-    }
+    if (isDamaged && (isDamage || activity === 'prune')) continue
     const failure = FAILURES[activity]
     const remedy = `Remove the cause; it is tried again by itself. If the place or keys have changed: ${enable}`
     if (tries >= TRIES_MIN) yield { ...about, ...failure, cause: `${object} ${failure.cause}: ${cause}`, remedy }
   }
   const missing = backups.filter(({ name }) => lost.includes(name)).length
-  if (missing === 0) return
+  if (missing === 0 || isDamaged) return
   yield {
     ...about, type: 'backup-missing', cause: `the repository of ${object} lacks ${missing} of its backups`,
     remedy: `Bring its files back, or take these backups off the list: ${enable} --forget-missing`

@@ -11,7 +11,7 @@ export const HOUR_MS = 60 * MINUTE_MS
 export const DAY_MS = 24 * HOUR_MS
 
 /** In UTC. Weeks begin on Monday, and 1970 began on a Thursday. */
-const PERIODS: ReadonlyArray<readonly [keyof Config, (at: number) => number | string]> = [
+const PERIODS: ReadonlyArray<readonly [keyof Config & `keep${string}`, (at: number) => number | string]> = [
   ['keepLast', at => at],
   ['keepHourly', at => Math.floor(at / HOUR_MS)],
   ['keepDaily', at => Math.floor(at / DAY_MS)],
@@ -27,7 +27,7 @@ const latestOf = (backups: readonly Backup[]): Backup => backups.reduce((best, o
 export function expiredBackups (subject: Subject, config: Config): Backup[] {
   const { backups, images, restoring } = subject
   const [last] = backups
-  // Backups under an earlier recovery key leave the list. They stay in a repository that the cluster cannot open.
+  // The cluster's backups from before a new recovery key or a repair leave the list, but stay in their repository.
   const isOfOldKey = ({ parts }: Backup): boolean =>
     subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
   const candidates = backups.filter(backup => isRegular(backup) && !isOfOldKey(backup))

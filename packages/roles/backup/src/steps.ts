@@ -4,6 +4,7 @@
  */
 import { type BackupJob, type BackupPart, isMisdated } from '@hivemind/contracts'
 import type { Config } from './config.ts'
+import { presentBackups, presentSecret } from './health/generations.ts'
 import { awaitingUpload, type Moment, momentOf, uploadedBy, uploadOrders } from './release-snapshots.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith, type Subject } from './view.ts'
@@ -11,7 +12,8 @@ import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith,
 /** Each activity has its own failures and its own backoff, so that one does not hold up the others. */
 export type Activity = 'backup' | 'upload-snapshot' | 'save-images' | 'fetch-images' | 'prune'
 
-export type Order = { readonly node: string } & Partial<Pick<BackupJob, 'guests' | 'from' | 'images' | 'restoreImages'>>
+export type Order =
+  { readonly node: string } & Partial<Pick<BackupJob, 'secret' | 'guests' | 'from' | 'images' | 'restoreImages'>>
 
 export type Step = { readonly activity: Activity } & (
   | { readonly type: 'grant' | 'save-cluster' | 'prune' }
@@ -30,6 +32,8 @@ export interface SubjectState {
   readonly config: Config
   readonly now: number
   readonly mayWrite: boolean
+  /** False while the repository is being read back, or is known to be damaged. */
+  readonly mayPrune: boolean
   /** The digest that the secret for hypervisors should have. */
   readonly granted: string
   /** The folder of the cluster's backups for the present recovery key. */
@@ -78,7 +82,7 @@ export function * stepsFor (state: SubjectState): Generator<Step, void, void> {
     yield * saveSources(state)
   }
   if (isIdle('save-images')) yield * saveImages(state)
-  if (isPruneDue(state)) yield { type: 'prune', activity: 'prune' }
+  if (state.mayPrune && isPruneDue(state)) yield { type: 'prune', activity: 'prune' }
 }
 
 /** The next step for a run that was ordered: record it once all its jobs are done, or end it if one has failed. */
@@ -90,6 +94,7 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   // A holder has crashed while it created or removed these jobs, or they came with a restored log.
   if (jobs.length < run.jobs || state.subject.backups.some(({ name }) => name === run.name)) return yield end
   if (jobs.some(({ node }) => node === '') || !(state.mayWrite || isFetch)) return yield end
+  if (!isFetch && jobs[0].secret !== presentSecret(state.subject)) return yield end // A repair has overtaken the run.
   const snapshot = uploadedBy(jobs[0], state.subject)
   const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
   // An upload that was complete when its snapshot was dropped still counts.
@@ -128,8 +133,12 @@ export const newestAt = (subject: Subject, part: string, now: number): number | 
   subject.backups.filter(isRegular)
     .find(({ at, parts }) => !isMisdated(at, now) && parts.some(({ name }) => name === part))?.at
 
+/** After a repair, everything is owed again. The cluster needs no filter, since its part is named after its folder. */
+const sinceRepair = (subject: Subject): Subject =>
+  subject.name === CLUSTER ? subject : { ...subject, backups: presentBackups(subject) }
+
 function isDue ({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
-  const last = newestAt(subject, part, now)
+  const last = newestAt(sinceRepair(subject), part, now)
   return last === undefined || last < requestedAt || now - last >= intervalMs
 }
 
@@ -160,7 +169,7 @@ export const isSourceDue = (state: SubjectState): boolean =>
 function * saveSources (state: SubjectState): Generator<Step, void, void> {
   const { subject: { sources, isStarting }, view: { nodes } } = state
   if (isStarting && state.requestedAt === 0 && state.now - state.since < STARTING_MS) return
-  if (state.requestedAt === 0 && makesWayForPrune(state)) return
+  if (state.requestedAt === 0 && state.mayPrune && makesWayForPrune(state)) return
   if (!isSourceDue(state)) return
   const lost = sources.find(({ node }) => nodes[node]?.reachable !== true)
   if (lost !== undefined) {
@@ -183,7 +192,7 @@ function * uploadSnapshot ({ subject, view: { nodes } }: SubjectState): Generato
 }
 
 export const unsavedImages = (subject: Subject): string[] =>
-  [...new Set(subject.images.serving)].filter(image => newestWith(subject, image) === undefined)
+  [...new Set(subject.images.serving)].filter(image => newestWith(sinceRepair(subject), image) === undefined)
 
 export const workingHosts = ({ hosts }: Subject, { nodes }: BackupView): string[] =>
   hosts.filter(id => nodes[id]?.reachable === true && nodes[id].images !== null)
@@ -200,10 +209,14 @@ function * saveImages ({ subject, view }: SubjectState): Generator<Step, void, v
 /** Restore the images that no node has. One node fetches them, and the others get them from that node. */
 function * fetchImages ({ subject, view }: SubjectState): Generator<Step, void, void> {
   const [node] = workingHosts(subject, view)
-  const restoreImages = [...new Set([...subject.images.serving, ...subject.images.wanted])]
+  const lacking = [...new Set([...subject.images.serving, ...subject.images.wanted])]
     .filter(image => !Object.values(view.nodes).some(({ reachable, images }) => reachable && images?.includes(image)))
-    .flatMap(image => newestWith(subject, image)?.parts.find(({ name }) => name === image) ?? [])
-    .map(({ name: sha256, snapshot }) => ({ sha256, snapshot })).slice(0, IMAGES_MAX)
-  if (node !== undefined && restoreImages.length > 0)
-    yield { type: 'order', activity: 'fetch-images', orders: [{ node, restoreImages }] }
+    .flatMap(sha256 => {
+      const { secret = '', parts = [] } = newestWith(subject, sha256) ?? {}
+      return parts.filter(({ name }) => name === sha256).map(({ snapshot }) => ({ sha256, snapshot, secret }))
+    }).slice(0, IMAGES_MAX)
+  if (node === undefined || lacking.length === 0) return
+  const orders = [...Map.groupBy(lacking, ({ secret }) => secret)].map(([secret, images]) =>
+    ({ node, secret, restoreImages: images.map(({ sha256, snapshot }) => ({ sha256, snapshot })) }))
+  yield { type: 'order', activity: 'fetch-images', orders }
 }

@@ -1,59 +1,126 @@
 /** What the holder does in repositories. Starts restic, always with a time limit, since a server may go silent. */
 import { mkdir, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { hostname } from 'node:os'
+import { basename, join } from 'node:path'
 import { type BackupPart, CLUSTER_BACKUP_FILE, type RepositoryAccess } from '@hivemind/contracts'
+import { commandLineOf } from '@hivemind/system'
 import { listSnapshots, type ResticOptions, restic, resticMessages, type Snapshot } from '@hivemind/system/restic'
-import { HOUR_MS, MINUTE_MS } from './retention.ts'
+import type { Part } from './health/schedule.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
 
 export interface ClusterContent {
   readonly write: (file: string) => Promise<void>
   /** By subject, for people who have only restic and the recovery key. */
   readonly passwords: Readonly<Record<string, string>>
-  readonly tag: string
+  readonly tags: readonly string[]
 }
 
 export interface Store {
+  /** Open the repository, and give a silent server little time, because a person is waiting. */
+  readonly probe: () => Promise<unknown>
   readonly create: () => Promise<unknown>
   /** Listing the snapshots writes nothing, not even a lock. */
   readonly snapshots: () => Promise<readonly Snapshot[]>
+  /** Unlike `snapshots`, this opens none of them, and so leaves out none whose download has failed. */
+  readonly snapshotIds: () => Promise<ReadonlyArray<Pick<Snapshot, 'id'>>>
+  /**
+   * Check that all files are there with their sizes, and that snapshots, indexes and directories can be read. Also read
+   * a part of the data, if one is given. It takes no lock, and fails at the first damage.
+   */
+  readonly check: (storedBytes: number, part?: Part) => Promise<unknown>
   /** Remove the locks of dead processes on this host, and those that nobody has renewed for 30 minutes. */
   readonly unlock: () => Promise<unknown>
   /** Forget snapshots, and prune. This fails if the repository lacks data that a remaining snapshot needs. */
-  readonly forget: (snapshots: readonly string[]) => Promise<unknown>
+  readonly forget: (snapshots: readonly string[], storedBytes: number) => Promise<unknown>
   readonly saveCluster: (content: ClusterContent) => Promise<Omit<BackupPart, 'type' | 'name'>>
 }
 
+type Limited = ResticOptions & { readonly signal: AbortSignal }
+
 export type OpenStore = (access: RepositoryAccess, signal: AbortSignal) => Store
 
+const PROBE_MS = 30_000
 const SHORT_MS = 5 * MINUTE_MS
+const MIB = 1_048_576
+/** restic asks no process about a lock that is older than this. */
+const STALE_LOCK_MS = 30 * MINUTE_MS
+
 /** Backups wait while restic prunes, so one prune repacks only this much, and leaves the rest for the next day. */
-const PRUNE = ['--max-repack-size', '4G', '--quiet']
+export const repackMiB = (storedBytes: number): number => Math.max(4_096, Math.ceil(storedBytes / MIB / 4))
+/** An hour, and a second for each MiB. */
+export const limitMs = (mib: number): number => Math.min(7 * DAY_MS, HOUR_MS + Math.ceil(mib) * 1_000)
+
 /** This many snapshot IDs fit on a command line. */
 const FORGET_MAX = 10_000
 
 /** @param directory - only this account can read it */
 export const resticStore = (directory: string): OpenStore => (access, signal) => {
-  async function within<Result> (ms: number, work: (options: ResticOptions) => Promise<Result>): Promise<Result> {
+  async function within<Result> (ms: number, work: (options: Limited) => Promise<Result>): Promise<Result> {
     const late = new AbortController()
-    const timer = setTimeout(() => late.abort(new Error(`restic did not end in ${ms / MINUTE_MS} minutes`)), ms)
+    const timer = setTimeout(() => late.abort(new Error(`restic did not end in ${ms / 1_000} seconds`)), ms)
     const options = { signal: AbortSignal.any([signal, late.signal]), cacheDir: join(directory, 'cache') }
     try { return await work(options) } finally { clearTimeout(timer) }
   }
   return {
+    probe: () => within(PROBE_MS, options => restic(access, ['cat', '--no-lock', 'config'], options)),
     create: () => within(SHORT_MS, options => restic(access, ['init'], options)),
     snapshots: () => within(SHORT_MS, options => listSnapshots(access, options)),
-    unlock: () => within(SHORT_MS, options => restic(access, ['unlock'], options)),
-    forget: ids => {
+    snapshotIds: () =>
+      within(SHORT_MS, async options => (await list(access, 'snapshots', options)).map(id => ({ id }))),
+    check: (bytes, part) => within(limitMs(bytes / MIB / (part?.of ?? 1)), async ({ signal }) => {
+      // With a fixed name, the next check removes what a crash has left.
+      const cacheDir = join(directory, part === undefined ? 'check' : 'read-back')
+      await check(access, part, cacheDir, signal)
+    }),
+    unlock: () => within(SHORT_MS, options => unlock(access, options)),
+    forget: (ids, bytes) => {
+      const limit = ['--max-repack-size', `${repackMiB(bytes)}M`, '--quiet']
       const command = ids.length === 0 ? ['prune'] : ['forget', '--prune', ...ids.slice(0, FORGET_MAX)]
-      return within(HOUR_MS, options => restic(access, [...command, ...PRUNE], options))
+      return within(limitMs(repackMiB(bytes)), options => restic(access, [...command, ...limit], options))
     },
     saveCluster: content =>
       within(HOUR_MS, options => saveCluster(access, content, join(directory, 'cluster'), options))
   }
 }
 
+const list = async (access: RepositoryAccess, type: string, options: ResticOptions): Promise<readonly string[]> =>
+  (await restic(access, ['list', '--no-lock', type], options)).match(/^[0-9a-f]{64}$/gm) ?? []
+
+/** The cache begins empty, because a good copy there would hide a bad file in the repository. */
+async function check (
+  access: RepositoryAccess, part: Part | undefined, cacheDir: string, signal: AbortSignal
+): Promise<void> {
+  const damage = new AbortController()
+  const subset = part === undefined ? [] : [`--read-data-subset=${part.number}/${part.of}`]
+  await mkdir(cacheDir, { recursive: true })
+  try {
+    await restic(access, ['check', '--no-lock', '--quiet', ...subset],
+      { cacheDir, signal: AbortSignal.any([signal, damage.signal]), onDamage: error => damage.abort(error) })
+  } finally { await rm(cacheDir, { recursive: true, force: true }) }
+}
+
+/**
+ * restic tests whether the owner of a lock lives by sending it SIGHUP, which ends most other programs. So while a lock
+ * names a process ID that has gone to another program, as after a reboot, all locks stay.
+ */
+async function unlock (access: RepositoryAccess, options: ResticOptions): Promise<void> {
+  const locks = await list(access, 'locks', options)
+  for (const id of locks) {
+    const printed = await restic(access, ['cat', '--no-lock', 'lock', id], options).catch((error: unknown) => {
+      // Its owner has removed it meanwhile, or it was never written whole, and restic skips it too.
+      if (/does not exist|no such file|no matching ID|invalid data|too short/.test(String(error))) return '{}'
+      throw error
+    })
+    const { time, hostname: host, pid } = JSON.parse(printed.slice(printed.indexOf('{')))
+    if (host !== hostname() || Date.now() - Date.parse(time) > STALE_LOCK_MS) continue
+    const [program] = commandLineOf(Number(pid))
+    if (program !== undefined && basename(program) !== 'restic') return
+  }
+  if (locks.length > 0) await restic(access, ['unlock'], options)
+}
+
 async function saveCluster (
-  access: RepositoryAccess, { write, passwords, tag }: ClusterContent, cwd: string, options: ResticOptions
+  access: RepositoryAccess, { write, passwords, tags }: ClusterContent, cwd: string, options: ResticOptions
 ): ReturnType<Store['saveCluster']> {
   await rm(cwd, { recursive: true, force: true })
   await mkdir(cwd, { mode: 0o700 })
@@ -62,7 +129,7 @@ async function saveCluster (
     // The backup goes through a file. On a pipe, restic would take a crash of the writer for the end of the data.
     await write(join(cwd, CLUSTER_BACKUP_FILE))
     await writeFile(join(cwd, 'passwords.json'), `${JSON.stringify(passwords, null, 2)}\n`, { mode: 0o600 })
-    await resticMessages(access, ['backup', '--force', '--tag', tag, '.'], message => {
+    await resticMessages(access, ['backup', '--force', '--tag', tags.join(), '.'], message => {
       if (message['message_type'] === 'summary') summary = message
     }, { ...options, cwd })
   } finally {

@@ -1,6 +1,7 @@
 /** Where backups go, and the repository and password of each subject there. Pure. */
 import { createHmac, hash } from 'node:crypto'
 import { BACKUP_ROLE, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
+import { folderOf } from '@hivemind/system/restic'
 import * as z from 'zod'
 
 /** The whole target is one secret, so that `backup enable` changes it in one write. No resource names this secret. */
@@ -25,12 +26,12 @@ export const derive = (key: string, purpose: string): string => createHmac('sha2
 
 export const digestOf = (text: string): string => hash('sha256', text, 'hex').slice(0, 32)
 
-export const accessTo = ({ location, keys, seed }: Target, subject: string): RepositoryAccess =>
-  ({ repository: `${location}/${subject}`, password: derive(seed, subject), keys })
+export const accessTo = ({ location, keys, seed }: Target, subject: string, generation = 1): RepositoryAccess =>
+  ({ repository: `${location}/${folderOf(subject, generation)}`, password: derive(seed, subject), keys })
 
-/** The name of the secret with which hypervisors open a subject's repository. The subject's own name is too long. */
-export const secretOf = (subject: string): string => `${BACKUP_ROLE}.${digestOf(subject)}`
+/** The name of the secret with which hypervisors open a repository. The name of its folder is too long. */
+export const secretOf = (folder: string): string => `${BACKUP_ROLE}.${digestOf(folder)}`
 
 /** The value of that secret. */
-export const grantOf = (target: Target, subject: string): string =>
-  JSON.stringify({ ...accessTo(target, subject), keys: target.hypervisorKeys })
+export const grantOf = (target: Target, subject: string, generation: number): string =>
+  JSON.stringify({ ...accessTo(target, subject, generation), keys: target.hypervisorKeys })

@@ -8,13 +8,14 @@ import {
   BACKUP_JOB,
   BACKUP_JOBS,
   BACKUP_RECORD,
+  BACKUP_REPOSITORY,
   type BackupJob,
   type BackupJobFact,
   type BackupRecord,
   backupIntervalMs,
   backupJobFact,
   backupSchedule,
-  backupSubject,
+  DAMAGE_SIGHTINGS,
   type DefinitionOf,
   defineKind,
   defineTopic,
@@ -27,6 +28,7 @@ import {
   owesBackups,
   PROTECTED_VOLUMES,
   publishersOf,
+  READ_BACK,
   RELEASE_SNAPSHOT,
   type ReleaseSnapshot,
   readFacts,
@@ -40,12 +42,6 @@ import type { ResourceRow, RoleState } from '@hivemind/role'
 import * as z from 'zod'
 
 export const CLUSTER = 'cluster'
-
-export const REPOSITORY = defineKind('hivemind-backup-repository', {
-  subject: backupSubject.describe('Whose backups it holds.'),
-  granted: z.string().max(32).describe('Digest of the secret that was last written for hypervisors.'),
-  prunedAt: z.int().min(0).describe('When it was last pruned, in milliseconds since 1970.')
-})
 
 // The fields that this role needs of the kinds and facts of others.
 const GUEST = defineKind(GUEST_KINDS.guest, {
@@ -66,7 +62,7 @@ const OFFERS = defineTopic(GUEST_TOPICS.hypervisors, z.object({ node: z.object({
 
 export const READ_KINDS =
   [GUEST.name, KERNEL.name, GUEST_KINDS.network, APP.name, RELEASE.name, REVISION.name, RELEASE_SNAPSHOT.name]
-export const READ_TOPICS = [BACKUP_JOBS, OFFERS.name]
+export const READ_TOPICS = [BACKUP_JOBS, OFFERS.name, DAMAGE_SIGHTINGS.name]
 
 type Logged = Pick<ResourceRow, 'id' | 'name' | 'version'> & { readonly changedIndex: number }
 
@@ -97,7 +93,7 @@ export interface Subject {
   readonly hosts: string[]
   /** The images of the serving release, of the newest release, and of all releases that are kept for rollbacks. */
   readonly images: Readonly<Record<'serving' | 'wanted' | 'kept', string[]>>
-  repository?: DefinitionOf<typeof REPOSITORY> & Logged
+  repository?: DefinitionOf<typeof BACKUP_REPOSITORY> & Logged
   isAdminOnly: boolean
   /** Whether the subject is an application of which no release has served yet. */
   isStarting: boolean
@@ -109,6 +105,10 @@ export interface BackupView {
   readonly lineage: string
   /** Whether hypervisors still have the manifest of a release that knows no backups. */
   readonly awaitsUpgrade: boolean
+  /** Whether the log takes the health of repositories. A holder of release 0.1.3 would ignore a repair. */
+  readonly keepsHealth: boolean
+  /** Where hypervisors have met damage. */
+  readonly sightings: ReadonlyArray<{ readonly node: string, readonly secret: string, readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
   readonly nodes: Readonly<Record<string, Node>>
   /** Log index of the last backup or release, which the backup of the cluster must include. */
@@ -131,6 +131,16 @@ export const isRegular = (backup: BackupRecord): boolean => hasData(backup) && b
 export const newestWith = ({ backups }: Subject, part: string): Backup | undefined =>
   backups.find(({ parts }) => parts.some(({ name }) => name === part))
 
+export const isWhole = (
+  { parts }: { readonly parts: Readonly<Backup['parts']> }, found: ReadonlyArray<{ readonly id: string }>
+): boolean => parts.every(({ snapshot }) => found.some(({ id }) => id === snapshot))
+
+/** A rough size of the repository that has these backups: the largest, and what each has added. */
+export function storedBytes (backups: readonly Backup[]): number {
+  const largest = Math.max(0, ...backups.map(({ parts }) => parts.reduce((sum, { bytes }) => sum + bytes, 0)))
+  return backups.flatMap(({ parts }) => parts).reduce((sum, { addedBytes }) => sum + addedBytes, largest)
+}
+
 const logged = ({ id, name, version, changedIndex = 0 }: ResourceRow): Logged => ({ id, name, version, changedIndex })
 
 export function selectView ({ resources, members, feeds, lineage = '', capabilities = [] }: RoleState): BackupView {
@@ -143,7 +153,7 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   addGuests(resources, mounted, subject)
   const records = readRows(BACKUP_RECORD, resources).map(({ row, definition }) => ({ ...definition, ...logged(row) }))
   for (const backup of records.sort(newestBackupFirst)) subject(backup.subject).backups.push(backup)
-  for (const { row, definition } of readRows(REPOSITORY, resources))
+  for (const { row, definition } of readRows(BACKUP_REPOSITORY, resources))
     subject(definition.subject).repository = { ...definition, ...logged(row) }
   for (const { row, definition } of readRows(BACKUP_JOB, resources)) {
     const facts = feeds.find(({ topic, origin }) => topic === BACKUP_JOBS && origin === row.parent)?.facts
@@ -158,6 +168,9 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   const news = [...records.filter(one => one.subject !== CLUSTER), ...resources.filter(({ kind }) => kind === APP.name)]
   return {
     lineage, subjects, nodes, lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
+    keepsHealth: capabilities.includes(READ_BACK),
+    sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)]
+      .flatMap(([id, { facts }]) => facts.sightings.map(one => ({ ...one, node: nodes[id]?.name ?? id }))),
     awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)
   }
 }

@@ -6,17 +6,23 @@
  * - a repository is created only while the log knows no backup in it;
  * - what it keeps in memory only delays or repeats work when it is lost, or leaves a snapshot too many.
  */
-import { BACKUP_JOB, BACKUP_RECORD, type BackupRecord } from '@hivemind/contracts'
+import { BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY, type BackupRecord } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
-import { clusterAccess, clusterFolder, isDamaged, isMissing, type Snapshot } from '@hivemind/system/restic'
+import { folderOf, isMissing, type Snapshot } from '@hivemind/system/restic'
+import { indexTag, writerTag } from './cluster-snapshots.ts'
 import type { Config } from './config.ts'
+import { showsDamage } from './health/damage.ts'
+import { generationOf, presentAccess, presentBackups, presentFolder, presentSecret } from './health/generations.ts'
+import { Reader } from './health/reader.ts'
 import type { Moment } from './release-snapshots.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Activity, isSourceDue, type Order, type Step, type SubjectState, stepsFor } from './steps.ts'
 import type { OpenStore, Store } from './store.ts'
 import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
-import { type Backup, type BackupView, CLUSTER, emptySubject, type Job, REPOSITORY, type Subject } from './view.ts'
+import {
+  type Backup, type BackupView, CLUSTER, emptySubject, isWhole, type Job, type Subject, storedBytes
+} from './view.ts'
 
 export type BackupContext = Pick<Context<Config, BackupView>,
   'view' | 'config' | 'signal' | 'resources' | 'refresh' | 'secret' | 'writeSecret' | 'removeSecret' | 'backup' | 'log'>
@@ -36,23 +42,13 @@ const RETRY_MS = 10_000
 /** Backups wait while restic prunes, so a prune that keeps failing must not come back as often. */
 const retryMsMax = (activity: Activity): number => activity === 'prune' ? 6 * HOUR_MS : 5 * MINUTE_MS
 
-const writerTag = ({ writer }: Target): string => `lineage=${writer}`
-
 /** A restored copy of a cluster has another lineage, and only reads the repository until an admin confirms it. */
 export const mayWrite = ({ target, context }: Session): boolean => target.writer === context.view.lineage
-
-/** The backups of a subject that should be in its present repository. */
-export const backupsUnder = ({ name, backups }: Subject, recoveryKey: string): readonly Backup[] =>
-  name === CLUSTER ? backups.filter(({ parts }) => parts[0]?.name === clusterFolder(recoveryKey)) : backups
-
-export const isWhole = (
-  { parts }: { readonly parts: Readonly<Backup['parts']> },
-  found: readonly Snapshot[]
-): boolean => parts.every(({ snapshot }) => found.some(({ id }) => id === snapshot))
 
 export class Worker {
   readonly #name: string
   readonly #session: Session
+  readonly reader: Reader
   readonly failures = new Map<Activity, Failure>()
   /** Names of the backups that the repository lacked when it was last listed. */
   lost: readonly string[] = []
@@ -77,6 +73,7 @@ export class Worker {
   constructor (name: string, session: Session) {
     this.#name = name
     this.#session = session
+    this.reader = new Reader(() => this.subject, session)
     this.since = session.now()
   }
 
@@ -103,8 +100,10 @@ export class Worker {
     if (recoveryKey !== this.#recoveryKey) this.#isOpen = false
     this.#recoveryKey = recoveryKey
     const state: SubjectState = {
-      subject, view, config, now, mayWrite: mayWrite(this.#session), granted: digestOf(grantOf(target, this.#name)),
-      clusterFolder: clusterFolder(recoveryKey), requestedAt: this.requestedAt, recordedAt: this.#recordedAt,
+      subject, view, config, now, mayWrite: mayWrite(this.#session),
+      mayPrune: this.reader.running?.step.type !== 'read' && this.reader.health?.damage === undefined,
+      granted: digestOf(grantOf(target, this.#name, generationOf(subject))),
+      clusterFolder: presentFolder(subject, recoveryKey), requestedAt: this.requestedAt, recordedAt: this.#recordedAt,
       since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
     }
     const steps = [...stepsFor(state)]
@@ -166,15 +165,16 @@ export class Worker {
   #fail (activity: Activity, error: Error): void {
     const cause = error.message
     const tries = (this.failures.get(activity)?.tries ?? 0) + 1
-    this.failures.set(activity, { cause, tries, isDamage: isDamaged(error) })
+    const isDamage = showsDamage(error, presentAccess(this.#session.target, this.subject, this.#recoveryKey))
+    if (isDamage) this.reader.suspicion = cause
+    this.failures.set(activity, { cause, tries, isDamage })
     this.#notBefore.set(activity, this.#session.now() + backoffMs(tries, RETRY_MS, retryMsMax(activity)))
     this.#session.context.log('warn', `${activity} has failed`, { subject: this.#name, cause })
   }
 
   async #perform (step: Step, signal: AbortSignal): Promise<void> {
     const { target, openStore, now } = this.#session
-    const clusterStore = openStore(clusterAccess(target, this.#recoveryKey), signal)
-    const store = this.#name === CLUSTER ? clusterStore : openStore(accessTo(target, this.#name), signal)
+    const store = openStore(presentAccess(target, this.subject, this.#recoveryKey), signal)
     switch (step.type) {
       case 'grant': return await this.#grant()
       case 'order':
@@ -192,17 +192,21 @@ export class Worker {
         return await this.#end(step.jobs, step.failure)
       case 'expire': return await this.#expire(step.backups)
       case 'save-cluster': return await this.#saveCluster(store)
-      case 'prune': return await this.#prune(store, clusterStore)
+      case 'prune':
+        await this.#expectNoRival(signal)
+        return await this.#prune(store)
     }
   }
 
   async #grant (): Promise<void> {
     const { context, target } = this.#session
-    const grant = grantOf(target, this.#name)
+    const present = generationOf(this.subject)
     // The digest is cleared first, since after a crash it would vouch for a value that the secret no longer has.
     await this.#note({ granted: '' })
-    if (this.#name !== CLUSTER) await context.writeSecret(secretOf(this.#name), grant)
-    await this.#note({ granted: digestOf(grant) })
+    // Earlier generations get new keys too, because their backups can still be restored.
+    for (let generation = 1; generation <= present && this.#name !== CLUSTER; generation++)
+      await context.writeSecret(secretOf(folderOf(this.#name, generation)), grantOf(target, this.#name, generation))
+    await this.#note({ granted: digestOf(grantOf(target, this.#name, present)) })
   }
 
   async #note (fields: { readonly granted?: string, readonly prunedAt?: number }): Promise<void> {
@@ -211,8 +215,8 @@ export class Worker {
     const { granted = '', prunedAt = now() } = { ...repository, ...fields }
     const definition = { subject, granted, prunedAt }
     const why = { reason: 'prunedAt' in fields ? 'it was pruned' : 'its hypervisors need the keys' }
-    if (repository === undefined) await resources.create(REPOSITORY.name, digestOf(subject), { definition }, why)
-    else await resources.change(repository, () => ({ definition }), why)
+    if (repository === undefined) await resources.create(BACKUP_REPOSITORY.name, digestOf(subject), { definition }, why)
+    else await resources.change(repository, row => ({ definition: { ...row.definition, ...definition } }), why)
   }
 
   async #open (store: Store): Promise<void> {
@@ -220,7 +224,7 @@ export class Worker {
     await store.unlock().catch(async (error: unknown) => {
       if (!isMissing(error)) throw error
       // A new repository would hide that a disk is not mounted, or that a bucket was emptied.
-      this.lost = backupsUnder(this.subject, this.#recoveryKey).map(({ name }) => name)
+      this.lost = presentBackups(this.subject, this.#recoveryKey).map(({ name }) => name)
       if (this.lost.length > 0) throw error
       await store.create()
     })
@@ -230,7 +234,7 @@ export class Worker {
 
   async #list (store: Store): Promise<readonly Snapshot[]> {
     const found = await store.snapshots()
-    this.lost = backupsUnder(this.subject, this.#recoveryKey).flatMap(one => isWhole(one, found) ? [] : [one.name])
+    this.lost = presentBackups(this.subject, this.#recoveryKey).flatMap(one => isWhole(one, found) ? [] : [one.name])
     return found
   }
 
@@ -247,7 +251,7 @@ export class Worker {
     const run = { name: this.#runName(activity, orderedAt), jobs: orders.length, orderedAt }
     const reason = activity === 'fetch-images' ? 'no node has these images' : 'a backup is due'
     for (const [index, { node: parent, ...work }] of orders.entries()) {
-      const definition = { subject: this.#name, secret: secretOf(this.#name), run, ...work }
+      const definition = { subject: this.#name, secret: presentSecret(this.subject), run, ...work }
       await resources.create(BACKUP_JOB.name, `${run.name}.${index}`, { parent, definition }, { reason })
     }
   }
@@ -257,7 +261,8 @@ export class Worker {
   ): Promise<void> {
     const { context: { resources }, now } = this.#session
     const { name: subject, isAdminOnly } = this.subject
-    const access = subject === CLUSTER ? { secret: '', isAdminOnly: true } : { secret: secretOf(subject), isAdminOnly }
+    const access =
+      subject === CLUSTER ? { secret: '', isAdminOnly: true } : { secret: presentSecret(this.subject), isAdminOnly }
     const definition = { subject, ...access, ...content }
     await resources.create(BACKUP_RECORD.name, name, { definition }, { reason: 'the repository has it' })
     this.failures.delete(activity)
@@ -296,17 +301,30 @@ export class Worker {
       await context.backup.save(file)
       await checkKey() // The key that opens the repository must also open the secrets in it.
     }
-    const saved = await store.saveCluster({ write, passwords, tag: writerTag(target) })
-    const parts = [{ type: 'cluster' as const, name: clusterFolder(this.#recoveryKey), ...saved }]
+    const { backups: [last], repository } = this.subject
+    const index = Math.max(last?.changedIndex ?? 0, repository?.changedIndex ?? 0)
+    // While a holder of release 0.1.3 may follow, its snapshots without an index would count as the older ones.
+    const tags = [writerTag(target), ...context.view.keepsHealth ? [indexTag(index)] : []]
+    const saved = await store.saveCluster({ write, passwords, tags })
+    const parts = [{ type: 'cluster' as const, name: presentFolder(this.subject, this.#recoveryKey), ...saved }]
     await this.#record('backup', this.#runName('backup', at), { at, parts, throughIndex })
   }
 
-  async #prune (store: Store, clusterStore: Store): Promise<void> {
-    const { context, target, now } = this.#session
-    // If two clusters wrote to one repository, each would prune the snapshots of the other as leftovers.
+  /** If two clusters wrote to one repository, each would prune the snapshots of the other as leftovers. */
+  async #expectNoRival (signal: AbortSignal): Promise<void> {
+    const { context: { view }, target, openStore } = this.#session
+    const access = presentAccess(target, view.subjects[CLUSTER] ?? emptySubject(CLUSTER), this.#recoveryKey)
+    const found = await openStore(access, signal).snapshots().catch((cause: Error) => {
+      // Damage there must not be taken for damage of this subject.
+      throw this.#name === CLUSTER ? cause : new Error(`in the cluster's own backups: ${cause.message}`, { cause })
+    })
     const isRival = ({ at, tags }: Snapshot): boolean => at > target.confirmedAt && !tags.includes(writerTag(target))
-    if ((await clusterStore.snapshots()).some(isRival))
+    if (found.some(isRival))
       throw new Error('a copy of this cluster writes there too; stop it, and run hivemind backup enable again')
+  }
+
+  async #prune (store: Store): Promise<void> {
+    const { context, target, now } = this.#session
     this.#isOpen = false // Any node that was killed since the last time has left a lock.
     await this.#open(store)
     const found = await this.#list(store)
@@ -317,14 +335,15 @@ export class Worker {
     const recorded = new Set(backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot)))
     const unused = found.filter(({ id, at }) => !recorded.has(id) && (at > target.confirmedAt || this.#expired.has(id)))
     // Unrecorded snapshots are kept for a day, which is enough for a second cluster to show itself.
-    const old = unused.filter(({ at }) => now() - at >= DAY_MS).map(({ id }) => id)
-    // Prune even if the list is empty: a failed prune has forgotten its snapshots already, and only pruning notices
-    // lost data.
-    await store.forget(old)
+    const old = unused.filter(({ at }) => Math.abs(now() - at) >= DAY_MS).map(({ id }) => id)
+    // Prune even if the list is empty: a failed prune has forgotten its snapshots already.
+    await store.forget(old, storedBytes(backups))
     for (const id of old) this.#expired.delete(id)
+    if (this.failures.get('prune')?.isDamage === true) this.reader.suspicion = undefined
     this.failures.delete('prune')
     const isUsed = backups.length + sources.length + images.kept.length > 0 || old.length < unused.length
-    if (isUsed || this.#name === CLUSTER) return await this.#note({ prunedAt: now() })
+    // A later subject of this name must not go back to a damaged generation.
+    if (isUsed || this.#name === CLUSTER || generationOf(this.subject) > 1) return await this.#note({ prunedAt: now() })
     await this.#retire()
   }
 

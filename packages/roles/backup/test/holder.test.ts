@@ -103,7 +103,10 @@ t.test('nothing is pruned once a copy of the cluster writes to the same place', 
 
 for (const [reason, type] of [['other', 'backup-prune-failed'], ['damaged', 'backup-damaged']] as const) {
   t.test(`${type} lasts until a prune succeeds, although nothing is left to forget`, async t => {
-    const world = await backedUp()
+    const world = new World()
+    if (reason === 'damaged') world.capabilities = [] // After `upgrade finish`, reading back decides that.
+    await world.enable()
+    await world.run(10)
     world.pruneError = new ResticError('it cannot prune', reason)
     await passDays(world, 2)
     t.same(world.problems, [`${type} ${SHOP}`])

@@ -4,11 +4,14 @@
  */
 import assert from 'node:assert/strict'
 import { setImmediate as turn } from 'node:timers/promises'
-import { BACKUP_JOBS, type BackupJobFact, type RepositoryAccess, VOLUME_DRIVER } from '@hivemind/contracts'
+import {
+  BACKUP_JOBS, type BackupJobFact, DAMAGE_SIGHTINGS, READ_BACK, type RepositoryAccess, VOLUME_DRIVER
+} from '@hivemind/contracts'
 import type { NewResource, ResourceChange, ResourceRow } from '@hivemind/role'
 import { ResticError, type Snapshot } from '@hivemind/system/restic'
 import { config } from '../src/config.ts'
 import { enable, enableInput } from '../src/enable.ts'
+import { repair } from '../src/health/orders.ts'
 import { Holder } from '../src/holder.ts'
 import { problemsOf } from '../src/problems.ts'
 import { MINUTE_MS } from '../src/retention.ts'
@@ -29,6 +32,13 @@ export class World {
   pruneError: Error | null = null
   now = Date.UTC(2030, 0, 1)
   lineage = '0'
+  capabilities = [READ_BACK]
+  /** By repository, the part of 30 that has a wrong byte, and for how many reads. */
+  readonly damage = new Map<string, { readonly part: number, reads: number }>()
+  /** The parts of the application's first repository that were read back, such as `3/30`. */
+  readonly reads: string[] = []
+  readsHang = false
+  sightings: Array<{ secret: string, at: number }> = []
   recoveryKey = 'first'
   /** Why the server refuses everything. */
   outage: string | null = null
@@ -71,11 +81,11 @@ export class World {
     this.#view ??= selectView({
       self: { id: 'a', name: 'a' }, degraded: false, lineage: this.lineage, resources: [...this.rows.values()],
       members: nodes.map(id => ({ id, name: id, addresses: [], reachable: this.moods[id] !== 'down' })),
-      feeds: nodes.flatMap(origin =>
-        Object.entries({ [BACKUP_JOBS]: this.#facts, hypervisors: { node: { images: this.images } } }).map(
-          ([topic, facts]) => ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
-        )
-      )
+      capabilities: this.capabilities,
+      feeds: nodes.flatMap(origin => Object.entries({
+        [BACKUP_JOBS]: this.#facts, hypervisors: { node: { images: this.images } },
+        [DAMAGE_SIGHTINGS.name]: { sightings: this.sightings }
+      }).map(([topic, facts]) => ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })))
     })
     return this.#view
   }
@@ -83,7 +93,11 @@ export class World {
   get holder (): Holder { return this.#process.holder }
   get shop (): Subject { return this.view.subjects[SHOP] ?? assert.fail('the subject is gone') }
   get problems (): string[] { return problemsOf(this.holder).map(({ type, object }) => `${type} ${object}`).sort() }
-  get stored (): string[] { return this.repositories.get(`/bucket/${SHOP}`)?.snapshots.map(({ id }) => id) ?? [] }
+  get stored (): string[] {
+    return [...this.repositories].filter(([path]) => path.startsWith(`/bucket/${SHOP}`))
+      .flatMap(([, { snapshots }]) => snapshots.map(({ id }) => id))
+  }
+
   get recorded (): string[] { return this.shop.backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot)) }
 
   put (kind: string, name: string, fields: NewResource): void {
@@ -101,6 +115,12 @@ export class World {
     const given = enableInput.parse({ location: '/bucket', recoveryKey: this.recoveryKey, ...input })
     await enable(this.holder, given, this.#process.context)
   }
+
+  async repair (subject: string): Promise<string | undefined> {
+    return await repair(this.holder, this.holder.workers.get(subject) ?? assert.fail(), this.#process.context)
+  }
+
+  changeHolder (): void { this.#process = this.#start() }
 
   /** Go back to the last backup of the cluster, in a new lineage. */
   restore (): void {
@@ -188,8 +208,10 @@ export class World {
     const view = (): BackupView => this.view
     const resources = {
       create: (kind: string, name: string, fields: NewResource) => effect(() => this.put(kind, name, fields)),
-      change: ({ id }: ResourceRow, revise: () => ResourceChange) =>
-        effect(() => this.put(this.rows.get(id)?.kind ?? assert.fail(), id, revise())),
+      change: ({ id }: ResourceRow, revise: (row: ResourceRow) => ResourceChange) => effect(() => {
+        const row = this.rows.get(id) ?? assert.fail()
+        this.put(row.kind, id, revise(row))
+      }),
       remove: ({ id }: ResourceRow) => effect(() => this.remove(id))
     }
     return {
@@ -212,6 +234,15 @@ export class World {
     const unlock = (): Promise<void> => change(repository => { repository.isLocked = false })
     return {
       unlock,
+      probe: () => effect(() => this.#open(access)),
+      snapshotIds: () => effect(() => [...this.#open(access).snapshots]),
+      check: (_bytes, part) => this.readsHang ? new Promise(() => {}) : effect(() => {
+        this.#open(access)
+        if (part !== undefined && access.repository.endsWith(SHOP)) this.reads.push(`${part.number}/${part.of}`)
+        const damage = this.damage.get(access.repository)
+        if (damage !== undefined && (part?.of !== 30 || part.number === damage.part) && damage.reads-- > 0)
+          throw new ResticError('a wrong hash', 'damaged')
+      }),
       create: () => effect(() =>
         this.repositories.set(access.repository, { password: access.password, snapshots: [], isLocked: false })),
       snapshots: () => effect(() => [...this.#open(access).snapshots]),
@@ -222,12 +253,12 @@ export class World {
         await unlock()
         if (this.pruneError !== null && access.repository.endsWith(SHOP)) throw this.pruneError
       },
-      saveCluster: async ({ write, tag }) => {
+      saveCluster: async ({ write, tags }) => {
         await write('')
         const newest = this.view.subjects[SHOP]?.backups.find(hasData)?.parts.map(({ snapshot }) => snapshot) ?? []
         const state = { rows: new Map(this.rows), secrets: new Map(this.secrets), newest }
         return await effect(() => {
-          const saved = this.#save(this.#open(access), [tag])
+          const saved = this.#save(this.#open(access), tags)
           this.#saved = state
           return saved
         })

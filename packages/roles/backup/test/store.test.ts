@@ -1,13 +1,15 @@
 /** The store against the real restic, on a path and through the sftp server of OpenSSH. */
+
+import { spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { findProgram } from '@hivemind/system'
 import { restic } from '@hivemind/system/restic'
 import t from 'tap'
-import { resticStore } from '../src/store.ts'
+import { limitMs, repackMiB, resticStore } from '../src/store.ts'
 
 const SFTP_SERVER = '/usr/lib/openssh/sftp-server'
 const skip = (findProgram('restic') === undefined || !existsSync(SFTP_SERVER)) && 'needs restic and openssh-server'
@@ -16,7 +18,8 @@ const directory = t.testdir()
 const access = { repository: join(directory, 'app', 'shop'), password: 'secret', keys: {} }
 const open = (repository: string) => resticStore(directory)({ ...access, repository }, new AbortController().signal)
 const store = open(access.repository)
-const contentOf = (text: string) => ({ write: (file: string) => writeFile(file, text), passwords: {}, tag: text })
+const contentOf = (text: string) =>
+  ({ write: (file: string) => writeFile(file, text), passwords: {}, tags: [text] })
 
 t.test('over sftp, a missing repository is recognised, created and written', { skip }, async t => {
   writeFileSync(join(directory, 'ssh'), `#!/bin/sh\nexec ${SFTP_SERVER}\n`, { mode: 0o755 })
@@ -38,9 +41,9 @@ t.test('a killed restic leaves no snapshot, and its lock is cleared for pruning'
   const old = (await store.snapshots()).map(({ id }) => id)
   t.equal(old.length, 1)
   await store.saveCluster(contentOf('new'))
-  await t.rejects(store.forget(old), /the repository is locked/)
+  await t.rejects(store.forget(old, 0), /the repository is locked/)
   await store.unlock()
-  await store.forget(old)
+  await store.forget(old, 0)
   t.same((await store.snapshots()).map(({ tags }) => tags), [['new']])
   t.equal(await restic(access, ['dump', 'latest', '/cluster.hivebak']), 'new')
 })
@@ -49,5 +52,23 @@ t.test('pruning notices lost data, also when no snapshot has expired', { skip },
   const found = await restic(access, ['find', '--show-pack-id', '--blob', hash('sha256', 'new')])
   const [, pack = 'none'] = /belongs to pack (\w{64})/.exec(found) ?? []
   rmSync(join(access.repository, 'data', pack.slice(0, 2), pack))
-  await t.rejects(store.forget([]), /the repository has lost data/)
+  await t.rejects(store.forget([], 0), /the repository has lost data/)
+})
+
+t.test('a program that has the process ID of a lock gets no signal', { skip }, async t => {
+  // The test cannot choose a process ID, so a restic under another name plays the program.
+  const env = { RESTIC_REPOSITORY: access.repository, RESTIC_PASSWORD: access.password }
+  const program = findProgram('restic') ?? ''
+  const bystander = spawn(program, ['--no-cache', 'backup', '--stdin'], { argv0: 'bystander', env })
+  t.teardown(() => bystander.kill('SIGKILL'))
+  const locks = (): string[] => readdirSync(join(access.repository, 'locks')).filter(name => name.length === 64)
+  while (locks().length === 0) await delay(20)
+  bystander.kill('SIGSTOP') // Signals now stay pending, where they can be seen.
+  await store.unlock()
+  t.match(readFileSync(`/proc/${bystander.pid}/status`, 'utf8'), /^ShdPnd:\s0+$/m)
+})
+
+t.test('the limits of a prune grow with the repository', async t => {
+  t.strictSame([1, 100].map(gib => repackMiB(gib * 2 ** 30)), [4_096, 25_600])
+  t.strictSame([0, 3_600, 2 ** 40].map(mib => limitMs(mib) / 3_600_000), [1, 2, 168])
 })

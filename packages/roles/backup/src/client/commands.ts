@@ -24,7 +24,7 @@ export const backupEnable = defineCommand({
     'hypervisor-keys-file': { ...keysFileOption, about: 'Keys with fewer rights, which hypervisors get instead.' },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key; - for stdin.' },
     'read-only': { kind: 'flag', about: 'Only restore from it: make no backups, and delete none.' },
-    'forget-missing': { kind: 'flag', about: 'Take backups that the repository lacks off the list.' },
+    'forget-missing': { kind: 'flag', about: 'Take backups that the repository lacks off the list, and accept damage.' },
     yes: { kind: 'flag', short: 'y', about: 'Confirm that no other cluster writes there, after a restore or --read-only.' },
     reason: reasonOption
   },
@@ -110,5 +110,5 @@ const contentOf = ({ parts }: BackupEntry): string => parts[0]?.type === 'image'
   ? `${parts.length} ${parts.length === 1 ? 'image' : 'images'}`
   : parts.map(({ name }) => name).join(', ')
 
-const summaryOf = (backup: BackupEntry): string => `backed up ${contentOf(backup)}: ` +
+export const summaryOf = (backup: BackupEntry): string => `backed up ${contentOf(backup)}: ` +
   `${formatCount(backup.files)} files, ${formatSize(backup.bytes)}, ${formatSize(backup.addedBytes)} new`

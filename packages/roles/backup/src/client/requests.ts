@@ -28,8 +28,9 @@ export async function followBackup (context: Context, request: Request): Promise
   let backup: BackupEntry | undefined
   for await (const row of answer.rows) {
     const progress = valueIn(row) as BackupProgress
-    if ('text' in progress) context.progress.step(progress.text)
-    else backup = progress.backup
+    if ('backup' in progress) backup = progress.backup
+    else if (progress.isNote === true) context.progress.print(progress.text)
+    else context.progress.step(progress.text)
   }
   throwIfInterrupted(context.io.stop, 'A backup that has begun goes on: hivemind backup list')
   return backup

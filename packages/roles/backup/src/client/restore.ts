@@ -11,7 +11,11 @@ import type { BackupSource, RepositoryOptions } from '@hivemind/command/clients'
 import { formatDuration } from '@hivemind/command/output'
 import { awaitReady } from '@hivemind/command/roles'
 import { BACKUP_ROLE, CLUSTER_BACKUP_FILE } from '@hivemind/contracts'
-import { clusterAccess, isMissing, listSnapshots, resticStream } from '@hivemind/system/restic'
+import {
+  clusterAccess, isMissing, listSnapshots, type ResticAccess, resticStream, type Snapshot
+} from '@hivemind/system/restic'
+import { newestFirst } from '../cluster-snapshots.ts'
+import { showsDamage } from '../health/damage.ts'
 import { type Repository, readExactRecoveryKey, readRepository } from './repository.ts'
 import { followBackup, READY_MS } from './requests.ts'
 
@@ -29,16 +33,49 @@ export async function openBackupSource (context: Context, options: RepositoryOpt
   }
 }
 
-/** Fetch the newest backup of the cluster, without writing to the repository. */
+/** restic cannot list folders. So the search for generations ends after this many in a row that are not there. */
+const GAP_MAX = 10
+/** Snapshots share their data, so there is little hope for a generation in which this many are damaged. */
+const TRIES_MAX = 10
+
+/** Fetch the newest backup of the cluster that can be read, without writing to the repository. */
+export async function fetchNewest (
+  accessOf: (generation: number) => ResticAccess, file: string, signal: AbortSignal, warn: (text: string) => void
+): Promise<Snapshot> {
+  let failure = new Error('it has no backup for this recovery key')
+  const skip = (error: Error, access: ResticAccess, what: string): void => {
+    if (!showsDamage(error, access)) throw error
+    warn(`${what} is left out: ${error.message}`)
+    failure = error
+  }
+  const candidates: Array<{ readonly access: ResticAccess, readonly snapshot: Snapshot }> = []
+  for (let generation = 1, last = 0; generation <= last + GAP_MAX; generation++) {
+    const access = accessOf(generation)
+    const onDamage = (error: Error): void => warn(`${access.repository}: ${error.message}`)
+    try {
+      const snapshots = newestFirst(await listSnapshots(access, { signal, onDamage })).slice(0, TRIES_MAX)
+      candidates.unshift(...snapshots.map(snapshot => ({ access, snapshot })))
+    } catch (error) {
+      if (isMissing(error)) continue
+      skip(error as Error, access, access.repository)
+    }
+    last = generation
+  }
+  for (const { access, snapshot } of candidates) {
+    try {
+      await resticStream(access, ['dump', '--no-lock', snapshot.id, `/${CLUSTER_BACKUP_FILE}`], async output =>
+        await pipeline(output, createWriteStream(file, { mode: 0o600 })), { signal })
+      return snapshot
+    } catch (error) { skip(error as Error, access, `the backup from ${new Date(snapshot.at).toISOString()}`) }
+  }
+  throw failure
+}
+
 async function download (context: Context, repository: Repository, recoveryKey: string, file: string): Promise<void> {
-  const access = clusterAccess(repository, recoveryKey)
-  const options = { signal: context.io.stop }
   context.progress.step(`reading ${repository.location}`)
   try {
-    const [newest] = await listSnapshots(access, options).catch(error => isMissing(error) ? [] : Promise.reject(error))
-    if (newest === undefined) throw new Error('it has no backup for this recovery key')
-    await resticStream(access, ['dump', '--no-lock', newest.id, `/${CLUSTER_BACKUP_FILE}`], async output =>
-      await pipeline(output, createWriteStream(file, { mode: 0o600 })), options)
+    const newest = await fetchNewest(generation => clusterAccess(repository, recoveryKey, generation), file,
+      context.io.stop, text => context.progress.print(`warning: ${text}`))
     context.progress.print(`the newest backup for this recovery key is from ${new Date(newest.at).toISOString()}, ` +
       `${formatDuration(Math.max(0, Date.now() - newest.at))} ago`)
   } catch (cause) {

@@ -5,6 +5,7 @@ import { BACKUP_JOBS } from '@hivemind/contracts'
 import type { Context, Metric, Problem } from '@hivemind/role'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { isReplica, readVm, type Vm } from '../shared/vm.ts'
+import { DamageSightings } from './backups/sightings.ts'
 import type { Config } from './config.ts'
 import { Archives, type NodeAccess } from './controllers/archives.ts'
 import { ContainerWatch } from './controllers/container-watch.ts'
@@ -61,6 +62,7 @@ export class Hypervisor {
       this.#facts.schedule()
     }
   })
+  readonly #sightings = new DamageSightings()
   readonly #transfer: PeerTransfer = new PeerTransfer({
     self: () => this.#context.self.id,
     secret: async () => await this.#context.secretBytes(TRANSFER_SECRET),
@@ -233,6 +235,7 @@ export class Hypervisor {
       isCurrent: vm => isCurrent(this.#storages.open(vm.storage), this.#catchUp, this.#context.view),
       isUpgradeFinished: () => this.#context.view.movesFiles,
       secret: async name => await this.#context.secret(name),
+      reportDamage: secret => this.#sightings.report(this.#context, secret),
       unknownGuests: () => this.#context.config.unknownGuests,
       shutdownMs: () => this.#context.config.shutdownSeconds * 1_000,
       keepMs: () => this.#context.config.keepRemovedDays * 86_400_000,

@@ -4,6 +4,7 @@ import {
   BACKUP_JOB,
   BACKUP_JOBS,
   BACKUP_ROLE,
+  DAMAGE_SIGHTINGS,
   DEPLOYER,
   GUEST_NETWORKS,
   PROTECTED_VOLUMES,
@@ -54,7 +55,7 @@ export const role = defineRole({
   observes: [VM_KIND, BACKUP_JOB.name],
   publishes: {
     [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
-    [SERVICES]: { kiB: 256 }, [BACKUP_JOBS]: { kiB: 256 }
+    [DAMAGE_SIGHTINGS.name]: {}, [SERVICES]: { kiB: 256 }, [BACKUP_JOBS]: { kiB: 256 }
   },
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`, `${BACKUP_ROLE}.*`],
   config,

@@ -3,7 +3,7 @@
  * resources, except that the deployer creates and removes its replicas. See docs/how-to/vms.md.
  */
 import { POWER_SECRETS } from '@hivemind/clouds'
-import { BACKUP_RECORD, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { BACKUP_RECORD, BACKUP_REPOSITORY, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
@@ -55,7 +55,7 @@ export const role = defineRole({
   endsChildren: true,
   watches: {
     members: true,
-    resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, ...ACCESS_KINDS],
+    resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, ...ACCESS_KINDS],
     feeds: [GUESTS, HYPERVISORS]
   },
   proposes: { resources: KINDS },

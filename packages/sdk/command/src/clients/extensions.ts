@@ -28,6 +28,8 @@ export interface Extensions {
   readonly 'secret rotate': (context: Context) => Promise<void>
   /** Test the newest backup of an application, and show the result. */
   readonly 'backup verify --app': (context: Context, app: string) => Promise<ExitCode>
+  /** Read all data of one repository or of all, and show the result. */
+  readonly 'backup verify --read-back': (context: Context, name: string | undefined) => Promise<ExitCode>
   /** Read the keys of the repository from which a cluster is to be restored. */
   readonly 'backup restore': (context: Context, options: RepositoryOptions) => Promise<BackupSource>
 }

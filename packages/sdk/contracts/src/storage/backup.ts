@@ -113,8 +113,8 @@ export type BackupRecord = DefinitionOf<typeof BACKUP_RECORD>
 export type BackupEntry = Pick<BackupRecord, 'subject' | 'at' | 'parts' | 'beforeRelease' | 'isAdminOnly'> &
   Pick<BackupPart, 'name' | 'files' | 'bytes' | 'addedBytes'>
 
-/** What the asks `app-backup` and `backup-enable` stream. */
-export type BackupProgress = { readonly text: string } | { readonly backup: BackupEntry }
+/** What the asks `app-backup` and `backup-enable` stream. A note stays on the screen. */
+export type BackupProgress = { readonly text: string, readonly isNote?: true } | { readonly backup: BackupEntry }
 
 /**
  * The field `restored` of a volume or machine: the snapshot from which its node fills it. The resource's field `secret`

@@ -171,7 +171,8 @@ export const backupVerify = defineCommand({
   examples: [
     'hivemind backup verify monday.hivebak',
     'hivemind backup verify monday.hivebak --recovery-key-file recovery.key',
-    'hivemind backup verify --app shop'
+    'hivemind backup verify --app shop',
+    'hivemind backup verify --read-back'
   ],
   operands: [{ name: 'FILE', about: 'Backup file.', optional: true }],
   options: {
@@ -179,13 +180,19 @@ export const backupVerify = defineCommand({
       kind: 'text', value: 'APP',
       about: 'Instead of a file: restore this application into an isolated copy, which must pass its health checks.'
     },
+    'read-back': { kind: 'flag', about: 'Restore nothing, but read and check all repositories, or that of --app.' },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key to test; - for stdin.' },
     wait: {
       kind: 'duration', value: 'TIME', default: '60s',
       about: 'Maximum time to wait until the temporary cluster works.'
     }
   },
-  async run ({ options: { app, wait, 'recovery-key-file': keyFile }, operands: [given = ''] }, context) {
+  async run ({ options, operands: [given = ''] }, context) {
+    const { app, wait, 'recovery-key-file': keyFile } = options
+    if (options['read-back']) {
+      if (given !== '' || keyFile !== undefined) throw usageError('--read-back tests repositories, and takes no file')
+      return await (await ROLE_CLIENTS.soleExtensionOf('backup verify --read-back'))(context, app)
+    }
     if ((app === undefined) === (given === '')) throw usageError('backup verify needs either a FILE or --app APP')
     if (app !== undefined && keyFile !== undefined) throw usageError('--recovery-key-file tests a FILE, not --app')
     if (app !== undefined) return await (await ROLE_CLIENTS.soleExtensionOf('backup verify --app'))(context, app)

@@ -27,6 +27,7 @@ export interface RepositoryUse {
   readonly tags?: readonly string[]
   /** Is called with the amount of each piece of progress, roughly in bytes. */
   readonly advance: (bytes: number) => void
+  readonly onDamage?: () => void
 }
 
 /** restic finds the previous snapshot by the name and these paths, and then reads only the files that have changed. */
@@ -54,7 +55,7 @@ export class Repository {
 
   /** @returns a part whose snapshot may be abbreviated until `confirm`. @throws also if one file cannot be read */
   async save ({ type, name, directory, paths }: Source, signal = this.use.signal): Promise<BackupPart> {
-    const { cacheDir, tags = [], advance } = this.use
+    const { tags = [], advance } = this.use
     const words = ['backup', `--host=${name}`, ...[type, ...tags].map(tag => `--tag=${tag}`), '--', ...paths]
     let [last, done]: [unknown, number] = [undefined, 0]
     await resticMessages(this.#access, words, message => {
@@ -62,7 +63,7 @@ export class Repository {
       const { bytes_done: bytes, files_done: files } = status.parse(message)
       advance(Math.max(0, bytes + files - done))
       done = Math.max(done, bytes + files)
-    }, { cwd: directory, cacheDir, signal })
+    }, { ...this.use, cwd: directory, signal })
     const { data } = summary.safeParse(last)
     if (data === undefined) throw new Error('restic has not said which snapshot it saved')
     return {

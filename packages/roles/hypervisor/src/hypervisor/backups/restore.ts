@@ -26,6 +26,7 @@ export const backupOf = (vm: Vm): RestoredFrom | undefined => isFirstInstallatio
 /** What a restore reads from the cluster: the password of the repository, and whether the guest is still wanted. */
 interface Cluster {
   readonly secret: (name: string) => Promise<string>
+  readonly reportDamage: (secret: string) => void
   readonly find: (id: string) => Vm | null
 }
 
@@ -34,10 +35,12 @@ export async function restoreGuest (
 ): Promise<void> {
   const { vm } = place
   if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`guests of the driver ${vm.driver} have no backups`)
-  if (vm.secret === undefined) throw new Error('it names no secret that opens its backup')
+  const { secret } = vm
+  if (secret === undefined) throw new Error('it names no secret that opens its backup')
   const [end, cacheDir] = [new AbortController(), join(place.directory, 'restic')]
   let downloaded = 0
-  const repository = new Repository(await node.secret(vm.secret), {
+  const repository = new Repository(await node.secret(secret), {
+    onDamage: () => node.reportDamage(secret),
     cacheDir, signal: AbortSignal.any([signal, end.signal]), advance: bytes => { downloaded += bytes }
   })
   const begunMs = performance.now()

@@ -108,6 +108,8 @@ export interface BaseServices {
   readonly isUpgradeFinished: () => boolean
   /** @throws unless a guest that names it is on this node */
   readonly secret: (name: string) => Promise<string>
+  /** Tell the backup role of damage in the repository that this secret opens. */
+  readonly reportDamage: (secret: string) => void
   /** What happens with a running guest that no resource describes. */
   readonly unknownGuests: () => 'adopt' | 'warn' | 'ignore'
   readonly shutdownMs: () => number

@@ -91,6 +91,7 @@ export class BackupJobs {
     signal.throwIfAborted()
     progress.isQueued = false
     const repository = new Repository(await this.#node.services().secret(job.secret), {
+      onDamage: () => this.#node.services().reportDamage(job.secret),
       signal, cacheDir: this.#cacheDir, tags: [`job=${factName(id)}`], advance: bytes => this.#advance(progress, bytes)
     })
     return await new Job(this.#node, repository).run(job)

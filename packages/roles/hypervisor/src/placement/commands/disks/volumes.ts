@@ -18,6 +18,7 @@ import { standbyStatus, standbyText } from '../../standbys/status.ts'
 import type { PlacementAskContext, PlacementView } from '../../view.ts'
 import { type Asks, type Commands, refuse, WRITE_ONE } from '../asks.ts'
 import { backupOption, parseMiB, roundingNotes, standbyOption, withBackup, withStandby } from '../definition-options.ts'
+import { backupStatuses } from './backup-status.ts'
 
 
 const name = volumeName.describe('Name of the volume.')
@@ -57,7 +58,9 @@ export async function createMissingVolumes (
   return made
 }
 
-function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext) {
+const backupsIn = ({ rows }: PlacementView) => backupStatuses([...rows.values()], steadyNow())
+
+function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext, backups = backupsIn(view)) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = lastFact(volume, view)?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
@@ -69,6 +72,7 @@ function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
     ...application !== undefined && { application }, ...volume.backup !== undefined && { backup: volume.backup },
+    ...backups.get(volume.volumeName) ?? (volume.backup !== undefined && { saved: 'never' }),
     ...standby !== undefined && { standby, copy: standbyText(standby, steadyNow()) }
   }
 }
@@ -132,10 +136,12 @@ export const volumeAsks: Asks = {
   ),
   'volume-list': defineAsk(
     z.strictObject({}),
-    (_, context) =>
-      volumesIn(context.view)
-        .map(one => describeVolume(one, context))
-        .sort((one, other) => (one.name < other.name ? -1 : 1)),
+    (_, context) => {
+      const backups = backupsIn(context.view)
+      return volumesIn(context.view)
+        .map(one => describeVolume(one, context, backups))
+        .sort((one, other) => (one.name < other.name ? -1 : 1))
+    },
     { fromLog: true }
   ),
   'volume-show': defineAsk(
@@ -166,8 +172,9 @@ export const volumeCommands: Commands = {
     examples: ['hivemind volume define pgdata --size 20G --backup hourly']
   },
   'volume list': {
-    about: 'List volumes: where they are, how full, which containers have them, and how old their standbys are.',
-    columns: ['name', 'state', 'node', 'size', 'used', 'containers', 'copy', 'problem'],
+    about: 'List volumes: where they are, how full, who has them, and how old their standbys and backups are.',
+    details: 'SAVED is the last backup. CHECKED is when a part of its repository was last read back.',
+    columns: ['name', 'state', 'node', 'size', 'used', 'containers', 'copy', 'saved', 'checked', 'problem'],
     examples: ['hivemind volume list']
   },
   'volume show': { about: 'Show a volume.', arguments: ['name'], examples: ['hivemind volume show pgdata'] },

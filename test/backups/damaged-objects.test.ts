@@ -1,0 +1,92 @@
+/**
+ * Goal: whichever object of a repository is changed, shortened or removed, reading back finds it, and the printed
+ * remedy leads to a whole backup. Method: the cluster's own repository on a real S3 server, with both releases of
+ * restic, whose caches are warm. `SWEEP=all` tries every case.
+ *
+ * Roles: backup.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { clusterAccess, listSnapshots, restic } from '@hivemind/system/restic'
+import t from 'tap'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { damage, HARMS, newResticUnavailable, OBJECTS, RESTICS, resticSwitch, withPrograms } from '../support/damage.ts'
+import { expectOk, Fleet } from '../support/fleet.ts'
+import { S3_KEYS, S3Server, s3Unavailable } from '../support/s3.ts'
+
+const skip = unavailable('restic') || s3Unavailable() || newResticUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const CASES = process.env['SWEEP'] === 'all'
+  ? RESTICS.flatMap(which => OBJECTS.flatMap(type => HARMS.map(harm => [which, type, harm] as const)))
+  : [['of the system', 'config', 'removed'], ['0.18', 'tree', 'changed']] as const
+
+const cleanup = new Cleanup()
+t.teardown(() => fleet.stop().finally(() => cleanup.run()))
+const s3 = await S3Server.create(cleanup)
+const programs = join(s3.directory, 'bin')
+const useRestic = resticSwitch(programs)
+const fleet = new Fleet({}, () => ({ prefix: withPrograms(programs) }))
+const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
+
+await fleet.init('a')
+const { recoveryKey } = JSON.parse(await hivemind('secret', 'rotate', '-o', 'json')).item
+const keyFile = join(s3.directory, 'recovery.key')
+writeFileSync(keyFile, recoveryKey, { mode: 0o600 })
+const place = [s3.repository, '--keys-file', s3.keysFile, '--recovery-key-file', keyFile]
+await hivemind('backup', 'enable', ...place)
+
+const accessOf = (generation: number) =>
+  clusterAccess({ location: s3.repository, keys: S3_KEYS }, recoveryKey, generation)
+
+for (const which of RESTICS) {
+  t.test(`restic ${which} names a wrong key or bucket within seconds`, async t => {
+    useRestic(which)
+    const list = (wrong: object) => listSnapshots({ ...accessOf(1), ...wrong }, { signal: AbortSignal.timeout(20_000) })
+    for (const name of Object.keys(S3_KEYS))
+      await t.rejects(list({ keys: { ...S3_KEYS, [name]: 'wrong' } }), /the server refuses the keys/)
+    await t.rejects(list({ repository: `${s3.repository}-other` }), /bucket does not exist/)
+  })
+}
+
+for (const [index, [which, type, harm]] of CASES.entries()) {
+  t.test(`restic ${which} finds and overcomes a ${harm} object of the type ${type}`, async t => {
+    useRestic(which)
+    await damage(accessOf(index + 1), type, harm)
+    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']),
+      { code: 1, stdout: /^cluster is damaged: .*\n.*: hivemind backup repair cluster\n$/ })
+    await hivemind('backup', 'repair', 'cluster')
+    await restic(accessOf(index + 2), [
+      'restore',
+      '--no-lock',
+      '--verify',
+      'latest',
+      '--target',
+      join(s3.directory, 'out')
+    ])
+  })
+}
+
+t.test('backup restore takes the newest backup of the repaired repository', async t => {
+  t.equal(await hivemind('backup', 'verify', '--read-back'), 'cluster is whole\n')
+  const [newest] = JSON.parse(await restic(accessOf(CASES.length + 1), ['snapshots', '--json', '--no-lock', 'latest']))
+  t.equal(newest.program_version, 'restic 0.18.1', 'the agent has followed the switch')
+  const { address } = await fleet.addAgent('b')
+  const { stderr } = expectOk(
+    await fleet.run('b', ['backup', 'restore', ...place, '--name', 'b', '--listen', address, '--paused'])
+  )
+  await fleet.run('b', ['agent', 'stop'])
+  t.match(stderr, `recovery key is from ${new Date(newest.time).toISOString()}`)
+})
+
+t.test('an outage is no damage', async t => {
+  await s3.kill()
+  for (const which of RESTICS) {
+    useRestic(which)
+    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']),
+      { code: 1, stdout: /^cluster could not be read: .*connection refused/ })
+  }
+})
