@@ -7,7 +7,8 @@ const REPLICAS = ['replicas-missing app/shop/db', 'replicas-missing app/shop/que
 
 /** The last remedy removes `b`. */
 export const DEAD_NODE: readonly Case[] = [
-  { from: 'hypervisor', raises: ['not-as-ordered vm/bank', 'not-as-ordered vm/shop.', 'not-as-ordered vm/volume.'] },
+  { from: 'hypervisor', raises: ['not-as-ordered vm/bank', 'not-as-ordered vm/shop.'] },
+  { from: 'hypervisor', raises: ['not-as-ordered vm/volume.'], options },
   { from: 'hypervisor', raises: ['volume-lost', 'standby-behind'], options },
   { from: 'deployer', raises: REPLICAS, options },
   { from: 'nginx', raises: ['no-instance route/queue.test'] },

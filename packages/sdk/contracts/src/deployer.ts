@@ -169,7 +169,13 @@ export interface RestorePlan extends Plan {
       readonly from: 'backup' | 'kept disk' | 'nothing'
       readonly files?: number
       readonly bytes?: number
+      /** The moment of its own backup, if `record` lacks this volume. */
+      readonly at?: string
     }>
+    /** Set if no serving release mounts these volumes, so that the restore ends with their switch. */
+    readonly isUnmounted?: true
+    /** For a copy: the volumes that the backup lacks, although they have a schedule or an earlier backup. */
+    readonly lacking?: readonly string[]
     /** The services that stay down, because another of the volumes is lost. */
     readonly stranded: readonly string[]
   }

@@ -8,7 +8,7 @@ export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hive
 export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, SelfCheck } from './connect-probes.ts'
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory, syncFile } from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
-export { parseMoment } from './moment.ts'
+export { formatMoment, parseMoment } from './moment.ts'
 export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'

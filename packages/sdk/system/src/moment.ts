@@ -1,4 +1,4 @@
-/** Reads a moment in the past as people write it: `2 hours ago`, or a date of ISO 8601, by default in UTC. Pure. */
+/** Reads and writes a moment as people do: `2 hours ago`, or a date of ISO 8601, by default in UTC. Pure. */
 import { parseDuration } from '@hivemind/base'
 
 const DAY_MS = 86_400_000
@@ -27,3 +27,6 @@ export function parseMoment (text: string, now: number): number {
   const time = minute === undefined ? '23:59:59' : minute + second
   return Date.parse(`${date}T${time}${fraction === undefined ? '.999' : ''}${zone.replace('UTC', 'Z')}`)
 }
+
+/** In UTC, rounded down to a second. @param at - in milliseconds since 1970 */
+export const formatMoment = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '')

@@ -88,6 +88,12 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
       details(findApplication(name, readApplications(context.view.resources)), context),
     { fromLog: true, scoped }
   ),
+  // A restore also works for a removed application, which `app-show` does not know.
+  'app-restore-status': defineAsk(
+    appInput,
+    ({ name }, { view }: OrderContext) => ({ restore: restoreOf(name, new Snapshot(view)) }),
+    { fromLog: true, scoped }
+  ),
   'app-history': defineAsk(
     appInput,
     ({ name }, { view }: OrderContext) => historyOf(findApplication(name, readApplications(view.resources))),

@@ -8,6 +8,7 @@ import { listed, someOf } from '../lists.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
 import type { WantedService } from '../releases/draft.ts'
+import { dataFindings } from '../releases/lost-data.ts'
 import { scaleNotes } from '../releases/notes.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
 import { scopedScaleRefusals } from '../releases/scope/admission.ts'
@@ -125,7 +126,7 @@ const ordered = (app: App): App => ({ ...app, version: app.version + 1 })
 
 export async function scale (
   { name, replicas: counts }: { readonly name: string, readonly replicas: Readonly<Record<string, number>> },
-  context: OrderContext
+  context: OrderContext, now: number
 ): Promise<Plan> {
   const inventory = inventoryOf(context.view)
   const application = findApplication(name, inventory.applications)
@@ -142,11 +143,12 @@ export async function scale (
   const plan = planWithoutRelease(application, inventory, services.some(({ action }) => action === 'scale'))
   const scale = { ...application.app.scale, ...counts }
   const growing = scaled.filter(one => (wanted.get(one.name) ?? 0) > one.replicas)
+  const grown = growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0))
   const refusals = [
     ...plan.refusals, ...scaleRefusals(services, scale), ...imageRefusals(name, growing, inventory, false),
     ...scopedScaleRefusals(context.caller.scope, name, scale, context.view),
     ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
-    ...clashesOf(context.view, name, growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0)))
+    ...clashesOf(context.view, name, grown), ...dataFindings(name, grown, new Snapshot(context.view), now).refusals
   ]
   return await commitOrder({ ...plan, services, refusals, notes: scaleNotes(present, wanted) }, context, async () =>
     await changeApp(application, app => ({ ...ordered(app), scale }), context))

@@ -16,9 +16,17 @@ import { clashesOf } from '../releases/clashes.ts'
 import { type Draft, draftOf, type PrivateParts, type WantedService } from '../releases/draft.ts'
 import { imageVolumeRefusals, lossesOf, withImageVolumes } from '../releases/image-volumes.ts'
 import { journalTagRefusals } from '../releases/journal-tags.ts'
+import { dataFindings } from '../releases/lost-data.ts'
 import { imageVolumeNotes, notesOf, shadowNotes } from '../releases/notes.ts'
 import {
-  backupNotes, presentSchedules, type Schedules, scheduleRefusals, spreadStandbys, standbyNotes, withSchedules
+  backupNotes,
+  endedBackupWarnings,
+  presentSchedules,
+  type Schedules,
+  scheduleRefusals,
+  spreadStandbys,
+  standbyNotes,
+  withSchedules
 } from '../releases/protection.ts'
 import { scopeRefusals } from '../releases/scope/admission.ts'
 import { limitNotes, withDefaultLimits } from '../releases/scope/quota.ts'
@@ -94,8 +102,9 @@ export async function orderRelease (
 
   const volumes = new VolumeIdentity(head.app, present, new Snapshot(view))
   const needsAdmin = adminReasons(application, inventory.running, services)
+  const findings = dataFindings(head.app, scaledServices(draft), new Snapshot(view), head.at)
   const refusals = [
-    ...stateRefusals(head.app, inventory),
+    ...stateRefusals(head.app, inventory), ...draft.changed || app?.removing ? findings.refusals : [],
     ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
     ...draft.changed ? networks.refusals(services, inventory.running) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
@@ -112,7 +121,10 @@ export async function orderRelease (
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context.view) : []
   ]
   const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
-  const warnings = draft.changed ? volumes.warnings(services, safeguards?.empty).slice(0, REFUSALS_MAX) : []
+  const warnings = [
+    ...draft.changed ? volumes.warnings(services, safeguards?.empty) : findings.refusals, ...findings.warnings,
+    ...endedBackupWarnings(services, schedules, presentSchedules(application))
+  ].slice(0, REFUSALS_MAX)
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
@@ -142,8 +154,10 @@ const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, 
   ...jobRefusals(draft.services, view),
   ...exposureRefusals(exposuresOf(draft.services)),
   ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
-  ...clashesOf(view, app, draft.services.map(one => withReplicas(one, one.change.replicas)))
+  ...clashesOf(view, app, scaledServices(draft))
 ]
+
+const scaledServices = ({ services }: Draft) => services.map(one => withReplicas(one, one.change.replicas))
 
 export const withReplicas = ({ name, spec }: Pick<WantedService, 'name' | 'spec'>, replicas: number) =>
   ({ name, spec: { ...spec, replicas } })

@@ -1,7 +1,26 @@
 /** Which volumes a restore of an application replaces, and with what. Pure. */
 import {
-  type Backup, chooseBackup, GUEST_KINDS, isStranded, partIn, type ReplacementDraft,
-  type RestorePlan, replacedIn, restoredFields,type restoreRequest, type UndoTerms, undoDraft, volumeLike
+  adviceText,
+  BACKUP_RECORD,
+  type Backup,
+  backupsOf,
+  chooseBackup,
+  type DataSources,
+  GUEST_KINDS, GUEST_TOPICS,
+  isStranded,keptNamesIn,
+  lifeOf,
+  partIn,
+  permits,
+  type ReplacementDraft,
+  type RestorePlan,
+  readRows,
+  recoveryAdvice,
+  replacedIn,
+  restoredFields,
+  type restoreRequest,
+  type UndoTerms,
+  undoDraft,
+  volumeLike, volumeResourceName
 } from '@hivemind/contracts'
 import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
@@ -9,7 +28,9 @@ import type * as z from 'zod'
 import { someOf } from '../lists.ts'
 import { diskReportOf } from '../rollout/resources/restores.ts'
 import type { ServiceVersion } from '../state/applications.ts'
+import { sourcesOf } from '../state/data-sources.ts'
 import { TAGS, volumeName, volumeResource } from '../state/names.ts'
+import { volumesOf } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 
 export type Request = z.output<typeof restoreRequest>
@@ -17,6 +38,7 @@ type Service = Pick<ServiceVersion, 'name' | 'spec'>
 
 export interface NewVolume {
   readonly draft: ReplacementDraft
+  readonly backup?: Backup | undefined
   readonly shown: RestorePlan['restore']['volumes'][number]
 }
 
@@ -25,15 +47,35 @@ export interface Selection { readonly backup?: Backup | undefined, readonly volu
 export const ownVolumes = ({ spec }: Service): readonly string[] =>
   spec.volumes.filter(({ external }) => !external).map(({ name }) => name)
 
+/** The volumes that an application has in the log, in backups or as kept disks, even if no release mounts them. */
+export function recordedVolumes (app: string, snapshot: Snapshot): readonly string[] {
+  const { resources, feeds } = snapshot.view
+  const present = volumesOf(app, snapshot).filter(row => permits(lifeOf(row), 'restore')).map(({ name }) => name)
+  const saved = readRows(BACKUP_RECORD, resources.filter(row => row.definition['subject'] === `app/${app}`))
+    .flatMap(({ definition }) => definition.parts)
+    .flatMap(({ type, name }) => type === 'volume' ? volumeResourceName(name) : [])
+  const kept = feeds.flatMap(({ topic, facts }) => topic === GUEST_TOPICS.guests ? keptNamesIn(facts) : [])
+  const removed = [...saved, ...kept].filter(name => snapshot.find(GUEST_KINDS.guest, name) === undefined)
+  const prefix = volumeResource(app, { name: '' })
+  return [...new Set([...present, ...removed])].flatMap(name =>
+    name.startsWith(prefix) ? name.slice(prefix.length) : []
+  )
+}
+
 /** The volumes of one application, by their names in its file. */
 export class AppVolumes {
+  /** Those that a restore takes by default: the volumes of the services, or all if the application was removed. */
   readonly names: readonly string[]
+  /** With those that the file no longer names. */
+  readonly #known: readonly string[]
   readonly #app: string
   readonly #services: readonly Service[]
   readonly #cluster: Snapshot
 
   constructor (app: string, services: readonly Service[], snapshot: Snapshot) {
-    this.names = [...new Set(services.flatMap(ownVolumes))]
+    const mounted = new Set(services.flatMap(ownVolumes))
+    this.#known = [...new Set([...mounted, ...recordedVolumes(app, snapshot)])]
+    this.names = snapshot.applications.has(app) ? [...mounted] : this.#known
     this.#app = app
     this.#services = services
     this.#cluster = snapshot
@@ -46,11 +88,11 @@ export class AppVolumes {
     throw new Error(`${row.name} exists, and is not part of ${this.#app}. Nothing was changed`)
   }
 
-  #find (given: readonly string[] = []): readonly string[] {
+  #find (given: readonly string[] = [], among = this.#known): readonly string[] {
     return given.map(text => {
-      const found = this.names.includes(text) ? text : this.names.find(name => volumeName(this.#app, name) === text)
+      const found = among.includes(text) ? text : among.find(name => volumeName(this.#app, name) === text)
       if (found !== undefined) return found
-      throw notFound(`${this.#app} has no volume "${text}"; its volumes are: ${someOf(this.names) || 'none'}`)
+      throw notFound(`${this.#app} has no volume "${text}"; its volumes are: ${someOf(among) || 'none'}`)
     })
   }
 
@@ -60,22 +102,40 @@ export class AppVolumes {
     return row === undefined || isStranded(row, node => this.#cluster.isReachable(node))
   }
 
-  /** A copy gets all volumes, and those that are not restored are empty. */
-  fromBackup ({ volumes, empty, record, at = record, as }: Request, now: number): Selection {
-    const [named, emptied] = [this.#find(volumes), this.#find(empty)]
+  sourcesOf (names: readonly string[], now: number): readonly DataSources[] {
+    return sourcesOf(this.#app, names.map(name => ({ name })), this.#cluster, now)
+  }
+
+  /** A copy gets all volumes of its services, and those that are not restored are empty. */
+  fromBackup (request: Request, now: number): Selection {
+    const { volumes, empty, as } = request
+    const among = as === undefined ? this.#known : this.names
+    const [named, emptied] = [this.#find(volumes, among), this.#find(empty, among)]
     const wanted = (named.length > 0 ? named : this.names).filter(name => !emptied.includes(name))
-    const names = wanted.map(name => volumeName(this.#app, name))
-    const query = { subject: `app/${this.#app}`, names, at, atMs: parseMoment(at ?? '', now), now }
-    const backup =
-      wanted.length === 0 && emptied.length > 0 ? undefined : chooseBackup(query, this.#cluster.view.resources)
-    const restored = wanted.filter(name => partIn(backup, volumeName(this.#app, name)) !== undefined)
-    const absent = named.find(name => wanted.includes(name) && !restored.includes(name))
+    const backups = wanted.length === 0 && emptied.length > 0 ? [] : this.#backupsFor(wanted, request, now)
+    const [backup] = backups
+    const backupOf = (name: string): Backup | undefined =>
+      wanted.includes(name) ? backups.find(one => partIn(one, volumeName(this.#app, name))) : undefined
+    const absent = named.find(name => wanted.includes(name) && backupOf(name) === undefined)
     if (absent !== undefined) throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that by itself`)
-    const chosen = this.names.filter(name => as !== undefined || restored.includes(name) || emptied.includes(name))
-    return {
-      backup,
-      volumes: chosen.map(name => this.#newVolume(name, restored.includes(name) ? backup : undefined, as))
-    }
+    const chosen = among.filter(name => as !== undefined || backupOf(name) !== undefined || emptied.includes(name))
+    return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), as)) }
+  }
+
+  /**
+   * The chosen backup, and after it those that may supply the volumes which it lacks. That is needed for volumes that
+   * were named, and for those that were backed up one by one, while no release mounted them.
+   */
+  #backupsFor (wanted: readonly string[], { volumes = [], record, at = record, as }: Request, now: number): Backup[] {
+    const { resources } = this.#cluster.view
+    const names = wanted.map(name => volumeName(this.#app, name))
+    const scope = { subject: `app/${this.#app}`, names, now, withUnmounted: as === undefined }
+    const all = backupsOf(scope, resources)
+    const advice = all.length === 0 && as === undefined ? recoveryAdvice(this.sourcesOf(wanted, now)) : undefined
+    if (advice !== undefined) throw new Error(`there is no backup of ${someOf(names)}, and ${adviceText(advice)}`)
+    const chosen = chooseBackup({ ...scope, at, atMs: parseMoment(at ?? '', now) }, resources)
+    if (volumes.length === 0 && chosen.subject === scope.subject) return [chosen]
+    return [chosen, ...all.slice(all.findIndex(({ name }) => name === chosen.name) + 1)]
   }
 
   #newVolume (name: string, backup: Backup | undefined, copy: string | undefined): NewVolume {
@@ -91,7 +151,7 @@ export class AppVolumes {
     }
     const app = copy ?? this.#app
     return {
-      draft: { name: volumeResource(app, { name }), tags: { [TAGS.app]: app }, definition },
+      draft: { name: volumeResource(app, { name }), tags: { [TAGS.app]: app }, definition }, backup,
       shown:
         part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
     }
@@ -100,9 +160,9 @@ export class AppVolumes {
   /** For `--undo`: go back to the disks that a restore has replaced, by default those of the last restore. */
   fromKeptDisks ({ volumes }: Request, terms: Omit<UndoTerms, 'keepersOf'>): Selection {
     const named = this.#find(volumes)
-    const all = this.names.flatMap(name => {
-      const row = this.#rowOf(name)
-      return row === undefined ? [] : [{ name, row, replaced: replacedIn(row) }]
+    const all = this.#known.flatMap(name => {
+      const row = this.#cluster.find(GUEST_KINDS.guest, volumeResource(this.#app, { name }))
+      return row?.tags[TAGS.app] !== this.#app ? [] : [{ name, row, replaced: replacedIn(row) }]
     })
     const lastAt = Math.max(...all.map(({ replaced }) => replaced?.at ?? 0))
     const chosen = all.filter(({ name, replaced }) =>

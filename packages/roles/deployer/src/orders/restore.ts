@@ -1,27 +1,30 @@
 /** The order `app restore`: new volumes for an application, or for an isolated copy of it. */
 import { randomBytes } from 'node:crypto'
 import {
-  BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, newestBackupFirst, type Plan,
-  type RestorePlan, readRows, replacementRows,type ServiceChange, type ServiceSpec
+  adviceText, cancelledReplacement, checkRestore, GUEST_KINDS, hasOtherSource, newerDataWarnings, type Plan, partIn,
+  type RestorePlan, recoveryAdvice, replacementRows, type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound, requireApp } from '@hivemind/role'
-import { APP, type Release } from '../kinds.ts'
+import { APP } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { nextNumber } from '../releases/checks.ts'
+import { removalObstacles } from '../releases/lost-data.ts'
 import { cloneSpec } from '../rollout/shadows/clone.ts'
-import { type Application, findApplication, servicesOf } from '../state/applications.ts'
+import { type Application, findApplication, ownValue, type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
 import { type Inventory, inventoryOf } from '../state/inventory.ts'
+import { volumeName } from '../state/names.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import { readServices } from './applications.ts'
 import { orderRelease } from './new-release.ts'
-import { commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
-import { AppVolumes, ownVolumes, type Request, type Selection } from './restore-volumes.ts'
+import { commitOrder, type OrderContext, planWithoutRelease, REFUSALS_MAX } from './order.ts'
+import { AppVolumes, ownVolumes, type Request, recordedVolumes, type Selection } from './restore-volumes.ts'
 
 interface Order {
   readonly request: Request
-  readonly application: Application
+  /** Undefined if it was removed, and has left volumes or backups. */
+  readonly application: Application | undefined
   readonly inventory: Inventory
   readonly snapshot: Snapshot
   readonly context: OrderContext
@@ -35,35 +38,40 @@ export async function restore (request: Request, context: OrderContext, now: num
   checkRestore(request, context.view.capabilities)
   const inventory = inventoryOf(context.view)
   const snapshot = new Snapshot(context.view)
-  if (snapshot.find(APP.name, request.name) === undefined) throwIfBackedUp(request.name, context)
-  const application = findApplication(request.name, inventory.applications)
+  const isRemoved =
+    snapshot.find(APP.name, request.name) === undefined && recordedVolumes(request.name, snapshot).length > 0
+  const application = isRemoved ? undefined : findApplication(request.name, inventory.applications)
   const order = { request, application, inventory, snapshot, context, now, set: randomBytes(6).toString('hex') }
   if (request.cancel) return await cancel(order)
-  const release = application.releases.get(application.app.serving)
-  if (release === undefined) throw new Error(`${request.name} has no release that serves: apply its file first`)
-  return request.as === undefined ? await restoreInPlace(order) : await restoreCopy(request.as, release, order)
+  return request.as === undefined ? await restoreInPlace(order) : await restoreCopy(request.as, order)
 }
 
-/**
- * Explain how to restore an application that was removed. The advice names a record, because the empty volumes of the
- * next `apply` may become the newest backup.
- */
-function throwIfBackedUp (app: string, { view }: OrderContext): void {
-  const [last] = readRows(BACKUP_RECORD, view.resources)
-    .map(({ row, definition }) => ({ ...definition, name: row.name, changedIndex: row.changedIndex ?? 0 }))
-    .filter(({ subject, parts }) => subject === `app/${app}` && parts.some(({ type }) => type === 'volume'))
-    .sort(newestBackupFirst)
-  if (last === undefined) return
-  throw notFound(`${app} was removed, but its volumes have backups. Apply its file again, and then run: ` +
-    `hivemind app restore ${app} --at ${last.name}`)
+function basePlan ({ request: { name }, application, inventory }: Order): Plan {
+  if (application !== undefined) return planWithoutRelease(application, inventory, true)
+  const needsAdmin = ['it was removed']
+  return {
+    app: name,
+    version: 0,
+    release: 0,
+    changed: true,
+    exposed: [],
+    notes: [],
+    services: [],
+    needsAdmin,
+    refusals: []
+  }
 }
 
 function answer (
-  plan: Plan, { backup, volumes }: Selection, id: string, stranded: readonly string[] = []
+  plan: Plan, { backup, volumes }: Selection, id: string, more: Partial<RestorePlan['restore']> = {}
 ): RestorePlan {
   const source = backup && { record: backup.name, at: new Date(backup.at).toISOString() }
-  return { ...plan, restore: { id, ...source, volumes: volumes.map(({ shown }) => shown), stranded } }
+  const shown = volumes.map(({ shown, backup: own }) =>
+    own === undefined || own === backup ? shown : { ...shown, at: new Date(own.at).toISOString() })
+  return { ...plan, restore: { id, ...source, volumes: shown, stranded: [], ...more } }
 }
+
+const hasAdminOnlyBackup = ({ volumes }: Selection): boolean => volumes.some(({ backup }) => backup?.isAdminOnly)
 
 /** The volumes are written one after the other, because the head of a set must come first. */
 async function writeVolumes ({ volumes }: Selection, { context, set, now }: Order): Promise<void> {
@@ -71,19 +79,25 @@ async function writeVolumes ({ volumes }: Selection, { context, set, now }: Orde
     await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
 }
 
-async function cancel ({ request: { name }, application, inventory, snapshot, context }: Order): Promise<RestorePlan> {
+async function cancel (order: Order): Promise<RestorePlan> {
+  const { request: { name }, snapshot, context } = order
   const { id, head } = snapshot.restoresOf(name).at(-1) ?? {}
   if (id === undefined || head === undefined) throw notFound(`no restore of ${name} is underway`)
-  const plan = await commitOrder(planWithoutRelease(application, inventory, true), context, async () => {
+  const base = basePlan(order)
+  const plan = await commitOrder(base, context, async () => {
     await context.resources.change(head.row, now => ({ definition: cancelledReplacement(now) }))
   })
-  return answer({ ...plan, version: application.app.version }, { volumes: [] }, id)
+  return answer({ ...plan, version: base.version }, { volumes: [] }, id)
 }
 
+const usersOf = (volumes: readonly string[], services: readonly ServiceVersion[]): string[] =>
+  services.filter(one => ownVolumes(one).some(volume => volumes.includes(volume))).map(one => one.name)
+
+/** Without a serving release, the one that was tried last tells which volumes there are, and where they may go. */
 async function restoreInPlace (order: Order): Promise<RestorePlan> {
-  const { request, application, inventory, snapshot, context, set, now } = order
-  const { row: { name }, app } = application
-  const services = servicesOf(application, app.serving)
+  const { request, request: { name }, application, snapshot, context, set, now } = order
+  const { serving = 0, wanted = 0 } = application?.app ?? {}
+  const services = application === undefined ? [] : servicesOf(application, serving || wanted)
   const volumes = new AppVolumes(name, services, snapshot)
   const selection = request.undo
     ? volumes.fromKeptDisks(request, { set, isAdmin: context.caller.isAdmin })
@@ -91,23 +105,32 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   const replaced = selection.volumes.map(({ shown }) => shown.name)
   const { lost = [], left = [] } =
     Object.groupBy(volumes.names.filter(one => !replaced.includes(one)), one => volumes.isLost(one) ? 'lost' : 'left')
-  const usersOf = (names: readonly string[]): string[] =>
-    services.filter(one => ownVolumes(one).some(volume => names.includes(volume))).map(one => one.name)
-  const restarted = usersOf(replaced).filter(user => services.some(one => one.name === user && !one.spec.job))
-  const followers = services.filter(one => !restarted.includes(one.name) &&
-    one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service)))
-  const base = planWithoutRelease(application, inventory, true)
+  const users = usersOf(replaced, services)
+  const needed = lost.filter(volume => usersOf([volume], services).some(user => users.includes(user)))
+  const restarted = services
+    .filter(one => serving > 0 && users.includes(one.name) && !one.spec.job)
+    .map(one => one.name)
+  const followers = services.filter(
+    one =>
+      !restarted.includes(one.name) &&
+      one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service))
+  )
+  const unmounted = replaced.filter(volume => usersOf([volume], services).length === 0)
+  const warnings = request.undo ? [] : warningsOf(selection, volumes, now)
+  const base = basePlan(order)
   const plan = await commitOrder({
-    ...base,
+    ...base, ...warnings.length > 0 && { warnings },
     services: base.services.map((one): ServiceChange =>
       restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one),
-    needsAdmin: [...base.needsAdmin, ...selection.backup?.isAdminOnly ? ['it was admin-only at that backup'] : []],
+    needsAdmin: [
+      ...base.needsAdmin, ...hasAdminOnlyBackup(selection) ? ['it was admin-only at that backup'] : [],
+      // Nothing tells any more with which rights their data was written.
+      ...listed('no release mounts these volumes', unmounted)
+    ],
     refusals: [
-      ...base.refusals,
-      ...isUnderway(app) ? [`release ${app.wanted} is being rolled out: wait, or run hivemind app rollback ${name}`] : [],
-      ...lost.filter(volume => usersOf([volume]).some(user => usersOf(replaced).includes(user))).map(volume =>
-        `${someOf(usersOf([volume]))} also needs the volume ${volume}, which is lost and not part of this restore; ` +
-        `to go on without its data, add --empty ${volume}`)
+      ...base.refusals, ...removalObstacles(name, snapshot), ...rolloutRefusals(order, replaced, volumes),
+      ...intactDataRefusals(order, replaced, volumes),
+      ...needed.length === 0 ? [] : [partialRefusal(usersOf(needed, services), needed, volumes, now)]
     ],
     notes: [
       ...listed('these volumes keep their present data', left),
@@ -115,7 +138,43 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
       ...listed('these may keep an old address, so restart them afterwards', followers.map(one => one.name))
     ]
   }, context, async () => await writeVolumes(selection, order))
-  return answer({ ...plan, version: app.version }, selection, set, usersOf(lost))
+  const isUnmounted = serving === 0 || users.length === 0
+  const more = { stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted } }
+  return answer({ ...plan, version: base.version }, selection, set, more)
+}
+
+const warningsOf = (selection: Selection, volumes: AppVolumes, now: number): readonly string[] => [
+  ...selection.volumes.flatMap(({ shown, backup }) =>
+    volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at))),
+  ...listed('these volumes come from earlier backups than the others',
+    selection.volumes.flatMap(({ shown, backup }) => backup && backup !== selection.backup ? shown.name : []))
+].slice(0, REFUSALS_MAX)
+
+/** A first release cannot be rolled back. If it waits for lost volumes, their switch makes it fail. */
+function rolloutRefusals ({ application }: Order, replaced: readonly string[], volumes: AppVolumes): string[] {
+  if (application === undefined || !isUnderway(application.app)) return []
+  const { row: { name }, app: { wanted, serving } } = application
+  if (serving > 0) return [`release ${wanted} is being rolled out: wait, or run hivemind app rollback ${name}`]
+  return replaced.every(one => volumes.isLost(one)) ? [] : [`release ${wanted} is being rolled out: wait for its end`]
+}
+
+/** Somebody who wants a removed application back may not know that its volumes have stayed. */
+function intactDataRefusals ({ request, application, now }: Order, replaced: readonly string[], all: AppVolumes) {
+  const { name, volumes, at, record, undo } = request
+  if (application !== undefined || undo || (volumes ?? at ?? record) !== undefined) return []
+  const sources = all.sourcesOf(replaced, now)
+  const intact = sources.filter(({ disk }) => disk.state === 'intact').map(one => one.name)
+  const advice = recoveryAdvice(sources)
+  return intact.length === 0 ? [] : [
+    `${name} was removed, but these volumes still have newer data than their backups: ${someOf(intact)}. To replace ` +
+      `it, add --volume or --at. ${advice ? `However, ${adviceText(advice)}` : 'To use it: hivemind apply'}`
+  ]
+}
+
+function partialRefusal (users: readonly string[], needed: readonly string[], all: AppVolumes, now: number): string {
+  const found = `${someOf(users)} also needs the volume ${someOf(needed)}, which is lost and not part of this restore`
+  const advice = all.sourcesOf(needed, now).some(hasOtherSource) && recoveryAdvice(all.sourcesOf(all.names, now))
+  return advice ? `${found}. ${advice.remedy}` : `${found}; to go on without its data, add --empty ${needed.join()}`
 }
 
 /** A copy is isolated like the clone of a shadow, and has no routes. An external volume becomes an empty own one. */
@@ -126,13 +185,19 @@ function copySpec (spec: ServiceSpec): ServiceSpec {
 }
 
 /** The application is written first, so that removing it clears up after an order that was interrupted. */
-async function restoreCopy (app: string, release: Release, order: Order): Promise<RestorePlan> {
+async function restoreCopy (app: string, order: Order): Promise<RestorePlan> {
   const { request, application, inventory, snapshot, context, set, now } = order
+  const release = application?.releases.get(application.app.serving)
+  if (application === undefined || release === undefined) {
+    throw new Error(`${request.name} has no release that serves, and a copy needs one. To see what its own volumes ` +
+      `would get: hivemind app restore ${request.name} --dry-run`)
+  }
   if (snapshot.find(APP.name, app) !== undefined || snapshot.ownedBy(app, GUEST_KINDS.guest).length > 0)
     throw new Error(`the application ${app} exists already, or its volumes do: choose another name. Nothing was changed`)
   const content = (await readServices(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
-  const selection = new AppVolumes(request.name, content, snapshot).fromBackup(request, now)
-  const isAdminOnly = selection.backup?.isAdminOnly === true || adminReasons(application, inventory.running).length > 0
+  const volumes = new AppVolumes(request.name, content, snapshot)
+  const selection = volumes.fromBackup(request, now)
+  const isAdminOnly = hasAdminOnlyBackup(selection) || adminReasons(application, inventory.running).length > 0
   const copy = { of: request.name, isAdminOnly, isTemporary: request.temporary }
   const services = content.map(one => ({ ...one, spec: { ...one.spec, copy } }))
   // The data has been through the jobs already. A release with `restores` runs none, so this one names itself.
@@ -140,5 +205,7 @@ async function restoreCopy (app: string, release: Release, order: Order): Promis
   const plan = await orderRelease({ ...head, services, schedules: { backups: {}, standbys: {} } }, inventory, context)
   if (!context.dryRun) await writeVolumes(selection, order)
   const notes = [`${app} has no routes, no backups and no way out until a file is applied to it`]
-  return answer({ ...plan, notes }, selection, set)
+  const lacking = volumes.names.filter(name => partIn(selection.backup, volumeName(request.name, name)) === undefined &&
+    (ownValue(release.backups ?? {}, name) ?? volumes.sourcesOf([name], now)[0]?.backup) !== undefined)
+  return answer({ ...plan, notes, warnings: [] }, selection, set, { lacking })
 }

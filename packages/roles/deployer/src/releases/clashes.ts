@@ -5,7 +5,6 @@
 import { GUEST_KINDS, matchText, POOL, ROUTE, routeClaimProblem } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { runtimeProblem, upgradeProblems } from '../compat.ts'
-import { needsRestore } from '../rollout/resources/restores.ts'
 import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
 import type { NamedSpec } from '../state/applications.ts'
@@ -20,7 +19,7 @@ export function clashesOf (view: View, app: string, services: readonly NamedSpec
   const clashes = services.flatMap(service => [
     ...foreignOf(service, app, snapshot).map(row => describeOwner(row, app)),
     ...ingressesOf(app, service).map(ingress => routeProblem(ingress, app, snapshot)),
-    ...missingVolumes(service, app, snapshot), ...removedVolumes(service, app, snapshot),
+    ...missingVolumes(service, app, snapshot),
     runtimeProblem(service.spec, view), sizeProblem(service, app), poolProblem(service, app, snapshot),
     service.spec.pool !== undefined && pools.get(service.spec.pool)?.[0] !== service
       ? `the pool ${service.spec.pool} can follow only one service`
@@ -43,13 +42,6 @@ function foreignOf (service: NamedSpec, app: string, snapshot: Snapshot): readon
 const missingVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): readonly string[] => spec.volumes
   .filter(volume => volume.external && snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume)) === undefined)
   .map(({ name }) => `there is no volume ${name}, which is external; add it first: hivemind volume define ${name}`)
-
-const removedVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): readonly string[] => spec.volumes
-  .filter(volume => spec.replicas > 0 && !volume.external && needsRestore(volume.name, app, snapshot))
-  .map(volume => ({ name: volume.name, resource: volumeResource(app, volume) }))
-  .filter(({ resource }) => snapshot.find(GUEST_KINDS.guest, resource) === undefined)
-  .map(({ name, resource }) => `its volume ${name} is gone. Bring it back (hivemind vm adopt ${resource}, or hivemind ` +
-    `app restore ${app}), or begin without its data: hivemind app restore ${app} --volume ${name} --empty ${name}`)
 
 function describeOwner ({ kind, name, tags }: ResourceRow, app: string): string {
   const owner = tags[TAGS.app]

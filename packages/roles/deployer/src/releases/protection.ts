@@ -7,6 +7,7 @@ import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { type Application, isProtected, type NamedSpec, ownValue, protectionOf } from '../state/applications.ts'
+import { colocatedGroups } from '../state/colocation.ts'
 import { currentRelease, type ScaledService } from '../state/history.ts'
 import { TAGS } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
@@ -87,23 +88,19 @@ export function backupNotes (
   return Object.entries(notes).flatMap(([text, list]) => list === '' ? [] : [`${text}: ${list}`])
 }
 
-type Standbys = Schedules['standbys']
-
-const tiesOf = ({ volumes, runtime }: ServiceSpec): readonly string[] => [
-  ...volumes.map(({ name, external }) => `${external ? 'external' : 'volume'} ${name}`),
-  ...runtime?.networkOf === undefined ? [] : [`namespace ${runtime.networkOf}`]
-]
-
-/** Services that share volumes or a network namespace run on one node. */
-function colocatedGroups (services: readonly ScaledService[]): ReadonlyArray<readonly ScaledService[]> {
-  let groups: ScaledService[][] = []
-  for (const service of services) {
-    const ties = new Set(tiesOf(service.spec))
-    const tied = groups.filter(group => group.some(({ spec }) => tiesOf(spec).some(tie => ties.has(tie))))
-    groups = [...groups.filter(group => !tied.includes(group)), [...tied.flat(), service]]
-  }
-  return groups
+/** A volume that leaves the file keeps its schedule, so only those that stay are concerned. */
+export function endedBackupWarnings (
+  services: readonly NamedSpec[],
+  schedules: Schedules,
+  before: Schedules
+): string[] {
+  const ended = [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
+    name => ownValue(before.backups, name) !== undefined && ownValue(schedules.backups, name) === undefined
+  )
+  return listed('the backups of these volumes end, because the file no longer gives them a schedule', ended)
 }
+
+type Standbys = Schedules['standbys']
 
 const volumeNamesOf = (group: readonly ScaledService[]): readonly string[] =>
   [...new Set(group.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external).map(({ name }) => name))]

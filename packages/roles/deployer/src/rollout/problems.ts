@@ -1,10 +1,12 @@
 /**
  * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
  */
-import { GUEST_KINDS, GUEST_TOPICS, isMoving, isStranded, lifeOf } from '@hivemind/contracts'
+import { GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import type { ServiceVersion } from '../state/applications.ts'
-import { volumeName, volumeResource } from '../state/names.ts'
+import { type ServiceVersion, servicesOf } from '../state/applications.ts'
+import { colocatedGroups } from '../state/colocation.ts'
+import { sourcesOf } from '../state/data-sources.ts'
+import { volumeResource } from '../state/names.ts'
 import type { Replica } from '../state/snapshot.ts'
 import { LIMITS_MS } from './model/clock.ts'
 import type { RolloutState } from './model/rollout-state.ts'
@@ -39,7 +41,17 @@ export function problemsOf (
   ]
 }
 
-function releaseFailed ({ name, application, isRemoving }: RolloutState): readonly Problem[] {
+/** The way back for the lost volumes of a first release. Once a release serves, `replicas-missing` tells that. */
+function firstReleaseRemedy ({ name, application, snapshot, clock }: RolloutState): string | undefined {
+  if (application?.app.serving !== 0) return undefined
+  const mounts = servicesOf(application, application.app.wanted).flatMap(({ spec }) => spec.volumes)
+  const sources = sourcesOf(name, mounts, snapshot, clock.now)
+  const advice = recoveryAdvice(sources.filter(one => one.disk.state !== 'removed' || hasOtherSource(one)))
+  return advice && `${advice.remedy.replace(/\.$/, '')}. Then run: hivemind apply`
+}
+
+function releaseFailed (rolloutState: RolloutState): readonly Problem[] {
+  const { name, application, isRemoving } = rolloutState
   const { rollout, serving = 0 } = application?.app ?? {}
   if (rollout?.failure === undefined || isRemoving) return []
   const { service, reason, replica } = rollout.failure
@@ -48,7 +60,7 @@ function releaseFailed ({ name, application, isRemoving }: RolloutState): readon
   return [{
     type: 'release-failed', object: `app/${name}`, severity: 'warning', since: rollout.since,
     cause: `release ${rollout.release} ${state}: ${service}: ${reason}`,
-    remedy: `Correct it${output}, and run: hivemind apply`
+    remedy: firstReleaseRemedy(rolloutState) ?? `Correct it${output}, and run: hivemind apply`
   }]
 }
 
@@ -74,7 +86,7 @@ function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): r
   const cause = isRemoving
     ? `it is not removed yet${left === undefined ? '' : `: ${left.row.name} on ${left.node?.name} has not stopped`}`
     : `release ${release} is stuck${late === undefined ? '' : `: ${late.service.name}: ${noteOf(late)}`}`
-  const remedy = isRemoving ? removalRemedy(left, name) : startRemedy(plans, rollout)
+  const remedy = isRemoving ? removalRemedy(left, name) : firstReleaseRemedy(rollout) ?? startRemedy(plans, rollout)
   const waiting = isRemoving ? left : late?.replicas.find(({ node }) => node?.reachable === false)
   const dependsOn = absentNodeOf(waiting)
   return [{ type: 'rollout-stalls', object: `app/${name}`, severity: 'warning', cause, remedy, dependsOn }]
@@ -83,7 +95,7 @@ function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): r
 const absentNodeOf = (replica: Replica | undefined): readonly string[] =>
   replica?.node?.reachable === false ? [`node/${replica.node.name}`] : []
 
-const removalRemedy = (left: Replica | undefined, app: string): string => left?.node?.reachable === false
+export const removalRemedy = (left: Replica | undefined, app: string): string => left?.node?.reachable === false
   ? `Bring that node back. If it is lost for good: hivemind node remove ${left.node.name} --force --reason TEXT`
   : `See what is left: hivemind app show ${app}`
 
@@ -152,37 +164,15 @@ function hasFormerCopy (volume: string, snapshot: RolloutState['snapshot']): boo
     .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
 }
 
-/** The remedy for missing replicas: promote a standby, restore lost volumes, make room, or read the output. */
+/** The remedy for missing replicas: get lost volumes back, make room, or read the output. */
 function remedyFor (
-  { name, spec }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot }: RolloutState
+  { name }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot, target, clock }: RolloutState
 ): string {
-  const withStandby = spec.volumes.find(volume => {
-    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
-    return row?.definition['standbySeconds'] !== undefined && isStranded(row, node => snapshot.isReachable(node))
-  })
-  if (withStandby !== undefined) {
-    const volume = withStandby.external ? withStandby.name : volumeName(app, withStandby.name)
-    const hasLeft = snapshot.find(GUEST_KINDS.guest, volumeResource(app, withStandby))?.parent === ''
-    const choice = hasLeft ? 'Use the standby of its volumes, and' : 'Bring the node of its volumes back, or'
-    return `${choice} lose their last changes: hivemind volume promote ${volume}`
-  }
-  const lost = spec.volumes.flatMap(volume => {
-    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
-    const hasNoBackup = row !== undefined && row.definition['backup'] === undefined
-    const isLost = row === undefined || isStranded(row, node => snapshot.isReachable(node))
-    return isLost ? [{ ...volume, hasNoBackup, hasNode: Boolean(row?.parent) }] : []
-  })
+  const group = colocatedGroups([...target.values()]).find(services => services.some(one => one.name === name)) ?? []
+  const advice = recoveryAdvice(sourcesOf(app, group.flatMap(({ spec }) => spec.volumes), snapshot, clock.now))
   const node = replica?.phase === 'unknown' && replica.isPinned ? replica.node?.name : undefined
-  const bringBack = `Its volumes are on ${node ?? 'a node that does not answer'}. Bring that node back`
-  // A node that is only unreachable still has the data, and its database may even serve.
-  if (lost.some(({ hasNoBackup, hasNode }) => hasNoBackup && hasNode))
-    return `${bringBack}, because it has data without a backup. If it is lost for good, remove it from the cluster.`
-  // Without `--volume`, the volumes of other services would go back to the backup too.
-  const options = lost.map(({ name, hasNoBackup }) => ` --volume ${name}${hasNoBackup ? ` --empty ${name}` : ''}`)
-  const how = lost.some(({ hasNoBackup }) => hasNoBackup) ? 'lose the data that has no backup' : 'restore the data'
-  const restore = `${how}: hivemind app restore ${app}${options.join('')}`
-  if (node !== undefined) return `${bringBack}${lost.length > 0 ? `, or ${restore}` : '.'}`
-  if (lost[0] !== undefined) return `No node that answers has its volume ${lost[0].name}. To go on, ${restore}`
+  if (node !== undefined) return `Its volumes are on ${node}. ${advice?.remedy ?? 'Bring that node back.'}`
+  if (advice !== undefined) return advice.remedy
   return replica?.phase === 'placing'
     ? `Add a node that can run it, or make room on one. See what it waits for: hivemind app show ${app}`
     : `Read its output (hivemind app logs ${app} ${name}), then try: hivemind app restart ${app} ${name}`

@@ -151,7 +151,8 @@ export class Model {
     this.now += ms
   }
 
-  #place (): void {
+  /** A model that has the real `placement` overrides this. */
+  protected place (): void {
     for (const { id } of this.replicas) {
       const row = this.log.get(id) as ResourceRow
       const { exit } = this.containers.find(one => one.row.id === id && one.isJob) ?? {}
@@ -217,7 +218,7 @@ export class Model {
     for (const { fact, fence } of this.#delayed.filter(({ at }) => at <= this.now)) this.#write(fact, fence)
     this.#delayed = this.#delayed.filter(({ at }) => at > this.now)
     await this.#step()
-    if (isOnTime()) this.#place()
+    if (isOnTime()) this.place()
     for (const node of this.nodes) {
       node.runPrograms(this.now)
       if (node.downSince === null && isOnTime()) node.follow(log, this.now)

@@ -1,6 +1,7 @@
 /** Goal: schedules restart nothing, a restore takes the right backup, and it gives nobody more rights. */
 import { BACKUP_RECORD, type RestorePlan, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
+import { verdictOf } from '../../src/client/commands/restore.ts'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
 import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
 
@@ -18,11 +19,12 @@ const shop = (backup?: string, more: object = {}): Services => ({
   }
 })
 
-function record (deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false): void {
+function record (deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false, more = {}): void {
+  const { subject = 'app/shop', volume = 'shop_data' }: { subject?: string, volume?: string } = more
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 4_096 }
-  const parts = [{ type: 'volume', name: 'shop_data', snapshot: 'a'.repeat(64), ...counts }]
+  const parts = [{ type: 'volume', name: volume, snapshot: 'a'.repeat(64), ...counts }]
   const at = deployer.nowMs - hoursAgo * HOUR_MS
-  deployer.put(BACKUP_RECORD.name, name, { subject: 'app/shop', at, secret: 'hivemind-backup.a', parts, isAdminOnly })
+  deployer.put(BACKUP_RECORD.name, name, { subject, at, secret: 'hivemind-backup.a', parts, isAdminOnly })
 }
 
 async function deployed (services = shop('hourly')): Promise<Deployer> {
@@ -94,12 +96,45 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
   t.same(deployer.names('vm'), ['volume.shop_data', 'volume.shop_logs'])
 })
 
-t.test('the restore of a removed application says how to get its last backup', async t => {
-  const deployer = new Deployer().finishUpgrade()
-  await t.rejects(deployer.order('restore'), /there is no application/)
-  record(deployer, 'old', 3)
-  record(deployer, 'new', 1)
-  await t.rejects(deployer.order('restore'), /Apply its file again.* --at new$/)
+t.test('only an admin restores a removed application, or a volume that has left the file', async t => {
+  const [removed, changed] = [new Deployer().finishUpgrade(), await deployed({ db: {} })]
+  await t.rejects(removed.order('restore'), /there is no application/)
+  record(removed, 'new', 1)
+  await t.rejects(removed.order('restore', { as: 'copy' }, ADMIN), /a copy needs one/)
+  await t.rejects(changed.order('restore', { as: 'copy', volumes: ['data'] }, ADMIN), /has no volume "data"/)
+  for (const deployer of [removed, changed]) {
+    for (const more of [{}, { empty: ['data'] }])
+      await t.rejects(deployer.order('restore', { volumes: ['data'], ...more }), /only an admin .*no release mounts/)
+    const { restore } = await deployer.order('restore', { volumes: ['data'] }, ADMIN) as RestorePlan
+    t.same([restore.record, restore.isUnmounted], ['new', true])
+    t.has(await deployer.role.ask('app-restore-status', { name: 'shop' }, true), { restore: { id: restore.id } })
+  }
+})
+
+t.test('volumes that were backed up one by one come back together, but no namesake of theirs does', async t => {
+  const deployer = await deployed()
+  record(deployer, 'unmounted', 0.5, true, { subject: 'volume/shop_logs', volume: 'shop_logs' })
+  record(deployer, 'namesake', 0.25, false, { subject: 'volume/shop_data' })
+  const { restore, warnings } = await deployer.order('restore', {}, DRY) as RestorePlan
+  t.same([restore.record, ...restore.volumes.map(({ name, at }) => [name, at])],
+    ['unmounted', ['data', '2027-01-04T23:00:00.000Z'], ['logs', undefined]])
+  t.same(warnings, ['these volumes come from earlier backups than the others: data'])
+})
+
+t.test('apply warns when backups end, and a backup that lacks a volume is not said to work', async t => {
+  const deployer = await deployed()
+  const verdict = async (): Promise<string> => {
+    const plan = await deployer.order('restore', { as: 'copy' }, DRY) as RestorePlan
+    const { end, verdict } = verdictOf(plan, { outcome: 'restored', reason: '', lastLines: [] })
+    return `${end.outcome}: ${verdict}`
+  }
+  t.match(await verdict(), /^restored: is partial: .* were empty: logs$/)
+  const volumes = [{ name: 'data', path: '/data' }, { name: 'logs', path: '/logs', backup: 'daily' }]
+  t.match((await deployer.apply({ db: { volumes } })).warnings?.at(-1), /^the backups of these volumes end.*: data$/)
+  deployer.end('succeeded')
+  t.match(await verdict(), /^failed: has not passed: it lacks the volume logs,/)
+  record(deployer, 'without data', 0, false, { volume: 'shop_logs' })
+  t.match(await verdict(), /^failed: has not passed: it lacks the volume data,/)
 })
 
 t.test('a restore and a release exclude each other', async t => {
@@ -119,7 +154,7 @@ t.test('a volume that is gone begins empty only if somebody says so', async t =>
   const deployer = await deployed()
   await deployer.order('scale', { replicas: { db: 0 } })
   deployer.put('vm', 'volume.shop_logs', null)
-  await t.rejects(deployer.order('scale', { replicas: { db: 1 } }), /its volume logs is gone/)
+  await t.rejects(deployer.order('scale', { replicas: { db: 1 } }), /the volume shop_logs is gone/)
   await t.rejects(deployer.order('restore'), /add --empty logs/)
   t.match(await deployer.order('restore', { empty: ['logs'] }),
     { restore: { volumes: [{ name: 'data', from: 'backup' }, { name: 'logs', from: 'nothing' }] } })

@@ -78,6 +78,7 @@ t.test('a new volume beside one that a removed application has left gets a warni
   t.equal((await deployer.plan({ db: mounting('dbdata'), cache: mounting('cache') })).warnings, undefined)
   t.match(String((await deployer.apply({ db: mounting('mysql') })).warnings), /empty \(mysql\).* earlier key: dbdata$/)
   deployer.end('succeeded')
+  leaveVolume(deployer, 'mysql')
   t.equal((await deployer.plan({ db: mounting('mysql') })).warnings, undefined)
 })
 

@@ -8,8 +8,7 @@ import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemin
 import { confirm } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { askHolder, withRetries } from '@hivemind/command/roles'
-import { isMisdated, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
-import { MISDATED_TRANSFER } from '../shared/advice.ts'
+import { isMisdated, MISDATED_TRANSFER, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
 
 const ROLE = 'placement'
 const ASK = 'volume-promote'

@@ -5,8 +5,9 @@
 
 import { type Membership, volumeStateOf } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
+import { showCommand, titleOf } from '../shared/advice.ts'
 import { hasNode, type Vm } from '../shared/vm.ts'
+import { adviceFor } from './cluster/data-sources.ts'
 import { keptProblems } from './cluster/kept-disks.ts'
 import { currentFact, isDeparting } from './cluster/nodes.ts'
 import type { Reason } from './guests/reasons.ts'
@@ -59,7 +60,7 @@ function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null
   // A replica without a node is only a warning: its predecessor may still serve, which only the deployer knows.
   const isSuccessor = vm.type === 'replica' && state === 'placing'
   const about = {
-    object: `vm/${name}`, remedy: remedyFor(vm, code, view),
+    object: `vm/${name}`, remedy: remedyFor(vm, code, view, now),
     severity: wanted === 'running' && state !== 'running' && !isSuccessor ? 'critical' : 'warning'
   } as const
   const host = view.hosts.get(vm.parent)
@@ -86,10 +87,13 @@ function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null
   }
 }
 
-function remedyFor (vm: Vm, code: Reason['code'], { hosts }: PlacementView): string {
-  const host = hosts.get(vm.parent)
+function remedyFor (vm: Vm, code: Reason['code'], view: PlacementView, now: number): string {
+  const host = view.hosts.get(vm.parent)
+  const isOutOfReach =
+    code === 'disks-lost' || (host?.reachable === false && host.offer?.storages[vm.storage]?.shared !== true)
+  const advice = vm.type === 'volume' && vm.copy === undefined && isOutOfReach ? adviceFor(vm, view, now) : undefined
+  if (advice !== undefined) return advice.remedy
   if (host?.reachable === false) return `Bring ${host.name} back. For its state: ${showCommand(vm)}`
-  if (vm.type === 'volume' && code === 'disks-lost') return `Its node cannot come back, so ${restoreAdvice(vm)}`
   return vm.type === 'replica' || vm.type === 'volume'
     ? `See its state: ${showCommand(vm)}`
     : `See its state (${showCommand(vm)}), and where it fits: hivemind vm place ${vm.name} --explain`

@@ -2,7 +2,7 @@
  * How messages name a resource of the kind `vm`, and which commands they suggest. Users know a replica through its
  * application and a volume by its own name, and most `vm` commands refuse both. Pure.
  */
-import { APPLICATION_TAG, permits } from '@hivemind/contracts'
+import { applicationOfVolume, permits, restoreCommand, type VolumeIdentifier } from '@hivemind/contracts'
 import type { Vm, Volume } from './vm.ts'
 
 type Named = Pick<Vm, 'name' | 'replica'> & { readonly volumeName?: string }
@@ -28,12 +28,16 @@ export const startAdvice = (vm: Vm): string =>
 export const whereAdvice = (vm: Vm | null): string =>
   `${vm?.type === 'replica' ? showCommand(vm) : 'hivemind vm list'} shows where it is`
 
-/** Advice for a volume whose data is lost. Without a backup, a restore is possible only with `--empty`. */
-export function restoreAdvice ({ volumeName, backup, tags: { [APPLICATION_TAG]: app } }: Volume): string {
-  const own = app === undefined ? volumeName : volumeName.slice(`${app}_`.length)
-  const command = app === undefined ? `hivemind volume restore ${own}` : `hivemind app restore ${app} --volume ${own}`
-  return backup === undefined ? `begin again without its data: ${command} --empty ${own}` : `restore it: ${command}`
-}
+export const identifierOf = (volume: Volume): VolumeIdentifier =>
+  ({ name: volume.volumeName, app: applicationOfVolume(volume) })
 
-/** Stands in for a standby's time that lies in the future, which would say that nothing is lost. */
-export const MISDATED_TRANSFER = 'the last transfer (a wrong clock hides its time)'
+/**
+ * A node's advice for a volume whose files are lost. A node sees no backups, so it goes by the schedule. The restore
+ * itself warns if newer data exists.
+ */
+export function restoreAdvice (volume: Volume): string {
+  const named = [identifierOf(volume)]
+  return volume.backup === undefined
+    ? `begin again without its data: ${restoreCommand(named, named)}`
+    : `restore it: ${restoreCommand(named)}`
+}

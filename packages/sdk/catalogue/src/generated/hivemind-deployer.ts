@@ -32,6 +32,7 @@ export const hivemindDeployer: ShippedRole = {
     {"name":"app-cancel","reads":false,"permission":{"needs":"operator","scoped":{}}},
     {"name":"app-list","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-show","reads":true,"permission":{"needs":"viewer","scoped":{}}},
+    {"name":"app-restore-status","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-history","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-replicas","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-exec","reads":true,"permission":{"needs":"viewer"}},

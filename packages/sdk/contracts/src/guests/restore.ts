@@ -48,7 +48,32 @@ export interface BackupQuery {
   /** That time in milliseconds since 1970; NaN if it is none. */
   readonly atMs: number
   readonly now: number
+  /** Whether to include the backups that an application's volumes got while no release mounted them. */
+  readonly withUnmounted?: boolean
 }
+
+type BackupScope = Omit<BackupQuery, 'at' | 'atMs'>
+
+/**
+ * A volume that no release mounts is a subject of its own, whose backups are for admins only. Any other backup of that
+ * subject is of an unrelated volume, which has had the same name.
+ */
+function recordsOf ({ subject, names, withUnmounted = false }: BackupScope, rows: readonly GuestRow[]): Backup[] {
+  const unmounted = new Set<unknown>(withUnmounted ? names.map(name => `volume/${name}`) : [])
+  const isRelated = ({ definition }: GuestRow): boolean =>
+    definition['subject'] === subject || (unmounted.has(definition['subject']) && definition['isAdminOnly'] === true)
+  return readRows(BACKUP_RECORD, rows.filter(isRelated))
+    .map(({ row, definition }) => ({ ...definition, name: row.name, changedIndex: row.changedIndex ?? 0 }))
+    .filter(backup => names.some(name => partIn(backup, name) !== undefined))
+    .sort(newestBackupFirst)
+}
+
+const withSafeDate = (backup: Backup, all: readonly Backup[], now: number): Backup =>
+  ({ ...backup, at: all.slice(all.indexOf(backup)).find(one => !isMisdated(one.at, now))?.at ?? backup.at })
+
+/** The backups that have one of the names, the newest first, dated as `chooseBackup` dates them. */
+export const backupsOf = (scope: BackupScope, rows: readonly GuestRow[]): readonly Backup[] =>
+  recordsOf(scope, rows).map((backup, _, all) => withSafeDate(backup, all, scope.now))
 
 /**
  * Of the backups that have one of the names, the one recorded last, or the one dated closest before a given time.
@@ -57,13 +82,10 @@ export interface BackupQuery {
  *
  * @throws when there is none
  */
-export function chooseBackup ({ subject, names, at, atMs, now }: BackupQuery, rows: readonly GuestRow[]): Backup {
-  const all = readRows(BACKUP_RECORD, rows.filter(({ definition }) => definition['subject'] === subject))
-    .map(({ row, definition }) => ({ ...definition, name: row.name, changedIndex: row.changedIndex ?? 0 }))
-    .filter(backup => names.some(name => partIn(backup, name) !== undefined))
-    .sort(newestBackupFirst)
-  const dated = (backup: typeof all[number]): Backup =>
-    ({ ...backup, at: all.slice(all.indexOf(backup)).find(one => !isMisdated(one.at, now))?.at ?? backup.at })
+export function chooseBackup (query: BackupQuery, rows: readonly GuestRow[]): Backup {
+  const { subject, names, at, atMs, now } = query
+  const all = recordsOf(query, rows)
+  const dated = (backup: Backup): Backup => withSafeDate(backup, all, now)
   const named = all.find(({ name }) => name === at)
   if (named !== undefined) return dated(named)
   if (at !== undefined && Number.isNaN(atMs))

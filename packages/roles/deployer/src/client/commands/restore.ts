@@ -20,12 +20,18 @@ import { planText } from '../rollout/result.ts'
 
 const ASK = 'app-restore'
 
+const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): string =>
+  restore.isUnmounted ? 'hivemind volume list' : `hivemind app show ${app}`
+
 function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
   const back = isCopy ? '' : `; to go back: hivemind app restore ${app} --undo`
+  const restored = restore.isUnmounted
+    ? `the volumes of ${app} are restored, but no release serves them. With a file that names them, run: hivemind apply`
+    : `${app} is restored${down}${back}`
   return {
-    ordered: `the restore is ordered; follow it with: hivemind app show ${app}`,
-    restored: isCopy ? `${app} runs` : `${app} is restored${down}${back}`,
+    ordered: `the restore is ordered; follow it with: ${followCommand({ app, restore })}`,
+    restored: isCopy ? `${app} runs` : restored,
     cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
     stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
     failed: `${app} does not work with that data: ${reason}${back}`
@@ -38,7 +44,8 @@ export const appRestore = defineCommand({
   permission: shippedPermission(DEPLOYER, ASK),
   about: 'Bring the volumes of an application back from a backup, also if their node is lost.',
   details: 'Its services run until the data is complete, and those with these volumes are restarted then. The data ' +
-    'that this replaces is kept until you discard it. The release stays the same, and jobs do not run again.',
+    'that this replaces is kept until you discard it. The release stays the same, and jobs do not run again. It ' +
+    'also restores a failed or removed application, and with --volume a volume that its file no longer names.',
   examples: [
     'hivemind app restore shop --at "2 hours ago"', 'hivemind app restore shop --as shop-copy',
     'hivemind app restore shop --undo'
@@ -95,11 +102,25 @@ export async function verifyApplication (context: Context, name: string): Promis
   const request: RestoreRequest = { name, as, temporary: true }
   const plan = await askDeployer<RestorePlan>(context, ASK, request)
   if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
-  const end = await awaitRestore(context, plan, VERIFY_WAIT_MS)
+  const checked = await awaitRestore(context, plan, VERIFY_WAIT_MS)
   await withRetries(context, `Remove the copy: hivemind app remove ${as}.`, async () =>
     await askDeployer(context, 'app-remove', { name: as }))
-  const verdict = end.outcome === 'restored' ? 'works: a copy has passed its checks' : `has not passed: ${end.reason}`
+  const { end, verdict } = verdictOf(plan, checked)
   return showResult(context, plan, end, `the backup of ${name} from ${plan.restore.at} ${verdict}`)
+}
+
+/** A database passes its checks on an empty volume too, so they say nothing about a volume that the backup lacks. */
+export function verdictOf (
+  { restore: { volumes, lacking = [] } }: RestorePlan, checked: RestoreResult
+): { readonly end: RestoreResult, readonly verdict: string } {
+  const gap = `it lacks the volume ${lacking.join(', ')}, which needs a schedule in the Compose file and a new backup`
+  const end = checked.outcome === 'restored' && lacking.length > 0 ? restoreResult('failed', gap) : checked
+  if (end.outcome !== 'restored') return { end, verdict: `has not passed: ${end.reason}` }
+  const empty = volumes.filter(({ from }) => from === 'nothing').map(({ name }) => name)
+  const verdict = empty.length === 0
+    ? 'works: a copy has passed its checks'
+    : `is partial: a copy has passed its checks, but these volumes are not backed up and were empty: ${empty.join(', ')}`
+  return { end, verdict }
 }
 
 const POLL_MS = 250
@@ -120,16 +141,25 @@ const restoreResult = (outcome: RestoreResult['outcome'], reason = ''): RestoreR
   ({ outcome, reason, lastLines: [] })
 
 function restorePlanText (plan: RestorePlan, style: Style): string {
-  const lines = plan.restore.volumes.map(({ name, from, files, bytes = 0 }) => `volume ${name}: ${{
-    'backup': `${files} files with ${formatSize(bytes)}, from the backup of ${plan.restore.at}`,
+  const lines = plan.restore.volumes.map(({ name, from, files, bytes = 0, at }) => `volume ${name}: ${{
+    'backup': `${files} files with ${formatSize(bytes)}, from the backup of ${at ?? plan.restore.at}`,
     'kept disk': 'the data that the last restore has replaced',
     'nothing': 'it begins empty'
   }[from]}`)
   return [planText(plan, style), ...lines.map(printable)].join('\n')
 }
 
+type Progress = Pick<AppStatus, 'restore' | 'releases' | 'services' | 'state'>
+
+/** No service waits for unmounted volumes, and their application need not exist. */
+async function fetchProgress (context: Context, { app: name, restore }: RestorePlan): Promise<Progress | null> {
+  if (!restore.isUnmounted) return await fetchStatus(context, name)
+  const status = await askDeployer<Pick<Progress, 'restore'>>(context, 'app-restore-status', { name }, { reads: true })
+  return { ...status, releases: [], services: [], state: 'settled' }
+}
+
 /** Describe what the restore is still waiting for. @returns null when it is complete */
-function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services, state }: AppStatus): string | null {
+function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services, state }: Progress): string | null {
   if (restore !== undefined && restore.phase !== 'done') return restoreText(restore)
   const late = services.find(
     one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)
@@ -140,14 +170,14 @@ function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services
 }
 
 async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreResult> {
-  const hint = `The cluster goes on with the restore: hivemind app show ${plan.app}.`
+  const hint = `The cluster goes on with the restore: ${followCommand(plan)}.`
   const beganMs = performance.now()
   const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
   const isLate = stallWatch()
   let isAdvised = false
   for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
-    const status = await withRetries(context, hint, async () => await fetchStatus(context, plan.app))
+    const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
     const nowMs = performance.now()
     if (status?.restore?.id !== plan.restore.id) {
       if (nowMs - seenMs > ARRIVAL_MS)

@@ -1,13 +1,15 @@
 /** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
-import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
+import { APPLICATION_TAG, BEHIND_INTERVALS, MISDATED_TRANSFER, recoveryAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { MISDATED_TRANSFER, restoreAdvice } from '../../shared/advice.ts'
+import { formatMoment } from '@hivemind/system'
+import { identifierOf } from '../../shared/advice.ts'
 import { isStandby, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
+import { sourcesOf } from '../cluster/data-sources.ts'
 import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
-import { lossBeginOf, promotionOf } from './promotion.ts'
+import { promotionOf } from './promotion.ts'
 
 export interface StandbyStatus {
   /** Name of its node; empty while it has none. */
@@ -51,12 +53,11 @@ export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<strin
   })
 )
 
-const timeText = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '')
-const lossBeginText = (at: number): string => at === 0 ? MISDATED_TRANSFER : timeText(at)
+const lossBeginText = (at: number): string => at === 0 ? MISDATED_TRANSFER : formatMoment(at)
 
 /** The end is rounded up, so that the period contains every lost write. */
 export const lossText = (from: number, to: number): string =>
-  `has lost what was written between ${lossBeginText(from)} and ${timeText(to + 999)}`
+  `has lost what was written between ${lossBeginText(from)} and ${formatMoment(to + 999)}`
 
 const LOSS_REPORTED_MS = 86_400_000
 
@@ -90,22 +91,14 @@ function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView
   const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== name)
   const subject = others.length === 0 ? name : `${name}, together with ${others.join(', ')},`
   const found = `the volume ${subject} is on ${node === undefined ? 'a node that has left' : `${node}, which is unreachable`}`
-  const about = { type: 'volume-lost', severity: 'critical', dependsOn: node ? [`node/${node}`] : [] } as const
-  const first = node === undefined ? 'Its node cannot come back, so' : 'Bring that node back, or'
-  if (typeof promotion === 'string') {
-    const [volume = group.volumes[0]] = group.followed
-    const absent = group.sites.find(({ host, receivedAt }) => !host.reachable && receivedAt !== null)?.host.name
-    const standby = absent === undefined ? '' : ` bring back ${absent}, which has its standby, or`
-    // A node that is only unreachable still has the data, so it is too early to begin without it.
-    const last = node !== undefined && volume.backup === undefined
-      ? 'remove the node from the cluster if it is lost for good.'
-      : restoreAdvice(volume)
-    return { ...about, cause: `${found}, and ${promotion}`, remedy: `${first}${standby} ${last}` }
-  }
-  const time = lossBeginText(lossBeginOf(promotion.receivedAt, group.node, view, now))
+  const isRefused = typeof promotion === 'string'
+  // One volume's standby is of no use if another volume of the group has none.
+  const sources = sourcesOf(group.volumes.map(identifierOf), view, now)
+    .map(one => isRefused && one.standby?.node.reachable === true ? { ...one, standby: undefined } : one)
   return {
-    ...about, cause: `${found}; its standby is on ${promotion.host.name}`,
-    remedy: `${first} lose what was written after ${time}: hivemind volume promote ${name}`
+    type: 'volume-lost', severity: 'critical', dependsOn: node ? [`node/${node}`] : [],
+    cause: isRefused ? `${found}, and ${promotion}` : `${found}; its standby is on ${promotion.host.name}`,
+    remedy: recoveryAdvice(sources)?.remedy ?? `See its state: hivemind volume show ${name}`
   }
 }
 
@@ -123,7 +116,7 @@ function standbyFindings (name: string, group: StandbyGroup, view: PlacementView
   const { node, receivedAt, isBehind } = statusOf(site, group.everySeconds, now)
   if (receivedAt !== null && !isBehind) return []
   const failure = transferFailure(site, view)
-  const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${timeText(receivedAt)}`
+  const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${formatMoment(receivedAt)}`
   return [{
     type: 'standby-behind', cause: `the standby of the volume ${name} on ${node} ${state}${failure && `: ${failure}`}`,
     dependsOn: site.host.reachable ? [] : [`node/${node}`],

@@ -1,14 +1,33 @@
 /** `hivemind volume restore` and `vm restore-backup`. The deployer restores the volumes of applications. */
 import {
-  APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, expectPermitted,
-  partIn, type ReplacementDraft, restoredFields, restoreOptions, undoDraft, volumeLike
+  APPLICATION_TAG,
+  adviceText,
+  applicationOfVolume,
+  type Backup,
+  type BackupPart,
+  cancelledReplacement,
+  checkRestore,
+  chooseBackup,
+  expectPermitted,
+  hasOtherSource,
+  newerDataWarnings,
+  partIn,
+  type ReplacementDraft,
+  recoveryAdvice,
+  restoreCommand,
+  restoredFields,
+  restoreOptions,
+  undoDraft,
+  volumeLike
 } from '@hivemind/contracts'
 import { defineAsk, notFound, steadyNow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import * as z from 'zod'
+import { identifierOf } from '../../../shared/advice.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
-import { declared, isQemuMachine, isReplica, isVolume } from '../../../shared/vm.ts'
+import { declared, isQemuMachine, isReplica, isVolume, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf, volumeName } from '../../../shared/volume.ts'
+import { adviceFor, sourcesOf } from '../../cluster/data-sources.ts'
 import { allKept } from '../../cluster/kept-disks.ts'
 import { expectVm, findVm, guestName, rowNamed, rowsOf } from '../../cluster/lookup.ts'
 import { setsIn, usersOf } from '../../cluster/replacement-sets.ts'
@@ -27,14 +46,24 @@ const machineRequest = z.strictObject({
   as: guestName.optional().describe('Make a stopped copy of this name without networks, and leave the original alone.')
 })
 
-const refusal = (problem: string): Error => new Error(`${problem}. Nothing was changed`)
+const refusal = (problem: string): Error => new Error(`${problem.replace(/\.$/, '')}. Nothing was changed`)
+
+/** What to do instead with a guest or volume of an application. */
+function referralOf (vm: Vm, app: string, view: PlacementAskContext['view']): string {
+  if (!isVolume(vm)) return `: hivemind app restore ${app}`
+  if (applicationOfVolume(vm) === undefined) return ', so only an admin may restore it'
+  const advice = adviceFor(vm, view, steadyNow())
+  return advice === undefined ? `: ${restoreCommand([identifierOf(vm)])}` : `, and ${adviceText(advice)}`
+}
 
 /** @throws unless the caller may replace these resources */
 function checkTargets (names: readonly string[], { view, caller }: PlacementAskContext): void {
   for (const vm of names.flatMap(name => rowNamed(name, view) ?? []).map(expectVm)) {
     expectPermitted(vm, 'restore')
     const app = vm.tags[APPLICATION_TAG]
-    if (app !== undefined) throw refusal(`${vm.name} belongs to an application: hivemind app restore ${app}`)
+    // `app restore` cannot name a disk that was adopted under another name.
+    if (app === undefined || (isVolume(vm) && applicationOfVolume(vm) === undefined && caller.isAdmin)) continue
+    throw refusal(`${vm.name} belongs to an application${referralOf(vm, app, view)}`)
   }
   const replica = usersOf(new Set(names), view).find(isReplica)
   if (replica !== undefined && !caller.isAdmin)
@@ -57,9 +86,23 @@ function sourceOf (type: 'volume' | 'vm', name: string, at: string | undefined, 
   return { backup, part, message: `${name}: from the backup of ${new Date(backup.at).toISOString()}` }
 }
 
-async function * cancel (names: readonly string[], { view, resources }: PlacementAskContext): Messages {
+/**
+ * @throws with a better way for a lost volume that has no backup of its own, such as a removed one of an application
+ */
+function expectBackup (name: string, { view }: PlacementAskContext): void {
+  const isRemoved = rowNamed(resourceNameOf(name), view) === undefined
+  const apps = isRemoved ? [...name.matchAll(/_/g)].map(({ index }) => name.slice(0, index)) : []
+  const [own, ...ofApps] = sourcesOf([undefined, ...apps].map(app => ({ name, app })), view, steadyNow())
+  if (own === undefined || own.backup !== undefined) return
+  const volume = ofApps.find(({ backup }) => backup !== undefined) ?? own
+  const advice = isRemoved && !hasOtherSource(volume) ? undefined : recoveryAdvice([volume])
+  if (advice !== undefined) throw refusal(`there is no backup of volume/${name}, and ${adviceText(advice)}`)
+}
+
+async function * cancel (names: readonly string[], { view, resources, caller }: PlacementAskContext): Messages {
   const heads = setsIn(view).filter(set => set.phase !== 'cancelled' && names.some(name => set.names.has(name)))
-    .flatMap(({ head }) => head?.row ?? []).filter(({ tags }) => tags[APPLICATION_TAG] === undefined)
+    .flatMap(({ head }) => head?.row ?? [])
+    .filter(row => (caller.isAdmin ? applicationOfVolume(row) : row.tags[APPLICATION_TAG]) === undefined)
   if (heads.length === 0) throw notFound(`no restore of ${names.join(', ')} is underway`)
   for (const head of heads) await resources.change(head, now => ({ definition: cancelledReplacement(now) }))
   yield { message: 'the restore is cancelled' }
@@ -95,6 +138,7 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
   const drafts: ReplacementDraft[] = []
   for (const name of names) {
     const old = rowNamed(resourceNameOf(name), context.view)
+    if (!empty.includes(name)) expectBackup(name, context)
     const source = empty.includes(name) ? undefined : sourceOf('volume', name, at, context)
     if (old === undefined ? source === undefined : !isVolume(expectVm(old)))
       throw notFound(`there is no volume "${name}"`)
@@ -107,6 +151,9 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
       throw refusal(`${name} is for admins only, and every operator could read a copy of it`)
     drafts.push({ name: resourceNameOf(as ?? name), tags: old?.tags ?? {}, definition })
     yield { message: source?.message ?? `${name}: it begins empty` }
+    const replaced = as === undefined ? sourcesOf([{ name, app: undefined }], context.view, steadyNow()) : []
+    for (const warning of replaced.flatMap(one => newerDataWarnings(one, source?.backup.at)))
+      yield { message: `warning: ${warning}` }
   }
   yield * orderReplacements(drafts, newSetId(), context)
 }

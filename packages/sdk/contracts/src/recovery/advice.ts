@@ -1,0 +1,179 @@
+/**
+ * How to get the data of volumes back, given what exists of it (`data-sources.ts`). Problems, `apply`, `app restore`
+ * and `volume restore` all print this advice, so they cannot send a user to each other. It does not depend on the
+ * state of an application, and neither do the commands that it names. Pure.
+ */
+import { APPLICATION_TAG, volumeResourceName } from '../guests/replica.ts'
+import type { BackupCopy, DataSources, KeptDisk, StandbyCopy, VolumeIdentifier } from './data-sources.ts'
+
+export interface RecoveryAdvice {
+  /** A clause that says where the data was. */
+  readonly cause: string
+  /** Sentences whose commands are to be typed in their order. */
+  readonly remedy: string
+}
+
+type Way = { readonly volume: DataSources } & (
+  | { readonly by: 'adopt' | 'undo', readonly disk: KeptDisk }
+  | { readonly by: 'promote', readonly standby: StandbyCopy }
+  | { readonly by: 'restore', readonly backup: BackupCopy }
+  | { readonly by: 'empty' }
+)
+
+const keyOf = ({ name, app }: VolumeIdentifier): string => app === undefined ? name : name.slice(`${app}_`.length)
+const sentence = (clause: string): string => clause.charAt(0).toUpperCase() + clause.slice(1)
+
+export const needsRecovery = ({ disk }: DataSources): boolean => disk.state !== 'intact' && disk.state !== 'blank'
+
+export const hasOtherSource = ({ kept, standby, backup }: DataSources): boolean =>
+  kept.length > 0 || standby !== undefined || backup !== undefined
+
+/** @param volumes - of one application, or all of none. Without `--volume`, its others would go back too. */
+export function restoreCommand (volumes: readonly VolumeIdentifier[], empty: readonly VolumeIdentifier[] = []): string {
+  const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
+  const command = app === undefined ? `volume restore ${keys.join(' ')}` : `app restore ${app} --volume ${keys.join()}`
+  return `hivemind ${command}${empty.map(one => ` --empty ${keyOf(one)}`).join('')}`
+}
+
+/** @returns undefined if all these volumes can be used as they are */
+export function recoveryAdvice (volumes: readonly DataSources[]): RecoveryAdvice | undefined {
+  const needy = volumes.filter(needsRecovery)
+  if (needy.length === 0) return undefined
+  const causes = [...Map.groupBy(needy, one => whereaboutsOf(one, 'is'))].map(([, same]) => {
+    const [noun, verb] = same.length === 1 ? ['volume', 'is'] : ['volumes', 'are']
+    return `the ${noun} ${same.map(({ name }) => name).join(', ')} ${whereaboutsOf(same[0] as DataSources, verb)}`
+  })
+  return { cause: causes.join(', and '), remedy: remedyFor(needy) }
+}
+
+/** For a text that has no cause of its own beside it. */
+export const adviceText = ({ cause, remedy }: RecoveryAdvice): string => `${cause}. ${remedy}`
+
+function whereaboutsOf ({ disk }: DataSources, verb: string): string {
+  switch (disk.state) {
+    case 'unreachable': return `${verb} on ${disk.node}, which is unreachable`
+    case 'missing': return `${verb} without a usable disk on ${disk.node}`
+    case 'lost': return `${verb} on a node that has left`
+    default: return `${verb} gone`
+  }
+}
+
+function remedyFor (volumes: readonly DataSources[]): string {
+  if (volumes.some(({ replacement }) => replacement === 'underway'))
+    return 'Wait for the restore or promotion that is underway.'
+  if (volumes.some(({ disk, standby }) => disk.state === 'removed' && standby?.node.reachable === true))
+    return 'Wait a minute, until the standby has become a kept disk.'
+  const ways = volumes.map(volume => bestWay(volume, volumes))
+  // A node that is only unreachable still has the data, so it is too early to begin without it.
+  const [onlyKeeper] = ways.flatMap(({ by, volume }) => by === 'empty' ? absentKeepersOf(volume) : [])
+  if (onlyKeeper !== undefined) {
+    return `Bring ${onlyKeeper} back, because it has data without a backup. If it is lost for good, remove it from ` +
+      'the cluster.'
+  }
+  const absent = [...new Set(volumes.flatMap(absentKeepersOf))]
+  const steps = [...Map.groupBy(ways, commandKeyOf).values()].map(same => stepOf(same as [Way])).join('; then ')
+  return absent.length === 0 ? sentence(steps) : `Bring ${absent.join(' or ')} back, or ${steps}`
+}
+
+/** The unreachable nodes that may have newer data than anything that can be used now. */
+function absentKeepersOf (volume: DataSources): readonly string[] {
+  const { disk, kept, standby } = volume
+  const copies = [
+    ...kept.filter(one => one.returnsBy === 'adopt'),
+    ...(standby && prefersStandby(volume) ? [standby] : [])
+  ]
+  const others = copies.flatMap(({ node }) => (node.reachable ? [] : node.name))
+  return disk.state === 'unreachable' ? [disk.node, ...others] : others
+}
+
+const prefersStandby = ({ standby, backup }: DataSources): boolean => (standby?.at ?? Infinity) >= (backup?.at ?? 0)
+
+/**
+ * A kept disk comes first: a restore would take its name, while an adoption replaces nothing. Then comes the newer of
+ * standby and backup, and at last the disk that somebody has replaced on purpose.
+ */
+function bestWay (volume: DataSources, all: readonly DataSources[]): Way {
+  const { kept, standby, backup } = volume
+  const [own, replaced] = ['adopt', 'undo'].map(by => kept.find(one => one.returnsBy === by && one.node.reachable))
+  if (own !== undefined) return { volume, by: 'adopt', disk: own }
+  if (standby?.node.reachable === true && all.some(one => one.standby?.group === standby.group && prefersStandby(one)))
+    return { volume, by: 'promote', standby }
+  if (backup !== undefined) return { volume, by: 'restore', backup }
+  return replaced === undefined ? { volume, by: 'empty' } : { volume, by: 'undo', disk: replaced }
+}
+
+/** Ways with the same key share a command. A container cannot go on with only some of its volumes restored. */
+function commandKeyOf (way: Way): string {
+  switch (way.by) {
+    case 'adopt': return `adopt ${way.disk.wasStandby ? way.disk.id : way.disk.node.id}`
+    case 'promote': return `promote ${way.standby.group}`
+    case 'undo': return `undo ${way.volume.app}`
+    default: return `restore ${way.volume.app}`
+  }
+}
+
+function stepOf (ways: readonly [Way, ...Way[]]): string {
+  const [[first], volumes] = [ways, ways.map(({ volume }) => volume)]
+  switch (first.by) {
+    case 'adopt': return adoptionStep(first.volume, first.disk, ways.flatMap(way => 'disk' in way ? way.disk.id : []))
+    case 'undo': return `lose all since the last restore or promotion: ${restoreCommand(volumes)} --undo`
+    case 'promote': {
+      const newer = volumes.filter(one => !prefersStandby(one)).map(({ name }) => name)
+      const note = newer.length === 0 ? '' : ` (the backup of ${newer.join(', ')} is newer)`
+      const stuck = volumes.filter(({ replacement }) => replacement === 'stuck')
+      const cancel = stuck.length === 0 ? '' : `${restoreCommand(stuck)} --cancel and `
+      return `lose what was written after ${first.standby.atText}${note}: ${cancel}${promoteCommand(first.volume)}`
+    }
+    default: return restoreStep(ways)
+  }
+}
+
+/** Without `--force`, a promotion waits for a last transfer from a node that answers. */
+const promoteCommand = ({ name, disk }: DataSources): string =>
+  `hivemind volume promote ${name}${disk.state === 'missing' ? ' --force' : ''}`
+
+/** A standby has another name than its volume, and no tags. */
+function adoptionStep ({ name, app, backup, kept }: DataSources, disk: KeptDisk, ids: readonly string[]): string {
+  const others = [
+    ...(backup ? [`the backup of ${backup.atText}`] : []),
+    ...(kept.length > 1 ? ['other kept disks'] : [])
+  ]
+  const doubt = others.length === 0 ? '' : `, which may be newer or older than ${others.join(' and ')}`
+  const step = `let an admin use the data that ${disk.node.name} keeps${doubt}: ` +
+    `hivemind vm adopt ${ids.join(' ')} --node ${disk.node.name}`
+  const tag = app === undefined ? '' : ` and hivemind vm define ${volumeResourceName(name)} --tags ${APPLICATION_TAG}=${app}`
+  return disk.wasStandby ? `${step} --as ${name}${tag}` : step
+}
+
+function restoreStep (ways: readonly Way[]): string {
+  const [oldest] = ways.flatMap(way => way.by === 'restore' ? way.backup : []).sort((one, other) => one.at - other.at)
+  const empty = ways.flatMap(({ by, volume }) => by === 'empty' ? volume : [])
+  const names = empty.map(({ name }) => name).join(', ')
+  const except = empty.some(({ kept }) => kept.length > 0) ? ' except for earlier copies (hivemind vm disks)' : ''
+  const losses = [
+    ...oldest === undefined ? [] : [`lose what was written after ${oldest.atText}`],
+    ...empty.length === 0 ? [] : [`begin again without the data of ${names}, which is lost${except}`]
+  ]
+  return `${losses.join(', and ')}: ${restoreCommand(ways.map(({ volume }) => volume), empty)}`
+}
+
+/**
+ * What a restore has to say before it passes over data that is newer than its own, or may be.
+ *
+ * @param at - the time of the backup that it takes; undefined if the volume begins empty
+ */
+export function newerDataWarnings (volume: DataSources, at: number | undefined): readonly string[] {
+  const { name, disk, kept, standby, backup } = volume
+  const own = kept.find(({ returnsBy }) => returnsBy === 'adopt')
+  const hasNewerStandby = needsRecovery(volume) && standby !== undefined && (standby.at ?? Infinity) > (at ?? 0)
+  const promotion = standby?.node.reachable === true && disk.state !== 'removed'
+    ? `; to use that instead: ${promoteCommand(volume)}`
+    : ''
+  return [
+    (disk.state === 'intact' || disk.state === 'unreachable') &&
+      `this replaces the newer data of ${name} on ${disk.node}, which stays there as a kept disk`,
+    own !== undefined && `${own.node.name} keeps a disk of ${name} that may have newer data: hivemind vm disks`,
+    hasNewerStandby && `the standby of ${name} on ${standby.node.name} has newer data, up to ${standby.atText}${promotion}`,
+    backup !== undefined && backup.at > (at ?? 0) && `the last backup of ${name} has newer data, up to ${backup.atText}`
+  ].filter(warning => warning !== false)
+}
