@@ -1,0 +1,95 @@
+/**
+ * Goal: the printed advice brings back a removed application whose node is gone. Method: a voter and a second node with
+ * networks of their own, PostgreSQL, and restic with a repository in a folder.
+ *
+ * Roles: backup, deployer, hypervisor.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { buildImage } from '../docker/stacks/images.ts'
+import { commandsOf } from '../remedies/case.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'pgbench')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const FILE = `name: shop
+services:
+  db:
+    image: postgres
+    environment: { POSTGRES_PASSWORD: example }
+    healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1], interval: 1s, retries: 120 }
+    volumes: ["data:/var/lib/postgresql/data"]
+    deploy: { placement: { constraints: [node.labels.data == yes] } }
+volumes:
+  data: { x-hivemind: { backup: hourly, size: 128M } }
+`
+const RESTORE = 'app restore shop --volume data'
+
+const cleanup = new Cleanup()
+t.teardown(() => cleanup.run())
+const cluster = new AppHosts(cleanup)
+const { fleet } = cluster
+const file = join(fleet.directory, 'compose.yaml')
+
+const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
+const restoresIn = (text: string): readonly string[] => text.split('\n')
+  .flatMap(line => commandsOf(line, { from: '', raises: [] })).filter(command => command.includes('restore'))
+
+async function query (sql: string): Promise<string> {
+  const words = [
+    'app',
+    'exec',
+    'shop',
+    'db',
+    '--data-dir',
+    fleet.agent('a').dataDir,
+    '--',
+    'psql',
+    '-Upostgres',
+    '-qAtc',
+    sql
+  ]
+  return expectOk(await run(words)).stdout.trim()
+}
+
+t.before(async () => {
+  const [image, repository] = [join(fleet.directory, 'postgres.tar'), join(fleet.directory, 'repository')]
+  buildImage('postgres', image)
+  mkdirSync(repository)
+  writeFileSync(file, FILE)
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  for (const line of ['role enable hypervisor', 'node tag b data=yes', `image import postgres ${image}`])
+    await type(line)
+  expectOk(await cluster.apply(file, ['--yes']))
+  await query('CREATE TABLE orders AS SELECT generate_series(1, 1000) AS number')
+  const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
+  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
+  for (const line of ['app backup shop', 'app remove shop --yes', 'node tag a data=yes']) await type(line)
+})
+
+t.test('a restore leaves the intact volume of a removed application alone', async t => {
+  t.match((await cluster.run(['app', 'restore', 'shop', '--yes'])).stderr, /still have newer data.*hivemind apply/s)
+})
+
+t.test('once its node is gone, all advice names one restore, after which apply serves the rows', async t => {
+  await cluster.lose('b')
+  await type('node remove b --force --reason burnt --yes')
+  const { remedy } = await until('the problem of the volume', async () =>
+    (await fleet.agent('a').client.call('problem-list')).items.find(({ object }) => object === 'vm/volume.shop_data'))
+  t.same(restoresIn(remedy), [RESTORE])
+  for (const words of [['apply', '-f', file], ['volume', 'restore', 'shop_data']])
+    t.same(restoresIn((await cluster.run([...words, '--yes'])).stderr), [RESTORE], words.join(' '))
+  t.match(await type(`${RESTORE} --yes`), /the volumes of shop are restored, .*: hivemind apply\n$/)
+  expectOk(await cluster.apply(file))
+  t.equal(await query('SELECT count(*), sum(number) FROM orders'), '1000|500500')
+})
