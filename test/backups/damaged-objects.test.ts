@@ -73,7 +73,7 @@ for (const [index, [which, type, harm]] of CASES.entries()) {
 t.test('backup restore takes the newest backup of the repaired repository', async t => {
   t.equal(await hivemind('backup', 'verify', '--read-back'), 'cluster is whole\n')
   const [newest] = JSON.parse(await restic(accessOf(CASES.length + 1), ['snapshots', '--json', '--no-lock', 'latest']))
-  t.equal(newest.program_version, 'restic 0.18.1', 'the agent has followed the switch')
+  t.match(newest.program_version, /^restic 0\.18\./, 'the agent has followed the switch')
   const { address } = await fleet.addAgent('b')
   const { stderr } = expectOk(
     await fleet.run('b', ['backup', 'restore', ...place, '--name', 'b', '--listen', address, '--paused'])

@@ -48,7 +48,7 @@ const DAMAGE = new RegExp([
   /pack \w+: does not exist|(<data\/|StreamPack).*(key does not exist|file does not exist|no such file)/,
   /not found in (repository|index)|packs from index missing in repo|index is not complete/,
   /config or key \w+ is damaged|config cannot be loaded|config file has zero size|Fatal: Unmarshal:/,
-  /repository already contains (keys|snapshots)/
+  /repository already contains (keys|snapshots)|only supported KDF|crypto\.KDF/
 ].map(({ source }) => source).join('|'))
 
 const RETRY = / returned error, retrying after \S+/
@@ -62,6 +62,9 @@ const FAILURES = [
   ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
   ['missing', /(unable to open config file|Stat\(<config).*(does not exist|no such file)/, 'there is no repository']
 ] as const
+
+/** Begins each error about damage, so that it is recognised in the report of another node too. */
+export const LOST_DATA = 'the repository has lost data'
 
 export class ResticError extends Error {
   readonly reason: typeof FAILURES[number][0] | 'damaged' | 'other'
@@ -222,7 +225,7 @@ class Complaints {
   failure (ending: string): ResticError {
     return this.#damage === undefined
       ? failureOf(ending, this.#text)
-      : new ResticError(`the repository has lost data: ${this.#damage}`, 'damaged', this.#text)
+      : new ResticError(`${LOST_DATA}: ${this.#damage}`, 'damaged', this.#text)
   }
 }
 

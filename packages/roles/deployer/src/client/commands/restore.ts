@@ -17,6 +17,7 @@ import {
 import { formatSize } from '@hivemind/system'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { planText } from '../rollout/result.ts'
+import { LOST_DATA } from '@hivemind/system/restic'
 
 const ASK = 'app-restore'
 
@@ -190,6 +191,8 @@ async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number
       return { ...restoreResult('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
     const wait = waitingFor(plan, status)
     if (wait === null) return restoreResult('restored')
+    // Waiting does not heal damage, and each attempt may name another file, which would look like progress.
+    if (status.restore.obstacle.includes(LOST_DATA)) return restoreResult('stalled', wait)
     if (isStalled(status.restore.obstacle, nowMs)) return restoreResult('stalled', wait)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
