@@ -174,12 +174,20 @@ t.test('neither vm fence nor the power-off of an earlier failure promotes while 
   t.equal(site.cuts, 1)
 })
 
-t.test('a machine that stays on is no reason to promote', async t => {
-  const site = await open(t, { timeoutSeconds: 1 })
-  site.provider.powerOff = async () => await new Promise(() => {})
-  await site.lose('b')
-  t.match(await site.outcome(), /hetzner:100 is still on/)
-})
+for (const [name, action, expected] of [
+  ['hetzner', { status: 'error', error: { message: 'host is down' } }, '"running"; action 3 has failed: host is down.'],
+  ['hetzner', undefined, '"running"; GET /actions/3: 404'],
+  ['digitalocean', { status: 'in-progress' }, '"active"; action 3 is still running.'],
+  ['vultr', undefined, '"running".']
+] as const) {
+  t.test(`${name}: a machine that stays on is no reason to promote, and the problem says ${expected}`, async t => {
+    const site = await open(t, { timeoutSeconds: 1 }, name)
+    site.provider.powerOff = async () => await new Promise(() => {})
+    site.provider.catalogue['/actions/3'] = action && { action: { id: 3, ...action } }
+    await site.lose('b')
+    t.match(await site.outcome(), `${name}:100 is still on after 1 seconds, with the status ${expected}`)
+  })
+}
 
 t.test('a node that returns at the last moment stays on', async t => {
   const site = await open(t)

@@ -14,6 +14,8 @@ export interface Cloud {
 export interface ServerState {
   /** False while the server is still powering off. */
   readonly isOff: boolean
+  /** Its state in the provider's words. */
+  readonly status: string
   /** Its public and private IPv4 addresses. */
   readonly addresses: readonly string[]
   /** The `machine` resource on its label; null if it lacks the label of the cluster. */
@@ -24,8 +26,12 @@ export interface ServerState {
 export interface Power {
   /** @throws {ProviderError} also for an unknown server, which may well run in another account */
   readonly read: (id: string, cluster: string) => Promise<ServerState>
-  /** Cut the power without a shutdown. It resolves when the request is accepted, so only `read` tells the result. */
-  readonly cut: (id: string) => Promise<void>
+  /**
+   * Cut the power without a shutdown. It resolves when the request is accepted, so only `read` tells the result.
+   *
+   * @returns a function that asks what has become of the request; null if the provider does not tell
+   */
+  readonly cut: (id: string) => Promise<(() => Promise<string>) | null>
 }
 
 /** An address, and the ids of the server that it is sent to now and of the one that is to get it. */

@@ -74,6 +74,23 @@ export class HttpClient {
   /** Start an action whose answer does not matter. */
   async post (path: string, body?: object): Promise<void> { await this.request('POST', path, z.unknown(), body) }
 
+  /**
+   * Start an action whose result the caller observes in another way, so an answer without an action is no error.
+   *
+   * @returns a function that asks for the state of the action, and words it; null without an action
+   */
+  async begin (path: string, schema: z.ZodType<Action>, body?: object): Promise<(() => Promise<string>) | null> {
+    const begun = schema.safeParse(await this.request('POST', path, z.unknown(), body)).data
+    if (begun === undefined) return null
+    return async () => {
+      const { id, isRunning, error } = begun.isRunning
+        ? await this.request('GET', `/actions/${begun.id}`, schema)
+        : begun
+      if (isRunning) return `action ${id} is still running`
+      return error === null ? `action ${id} has succeeded` : `action ${id} has failed: ${error}`
+    }
+  }
+
   /** Start an action, and wait for its end. @throws {ProviderError} also when it fails or takes too long */
   async perform (path: string, body: object, schema: z.ZodType<Action>): Promise<void> {
     let action = await this.request('POST', path, schema, body)

@@ -113,10 +113,10 @@ function power (http: HttpClient): Power {
     async read (id, cluster) {
       const { droplet } = await http.request('GET', `/droplets/${encodeURIComponent(id)}`, shown)
       return {
-        isOff: droplet.status === 'off', machine: machineOnTags(droplet.tags ?? [], cluster),
+        isOff: droplet.status === 'off', status: droplet.status, machine: machineOnTags(droplet.tags ?? [], cluster),
         addresses: droplet.networks?.v4?.map(({ ip_address }) => ip_address) ?? []
       }
     },
-    cut: async id => await http.post(`/droplets/${encodeURIComponent(id)}/actions`, { type: 'power_off' })
+    cut: async id => await http.begin(`/droplets/${encodeURIComponent(id)}/actions`, action, { type: 'power_off' })
   }
 }

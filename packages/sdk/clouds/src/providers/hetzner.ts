@@ -139,11 +139,11 @@ function power (http: HttpClient): Power {
     async read (id, cluster) {
       const { server } = await http.request('GET', `/servers/${encodeURIComponent(id)}`, shown)
       return {
-        isOff: server.status === 'off',
+        isOff: server.status === 'off', status: server.status,
         machine: server.labels[CLUSTER_LABEL] === cluster ? server.labels[MACHINE_LABEL] ?? null : null,
         addresses: [server.public_net?.ipv4, ...server.private_net ?? []].flatMap(net => net?.ip ?? [])
       }
     },
-    cut: async id => await http.post(`/servers/${encodeURIComponent(id)}/actions/poweroff`)
+    cut: async id => await http.begin(`/servers/${encodeURIComponent(id)}/actions/poweroff`, action)
   }
 }

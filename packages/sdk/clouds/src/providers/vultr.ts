@@ -101,10 +101,14 @@ function power (http: HttpClient): Power {
     async read (id, cluster) {
       const { instance } = await http.request('GET', `/instances/${encodeURIComponent(id)}`, shown)
       return {
-        isOff: instance.power_status === 'stopped', machine: machineOnTags(instance.tags ?? [], cluster),
+        isOff: instance.power_status === 'stopped', status: instance.power_status,
+        machine: machineOnTags(instance.tags ?? [], cluster),
         addresses: [instance.main_ip, instance.internal_ip].flatMap(ip => ip && ip !== NO_ADDRESS ? [ip] : [])
       }
     },
-    cut: async id => await http.post(`/instances/${encodeURIComponent(id)}/halt`)
+    async cut (id) {
+      await http.post(`/instances/${encodeURIComponent(id)}/halt`)
+      return null
+    }
   }
 }

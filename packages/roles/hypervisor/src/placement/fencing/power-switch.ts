@@ -55,14 +55,18 @@ async function providerSwitch (server: Server, host: Host, context: PlacementCon
   return {
     wasOff: found.isOff,
     async switchOff () {
-      if (!found.isOff) await power.cut(id)
+      const askOutcome = found.isOff ? null : await power.cut(id)
       const deadline = performance.now() + timeoutSeconds * 1_000
-      while (!(await power.read(id, cluster.id)).isOff) {
-        if (performance.now() > deadline)
-          throw new Error(`the machine ${provider}:${id} is still on after ${timeoutSeconds} seconds`)
+      for (;;) {
+        const { isOff, status } = await power.read(id, cluster.id)
+        if (isOff) return `${provider} reports that the machine ${id} is off`
+        if (performance.now() > deadline) {
+          const outcome = await askOutcome?.().catch(({ message }: Error) => message)
+          throw new Error(`the machine ${provider}:${id} is still on after ${timeoutSeconds} seconds, with the status ` +
+            `"${status}"${outcome === undefined ? '' : `; ${outcome}`}`)
+        }
         await delay(POLL_MS, undefined, { signal })
       }
-      return `${provider} reports that the machine ${id} is off`
     }
   }
 }
