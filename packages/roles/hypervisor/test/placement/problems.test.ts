@@ -66,6 +66,25 @@ t.test('discarding kept disks is advised only while their application has no oth
   t.equal(advisesDiscard(null), false, 'while problems are unknown')
 })
 
+t.test('kept disks that were written after their replacement name the period, and how to save them', async t => {
+  const textOf = (writtenAt: number, abandonedAt: Record<string, number>): string => {
+    const kept = {
+      id: 'R0', name: 'web', why: 'replaced', install: 1, origin: 0, run: null, isShared: false, addresses: [],
+      deleteAt: 0, writtenAt
+    }
+    const guests = new Map<string, GuestFact>(
+      [['r0', { ...NO_FACT, kept }], ['r1', { ...NO_FACT, state: 'running', install: 1, run: 1 }]])
+    const view = viewOf({ replaced: { set: '', at: 1, ids: ['R0'], abandonedAt } }, {}, { guests })
+    return placementProblems(view, NOW, []).map(({ cause, remedy }) => `${cause}. ${remedy}`).join()
+  }
+  t.match(
+    textOf(9_000, { R0: 5_000 }),
+    /between \S+:05.000Z and \S+:09.000Z\. No other copy .*vm adopt R0 --node a --as/
+  )
+  t.match(textOf(4_000, { R0: 5_000 }), /: replaced\. If the restored data is right/)
+  t.match(textOf(9_000, {}), /: replaced\. If the restored data is right/, 'their node has stopped the writers in time')
+})
+
 t.test('a guest that keeps crashing has a problem until it is stable, or gets another order', async t => {
   const restarts = new Restarts()
   const found = [0, 60_000, 120_000].map(atMs => {

@@ -50,6 +50,8 @@ export const replacedField = z.object({
   lostAfter: z.int().min(0).max(8e15).optional(),
   /** The end of the lost period. `at` only orders the sets, and stays in the future once a clock was ahead. */
   lostUntil: z.int().min(0).max(8e15).optional(),
+  /** By ID: when a predecessor was replaced while its node was away, so that nobody could stop its writers. */
+  abandonedAt: z.record(z.string(), z.int().min(0).max(8e15)).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
   last: z.object({ id: z.string(), node: z.string(), fields }).optional()
 })

@@ -96,9 +96,34 @@ function lastReplacedAt ({ id }: KeptDisks, view: View): number | undefined {
   return last?.id === id && at !== 0 ? at : undefined
 }
 
+const timeText = (at: number): string => new Date(at).toISOString()
+
+/** The period in which disks were written although others had taken their place; null if they were not. */
+function lateWrites ({ id, writtenAt = 0 }: KeptDisks, view: View): string | null {
+  const from = successorOf(id, view)?.replaced?.abandonedAt?.[id]
+  return from === undefined || writtenAt <= from ? null : `between ${timeText(from)} and ${timeText(writtenAt)}`
+}
+
 export function whyKept (kept: KeptDisks, view: View): string {
-  const at = lastReplacedAt(kept, view)
-  return at === undefined ? kept.why : `${kept.why} at ${new Date(at).toISOString()}, and --undo returns to them`
+  const [at, period] = [lastReplacedAt(kept, view), lateWrites(kept, view)]
+  const why = at === undefined ? kept.why : `${kept.why} at ${timeText(at)}, and --undo returns to them`
+  return period === null ? why : `${why}; they were written after their replacement, ${period}`
+}
+
+function remedyFor (kept: KeptDisks, view: View, obstacle: string): string {
+  const { id, name, host } = kept
+  const isReplaced = successorOf(id, view) !== undefined
+  const which = `${isReplaced ? id : name} --node ${host.name}`
+  const [adopt, discard] = [`hivemind vm adopt ${which}`, `hivemind vm discard ${which} --name ${name}`]
+  const keep = `Keep them while ${obstacle}, because they may be the only good copy.`
+  if (lateWrites(kept, view) !== null) {
+    return `No other copy has those writes. To save them, open the disks under another name (${adopt} --as NAME). ` +
+      (obstacle === '' ? `Only if nobody needs them: ${discard}` : keep)
+  }
+  if (obstacle !== '') return isReplaced ? keep : `${keep} To use them: ${adopt}`
+  return isReplaced
+    ? `If the restored data is right, delete them: ${discard}`
+    : `Use them (${adopt}), or delete them: ${discard}`
 }
 
 /**
@@ -110,17 +135,12 @@ export function whyKept (kept: KeptDisks, view: View): string {
 export function keptProblems (view: View, obstacleOf: (name: string) => string): readonly Problem[] {
   const waiting = allKept(view).filter(kept => neverExpires(kept) && !isIgnored(kept.host, kept.id, kept.run))
     .sort((one, other) => (lastReplacedAt(other, view) ?? 0) - (lastReplacedAt(one, view) ?? 0))
+    .sort((one, other) => Number(lateWrites(other, view) !== null) - Number(lateWrites(one, view) !== null))
   return [...Map.groupBy(waiting, ({ name }) => name).values()].map(copies => {
     const [first, ...others] = copies as [KeptDisks, ...KeptDisks[]]
-    const { id, name, run, host } = first
+    const { name, run, host } = first
     const more = others.length === 0 ? '' : `; there are more on ${[...new Set(others.map(one => one.host.name))].join(', ')}`
-    const [obstacle, isReplaced] = [obstacleOf(name), successorOf(id, view) !== undefined]
-    const use = isReplaced ? '' : ` To use them: hivemind vm adopt ${name} --node ${host.name}`
-    const remedy = obstacle !== '' ? `Keep them while ${obstacle}, because they may be the only good copy.${use}`
-      : !isReplaced
-      ? `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
-        `hivemind vm discard ${name} --node ${host.name} --name ${name}`
-      : `If the restored data is right, delete them: hivemind vm discard ${id} --node ${host.name} --name ${name}`
+    const remedy = remedyFor(first, view, obstacleOf(name))
     return {
       type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
       cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${whyKept(first, view)}${more}`,

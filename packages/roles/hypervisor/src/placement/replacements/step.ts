@@ -191,7 +191,7 @@ class ReplacementStep {
     if (old !== undefined) {
       const isSameData = promotion === 'switchover'
       if (wasEverPlaced(old) && !replaced.ids.includes(old.id)) {
-        const next = withPredecessor(replaced, old, row.id)
+        const next = withPredecessor(replaced, old, row.id, isReachable(old.parent, this.#view) ? null : this.#now)
         // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
         const noted = isSameData ? { ...old.replaced ?? NO_RESTORE, ids: next.ids } : next
         const lostAfter = promotion === 'failover' ? this.#lostAfter(row, old) : undefined
@@ -279,13 +279,19 @@ class ReplacementStep {
  *
  * @param own - the id of the replacement, which after an undo is among the predecessors of the old resource
  */
-function withPredecessor (replaced: Replaced, old: Vm, own: string): Replaced {
+function withPredecessor (replaced: Replaced, old: Vm, own: string, abandonedAt: number | null): Replaced {
   const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
   const { driver, image, disks, storage, imported, restored } = declared(old)
   const fields = {
     driver, image, disks, storage, ...saveDisks(old), ...imported && { imported }, ...restored && { restored }
   }
-  return { ...hasDisks(old) && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids }
+  const times = Object.entries({
+    ...old.replaced?.abandonedAt, ...replaced.abandonedAt, ...abandonedAt !== null && { [old.id]: abandonedAt }
+  }).filter(([id]) => ids.includes(id))
+  return {
+    ...hasDisks(old) && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids,
+    ...times.length > 0 && { abandonedAt: Object.fromEntries(times) }
+  }
 }
 
 /** The cluster as it will be after the switch: the members have their names, and the affected replicas need a node. */

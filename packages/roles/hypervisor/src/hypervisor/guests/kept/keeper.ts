@@ -13,10 +13,11 @@ import type { ResourceRow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
-import { restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { isVolume, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import { earliestNow, latestNow } from '../../clock.ts'
 import type { GuestPlace } from '../../own-driver.ts'
 import { neededNames } from '../../view.ts'
+import { lastWriteAt, noteLastWrite } from '../../volumes/last-write.ts'
 import type { GuestActions } from '../guest-actions.ts'
 import { type GuestReport, guestFactOf } from '../guest-report.ts'
 import { claimDisks, forgetInstallation, readInstallation, writeInstallation } from '../record.ts'
@@ -51,6 +52,7 @@ export class Keeper {
   /** The resources that were saved last. */
   #rows: readonly ResourceRow[] = []
   #discard: PromiseWithResolvers<void> | null = null
+  #isFirstRound = true
   /** The resources that an adoption would restore; null unless the disks are kept. */
   saved: SavedGuest | null = null
   /** Fields that the worker adds to the guest's fact. */
@@ -89,6 +91,8 @@ export class Keeper {
     const rows = this.#node.clusterLog.rowsOf(vm)
     const found = this.#locateDisks(vm)
     const { disks, file, known } = found
+    if (this.#isFirstRound) this.#noteLastWrite(found)
+    this.#isFirstRound = false
     const verdict = judgeDisks(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
     this.marks = { lineage: log.lineage }
     if (verdict.action === 'wait')
@@ -179,6 +183,7 @@ export class Keeper {
     if (isDiscarded) return await this.#delete(found)
     if (disks.install === 0 || (await this.#isHeldByOtherNode(found)))
       return log.hasCaughtUp ? await this.#abandon(found) : 'rest'
+    this.#noteLastWrite(found)
     const isRemoved = known !== null && hasRemovalMark(known) &&
       known.binding.log.startsWith(logName(log, disks.isShared))
     if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
@@ -191,6 +196,11 @@ export class Keeper {
     // A deletion cannot be undone, so read the latest log first: the guest may just have been adopted.
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+  }
+
+  #noteLastWrite ({ place, disks }: LocatedDisks): void {
+    if (disks.install === 0 || !isVolume(place.vm)) return
+    if (this.#node.driver(disks.driver).isInUse?.(place) === false) noteLastWrite(place)
   }
 
   /** A volume also expires after a promotion that has lost nothing. */
@@ -279,7 +289,8 @@ export class Keeper {
     const addresses = restoreVm(id, name, saved.row.definition).networks.map(({ address }) => address)
     const isHolder = disks.isHolder || (disks.mayBeHolder === true && run !== null)
     const users = { ...driver.isInUse?.(place) === true && { isMounted: true }, ...!isHolder && { holder } }
-    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users }
+    const writes = this.#node.clusterLog.isReplaced(id) && { writtenAt: lastWriteAt(place) }
+    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users, ...writes }
     const stamp = known?.binding.stamp || undefined
     this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }
     this.#report.name = name

@@ -17,6 +17,7 @@ import { contentOf } from '../../../volumes/driver.ts'
 import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf } from '../../../volumes/file-system.ts'
 import { EXT4 } from '../../../volumes/formats/ext4.ts'
 import { floorProblem, sizeToMount } from '../../../volumes/growth.ts'
+import { forgetLastWrite } from '../../../volumes/last-write.ts'
 import { unmountAt } from '../../../volumes/mounts.ts'
 import { type BindMount, directoryInside, diskOf, mountsOf } from '../paths.ts'
 
@@ -60,6 +61,7 @@ export async function mountVolume (
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
     // A failure to grow is ignored here, because the volume's own status reports it.
     await mountFileSystem(file, point, await sizeToMount(volume))
+    forgetLastWrite(volume)
     if (!exists('directory', contentOf(point)))
       throw new Error(`the volume ${name} has lost the directory of its files${advice ? `; ${advice}` : ''}`)
     await prepare(point)
