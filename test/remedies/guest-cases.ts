@@ -12,7 +12,7 @@ import {
 import {
   conversionProblem, deletedDiskProblem, driverProblems, forwardingProblem, fullStorageProblems, growthProblem,
   hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, refusedPortProblem, sharedMemoryProblem,
-  unusableRuncProblem
+  unconfirmedVolumeProblem, unusableRuncProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
@@ -69,6 +69,8 @@ const ON_NODES = casesOf('hypervisor', [
       ]
     }
   },
+  // test/database/old-node.test.ts types this remedy on a node that really waits.
+  { raises: ['volume-unconfirmed'], on: 'b', compute: () => [unconfirmedVolumeProblem('ledger', 'b', 'old-log')] },
   {
     // test/faults/host-damage.test.ts types the commands of the system that these remedies name.
     raises: [

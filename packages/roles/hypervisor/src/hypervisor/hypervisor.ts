@@ -15,6 +15,7 @@ import { NodeStorages } from './controllers/node-storages.ts'
 import { Offer, offeredMiB } from './controllers/offer.ts'
 import { SharedMemory } from './controllers/shared-memory.ts'
 import { CatchUp, isCurrent, StartGate } from './controllers/start-rules.ts'
+import { VolumeConfirmations } from './controllers/volumes/confirmations.ts'
 import { NodeVolumes } from './controllers/volumes/node-volumes.ts'
 import { RuncProgram } from './drivers/container/runc.ts'
 import { Drivers } from './drivers/drivers.ts'
@@ -99,6 +100,10 @@ export class Hypervisor {
   })
   readonly #containerWatch = new ContainerWatch()
   readonly #catchUp = new CatchUp()
+  readonly confirmations = new VolumeConfirmations({
+    view: () => this.#context.view, storages: () => this.#context.config.storages,
+    hasCaughtUp: () => this.#catchUp.isDone
+  })
   readonly #offer: Offer = new Offer({
     view: () => this.#context.view, workers: () => this.#guests?.all ?? [],
     storages: this.#storages, drivers: this.#drivers, runc: this.#runc, images: this.images, networks: this.#networks
@@ -149,7 +154,8 @@ export class Hypervisor {
   /** Guests and volumes refer to each other, so the workers begin only when all parts exist. */
   #startRun (view: View, journal: Journal, signal: AbortSignal): Run {
     const services: NodeServices = {
-      ...this.#services(), get volumes () { return volumes }, mayStart: vm => gate.mayStart(vm)
+      ...this.#services(), get volumes () { return volumes }, mayStart: vm => gate.mayStart(vm),
+      noteRunning: vm => this.confirmations.noteRunning(vm)
     }
     const guests = new Guests(this.#guestsDirectory, services, signal)
     const volumes = new NodeVolumes({
@@ -158,7 +164,7 @@ export class Hypervisor {
     }, signal, this.#run?.volumes)
     const gate = new StartGate({
       context: () => this.#context, catchUp: this.#catchUp, guests, volumes, memory: this.#memory,
-      networks: this.#networks
+      networks: this.#networks, confirmations: this.confirmations
     }, view)
     guests.begin()
     return { signal, guests, volumes }
@@ -178,7 +184,7 @@ export class Hypervisor {
         : this.#containerWatch.problems(running, [...vms.values()], this.#guestsDirectory, self.name),
       ...driverProblems(running, this.#drivers.problems, self.name),
       ...hypervisorProblems(guests, this.#offer.storageProblems, self.name), ...this.#memory.problems(self.name),
-      ...this.#run?.volumes.problems(self.name) ?? [],
+      ...this.#run?.volumes.problems(self.name) ?? [], ...this.confirmations.problems(self.name),
       ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
     ]
   }

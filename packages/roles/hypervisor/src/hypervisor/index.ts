@@ -24,6 +24,7 @@ import { discardAsk, snapshotAsks } from './commands/disks.ts'
 import { attachAsks, execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands, uploadPartAsk } from './commands/images.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
+import { confirmAsk, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
 import { WATCH_MS } from './controllers/network-watch.ts'
 import { ADJUST_MS } from './controllers/shared-memory.ts'
@@ -71,6 +72,7 @@ export const role = defineRole({
   metrics: () => hypervisor.metrics(),
   asks: {
     discard: discardAsk(id => hypervisor.lookup.workerOf(id)),
+    'volume-confirm': confirmAsk(hypervisor.confirmations),
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...execAsks(id => hypervisor.lookup.findExecutor(id)),
     ...logAsks(hypervisor.logs, id => hypervisor.lookup.findOutput(id)),
@@ -81,7 +83,7 @@ export const role = defineRole({
     usage: usageAsk(() => hypervisor.lookup.listMeasured())
   },
   actions: { export: exportAction(hypervisor.archives) },
-  commands: imageCommands,
+  commands: { ...imageCommands, ...volumeCommands },
   every: {
     usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
     memory: { ms: ADJUST_MS, run: async () => await hypervisor.adjustMemory() },

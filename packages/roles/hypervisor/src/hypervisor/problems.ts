@@ -5,6 +5,7 @@ import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { isStandby, isVolume, type Replica, type Vm, type Volume } from '../shared/vm.ts'
+import { resourceNameOf } from '../shared/volume.ts'
 import { MIB } from './os/files.ts'
 import { NEARLY_FULL_PERCENT } from './os/storages.ts'
 
@@ -147,6 +148,25 @@ export const conversionProblem = ({ name, volumeName }: Volume, node: string, wh
   cause: `the volume ${volumeName} on ${node} gets no backup or standby before it is converted: ${why}`,
   remedy: 'Correct that, and the node tries again within an hour. The volume works, and its data is unchanged.'
 })
+
+/** Why a node cannot be sure that its copy of a volume is the current one. */
+const DOUBTS = {
+  'old-log': { why: 'cannot tell without a quorum', until: 'a majority of the voters is back' },
+  'fenced': { why: 'is still fenced, and cannot tell', until: 'the role placement sees that the node is back' }
+} as const
+export type Doubt = keyof typeof DOUBTS
+
+/** `status` shows no remedies, so the cause has the command and its risk too. */
+export function unconfirmedVolumeProblem (volume: string, node: string, doubt: Doubt): Problem {
+  const { why, until } = DOUBTS[doubt]
+  const command = `run on ${node}: hivemind volume confirm ${volume}`
+  return {
+    type: 'volume-unconfirmed', object: `vm/${resourceNameOf(volume)}`, severity: 'critical',
+    cause: `the containers of this volume wait, because its node ${why} whether the standby has taken its place. ` +
+      `If it has, their writes would be lost. To start them at that risk, ${command}`,
+    remedy: `They start by themselves when ${until}. Only if you know that the standby was not promoted, ${command}`
+  }
+}
 
 export const forwardingProblem = (node: string): Problem => ({
   type: 'forwarding-unfiltered', object: `node/${node}`, severity: 'info', adminOnly: true,

@@ -22,6 +22,8 @@ export class StartPace {
   readonly #atOnce: number
   #bootsEndMs: number[] = []
   readonly #beganMs: number
+  /** When a replica last had to wait for its volume, by the name of its application. */
+  readonly #heldBackMs = new Map<string, number>()
 
   /** @param rows - the guests of this node when the role begins */
   constructor (rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number, nowMs: number) {
@@ -30,17 +32,23 @@ export class StartPace {
     this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
   }
 
+  /** A replica that waits on this node is not gone, so the others of its application go on waiting for it. */
+  noteHeldBack ({ replica }: Pick<Vm, 'replica'>, nowMs: number): void {
+    if (replica !== undefined) this.#heldBackMs.set(replica.application, nowMs)
+  }
+
   /**
    * Whether the guest may start now. A restart that was ordered after the role began never waits. A new replica does
    * wait for its dependencies, because it may take the place of one whose node boots later.
    */
   mayStart (
-    { id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>,
+    { id, run, driver, replica }: Pick<Vm, 'id' | 'run' | 'driver' | 'replica'>,
     nowMs: number,
     areDependenciesUp: () => boolean
   ): boolean {
     const isReturning = this.#returning.get(id) === run
-    const mayWait = (isReturning || run === FIRST_RUN) && nowMs < this.#beganMs + DEPENDENCIES_MS
+    const sinceMs = this.#heldBackMs.get(replica?.application ?? '') ?? this.#beganMs
+    const mayWait = (isReturning || run === FIRST_RUN) && nowMs < sinceMs + DEPENDENCIES_MS
     if (mayWait && !areDependenciesUp()) return false
     if (!isReturning) return true
     this.#bootsEndMs = this.#bootsEndMs.filter(endMs => endMs > nowMs)

@@ -14,9 +14,10 @@ import type { View } from '../view.ts'
 import type { GuestNetworks } from './guest-networks.ts'
 import type { SharedMemory } from './shared-memory.ts'
 import { areDependenciesUp, runningGuests, StartPace } from './start-order.ts'
+import type { VolumeConfirmations } from './volumes/confirmations.ts'
 
 const RETRY_MS = 1_000
-/** After this time without a quorum, guests with data start by the log that this node has. */
+/** After this time without a quorum, guests whose data has no standby start by the log that this node has. */
 const CATCH_UP_MS = 30_000
 
 /** What the node knows when a guest is about to start. */
@@ -27,16 +28,19 @@ export interface StartConditions {
   readonly isMemoryLimited: boolean
   /** One of the guest's disks waits to grow or to be converted. */
   readonly mustUnmount: boolean
+  /** The standby of one of the guest's volumes may have taken its place. */
+  readonly mayBePromoted: boolean
   readonly log: Pick<CatchUp, 'isDone' | 'elapsedMs'>
 }
 
-export type StartObstacle = 'volume-held' | 'memory-unlimited' | 'must-unmount' | 'may-be-restored'
+export type StartObstacle = 'volume-held' | 'memory-unlimited' | 'must-unmount' | 'may-be-promoted' | 'may-be-restored'
 
 /** Pure. @returns the first reason why the guest must wait; null if it needs only its turn */
 export function startObstacle (
   { volumes = [], backup }: Pick<Vm, 'volumes' | 'backup'>,
-  { isVolumeHeld, isMemoryLimited, mustUnmount, log }: StartConditions
+  { isVolumeHeld, isMemoryLimited, mustUnmount, mayBePromoted, log }: StartConditions
 ): StartObstacle | null {
+  if (mayBePromoted) return 'may-be-promoted'
   if (isVolumeHeld) return 'volume-held'
   if (!isMemoryLimited) return 'memory-unlimited'
   if (mustUnmount) return 'must-unmount'
@@ -76,6 +80,7 @@ export class CatchUp {
 export interface StartSources {
   readonly context: () => Context<unknown, View>
   readonly catchUp: CatchUp
+  readonly confirmations: Pick<VolumeConfirmations, 'holdsBack'>
   readonly guests: Pick<Guests, 'isVolumeHeld'>
   readonly volumes: Pick<Volumes, 'mustUnmount'>
   readonly memory: Pick<SharedMemory, 'mayStart'>
@@ -96,11 +101,12 @@ export class StartGate {
   }
 
   mayStart (vm: Vm): boolean {
-    const { guests, memory, volumes, catchUp } = this.#node
+    const { guests, memory, volumes, catchUp, confirmations } = this.#node
     const obstacle = startObstacle(vm, {
       isVolumeHeld: guests.isVolumeHeld(vm), isMemoryLimited: memory.mayStart(vm),
-      mustUnmount: volumes.mustUnmount(vm), log: catchUp
+      mustUnmount: volumes.mustUnmount(vm), mayBePromoted: confirmations.holdsBack(vm), log: catchUp
     })
+    if (obstacle === 'may-be-promoted') this.#pace.noteHeldBack(vm, performance.now())
     // The pace comes last, because it counts a guest that it lets pass as booting.
     return obstacle === null && this.#pace.mayStart(vm, performance.now(), () => this.#areDependenciesUp(vm))
   }

@@ -113,6 +113,7 @@ export class GuestWorker {
     const isCurrent = this.#node.isCurrent(vm)
     if (isVolume(vm) && isCurrent) await this.#node.volumes.tendStandbys(place)
     const local = await this.#observe(place, driver)
+    if (local.process === 'running') this.#node.noteRunning(vm)
     const peer = isMoving(vm) ? this.#node.peerOf(vm) : null
     const context: StepContext = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,

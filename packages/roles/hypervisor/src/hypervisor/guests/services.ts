@@ -123,4 +123,6 @@ export interface NodeServices extends BaseServices {
   readonly volumes: Volumes
   /** False while the guest must wait. Ask only right before a start, because true uses up its turn. */
   readonly mayStart: (vm: Vm) => boolean
+  /** The guest runs, so it may restart on its volumes without a quorum. */
+  readonly noteRunning: (vm: Vm) => void
 }

@@ -15,6 +15,14 @@ t.test('after a power cut, guests start a few at a time, and new orders do not w
   t.equal(starting(5_000, ['c', 'd']), 'cd')
 })
 
+t.test('the wait for dependencies begins anew while a volume of the application waits', async t => {
+  const replica = { application: 'shop' } as NonNullable<Declared['replica']>
+  const pace = new StartPace([], 2, 0)
+  pace.noteHeldBack({ replica }, 500_000)
+  const web = { id: 'web', run: 1, driver: 'container', replica }
+  t.same([679_999, 680_000].map(nowMs => pace.mayStart(web, nowMs, () => false)), [false, true])
+})
+
 t.test('a replica that comes back waits three minutes for what it depends on, and a new order does not', async t => {
   const pace = new StartPace([{ id: 'web', definition: { run: 3 } }], 2, 1_000)
   const mayStart = (run: number, nowMs: number): boolean =>

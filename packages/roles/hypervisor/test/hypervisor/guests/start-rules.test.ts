@@ -11,7 +11,8 @@ const plain: Guest = {}
 const withVolume = { volumes: [{ name: 'data' }] } as Guest
 const withBackups = { backup: 'daily' } as Guest
 const CLEAR: StartConditions = {
-  isVolumeHeld: false, isMemoryLimited: true, mustUnmount: false, log: { isDone: true, elapsedMs: 0 }
+  isVolumeHeld: false, isMemoryLimited: true, mustUnmount: false, mayBePromoted: false,
+  log: { isDone: true, elapsedMs: 0 }
 }
 const oldLog = (elapsedMs: number): Partial<StartConditions> => ({ log: { isDone: false, elapsedMs } })
 
@@ -24,6 +25,7 @@ const STARTS: ReadonlyArray<readonly [string, Guest, Partial<StartConditions>, S
   ['a guest with backups waits for the log', withBackups, oldLog(0), 'may-be-restored'],
   ['a guest without data starts by an old log', plain, oldLog(0), null],
   ['the wait for the log ends after 30 seconds', withVolume, oldLog(30_000), null],
+  ['a volume with a standby waits without end', withVolume, { ...oldLog(1e9), mayBePromoted: true }, 'may-be-promoted'],
   ['the wait for a volume outlasts that', withVolume, { ...oldLog(30_000), isVolumeHeld: true }, 'volume-held']
 ]
 
