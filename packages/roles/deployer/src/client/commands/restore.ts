@@ -15,9 +15,9 @@ import {
   APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { LOST_DATA } from '@hivemind/system/restic'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { planText } from '../rollout/result.ts'
-import { LOST_DATA } from '@hivemind/system/restic'
 
 const ASK = 'app-restore'
 
