@@ -168,7 +168,8 @@ async function run (situation: Situation): Promise<readonly unknown[]> {
   const newest = node === 'alive' && !isBlank(state) ? 'disk' : isUndated ? 'standby' : copies.at(-1)
   const isGivenUp = isBlank(state) && (application === 'serving' || state === 'unplaced')
   const expected = isGivenUp ? 0 : contents.get(ordered || (newest ?? '')) ?? 0
-  const isUnknown = isBlank(state) || (state === 'kept' && application !== 'serving')
+  // Nothing remembers a removed volume that has no copy, and that no release names.
+  const isUnknown = isBlank(state) || (state === 'kept' && application !== 'serving' && application !== 'failed')
   const faults = [
     ...conflicts, ...model.violations,
     ...typed.length > COMMANDS_MAX ? ['too many commands'] : [],

@@ -120,17 +120,18 @@ function stepOf (ways: readonly [Way, ...Way[]]): string {
     case 'promote': {
       const newer = volumes.filter(one => !prefersStandby(one)).map(({ name }) => name)
       const note = newer.length === 0 ? '' : ` (the backup of ${newer.join(', ')} is newer)`
-      const stuck = volumes.filter(({ replacement }) => replacement === 'stuck')
-      const cancel = stuck.length === 0 ? '' : `${restoreCommand(stuck)} --cancel and `
-      return `lose what was written after ${first.standby.atText}${note}: ${cancel}${promoteCommand(first.volume)}`
+      return `lose what was written after ${first.standby.atText}${note}: ${promoteCommands(first.volume, volumes)}`
     }
     default: return restoreStep(ways)
   }
 }
 
-/** Without `--force`, a promotion waits for a last transfer from a node that answers. */
-const promoteCommand = ({ name, disk }: DataSources): string =>
-  `hivemind volume promote ${name}${disk.state === 'missing' ? ' --force' : ''}`
+/** A promotion is refused during a restore. Without `--force`, it waits for a transfer from a node that answers. */
+function promoteCommands ({ name, disk }: DataSources, group: readonly DataSources[]): string {
+  const stuck = group.filter(({ replacement }) => replacement === 'stuck')
+  const cancel = stuck.length === 0 ? '' : `${restoreCommand(stuck)} --cancel and `
+  return `${cancel}hivemind volume promote ${name}${disk.state === 'missing' ? ' --force' : ''}`
+}
 
 /** A standby has another name than its volume, and no tags. */
 function adoptionStep ({ name, app, backup, kept }: DataSources, disk: KeptDisk, ids: readonly string[]): string {
@@ -167,7 +168,7 @@ export function newerDataWarnings (volume: DataSources, at: number | undefined):
   const own = kept.find(({ returnsBy }) => returnsBy === 'adopt')
   const hasNewerStandby = needsRecovery(volume) && standby !== undefined && (standby.at ?? Infinity) > (at ?? 0)
   const promotion = standby?.node.reachable === true && disk.state !== 'removed'
-    ? `; to use that instead: ${promoteCommand(volume)}`
+    ? `; to use that instead: ${promoteCommands(volume, [volume])}`
     : ''
   return [
     (disk.state === 'intact' || disk.state === 'unreachable') &&
