@@ -1,6 +1,7 @@
 /** The problems of pools, backups and notices. */
 import { problemsOf } from '../../packages/roles/backup/src/problems.ts'
 import { World } from '../../packages/roles/backup/test/model.ts'
+import { backedUp, dropSnapshot } from '../../packages/roles/deployer/test/model/shop.ts'
 import {
   dataProblems, fleetProblems, obstacleProblems, uncheckedProblems
 } from '../../packages/roles/fleet/src/problems.ts'
@@ -99,4 +100,14 @@ const BACKUP = casesOf('backup', [
   }
 ])
 
-export const OPERATION = [...FLEET, ...PACKAGE_SERVER, ...NOTIFIER, ...BACKUP]
+/** Its remedy needs the repository that the cases above have enabled. */
+const SNAPSHOTS = casesOf('deployer', [{
+  raises: ['snapshot-dropped'],
+  async compute () {
+    const model = await backedUp()
+    await dropSnapshot(model)
+    return model.problems
+  }
+}])
+
+export const OPERATION = [...FLEET, ...PACKAGE_SERVER, ...NOTIFIER, ...BACKUP, ...SNAPSHOTS]

@@ -49,6 +49,8 @@ const OTHER = { name: 'other' }
  * `test/applications/previews.test.ts` tries those on real applications.
  */
 const SCOPED: Readonly<Record<string, object | null>> = {
+  'hivemind-backup snapshot-upload': { ...OTHER, release: 1 },
+  'hivemind-deployer app-release-backup': { ...OTHER, release: 1 },
   ...Object.fromEntries(['history', 'promote', 'remove', 'replicas', 'restart', 'restore', 'rollback', 'show']
     .map(verb => [`hivemind-deployer app-${verb}`, OTHER])),
   'hivemind-backup warnings': null,

@@ -74,16 +74,18 @@ async function * followUpload (
 ): AsyncGenerator<BackupProgress> {
   await context.refresh()
   let worker = await workerOf(holder, subject, context)
-  const earlier = worker.failures.get('upload-snapshot')
+  // An attempt that is underway may still fail for a cause that the caller has just removed.
+  const isBusy = worker.running !== null || worker.subject.jobs.length > 0
+  const triesMax = (worker.failures.get('upload-snapshot')?.tries ?? 0) + Number(isBusy)
   const isAwaited = (): boolean => awaitingUpload(worker.subject).some(one => one.release === release)
-  if (isAwaited()) worker.endBackoff()
   for (let shown = ''; isAwaited(); await delay(POLL_MS, null, { signal: context.signal })) {
     worker = await workerOf(holder, subject, context)
     const failure = worker.failures.get('upload-snapshot')
-    if (failure !== undefined && failure !== earlier) {
+    if (failure !== undefined && failure.tries > triesMax) {
       throw new Error(`the snapshot before release ${release} cannot be uploaded yet: ${failure.cause}. Its node keeps ` +
         'it, so remove the cause and repeat this command. Nothing was changed')
     }
+    worker.endBackoff()
     const text = withBytesDone(`uploading the snapshot before release ${release}`, worker.subject)
     if (text !== shown) yield { text }
     shown = text

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { setImmediate as turn } from 'node:timers/promises'
 import {
-  BACKUP_JOBS, type BackupJobFact, DAMAGE_SIGHTINGS, READ_BACK, type RepositoryAccess, VOLUME_DRIVER
+  BACKUP_JOBS, type BackupJobFact, DAMAGE_SIGHTINGS, READ_BACK, RELEASE_SNAPSHOT, type RepositoryAccess, VOLUME_DRIVER
 } from '@hivemind/contracts'
 import type { NewResource, ResourceChange, ResourceRow } from '@hivemind/role'
 import { ResticError, type Snapshot } from '@hivemind/system/restic'
@@ -47,6 +47,8 @@ export class World {
   /** The node c runs nothing of the application. */
   readonly moods: Record<string, typeof NODE_MOODS[number]> = { a: 'works', b: 'works', c: 'works' }
   images = [IMAGE]
+  /** Whether nodes fail to upload the snapshots before releases. */
+  failsUploads = false
   readonly repositories = new Map<string, Repository>()
   rows = new Map<string, ResourceRow>()
   secrets = new Map<string, string>()
@@ -106,6 +108,22 @@ export class World {
     this.#view = null
   }
 
+  /** As the deployer records it, once both nodes have taken it. */
+  takeSnapshot (release: number, isPinned = false): void {
+    const at = ++this.now
+    const volumes = ['a', 'b'].map(node => ({ id: `volume.shop_${node}`, name: `shop_${node}`, node, takenAt: at }))
+    const definition = { app: 'shop', release, state: 'taken', at, orderIndex: this.#index, volumes, isPinned }
+    this.put(RELEASE_SNAPSHOT.name, `shop.before-${release}`, { definition: { ...definition, isAdminOnly: false } })
+  }
+
+  #noteSavedSnapshots (): void {
+    for (const { beforeRelease } of this.view.subjects[SHOP]?.backups ?? []) {
+      const row = this.rows.get(`shop.before-${beforeRelease}`)
+      if (row?.definition['state'] === 'taken')
+        this.put(row.kind, row.name, { definition: { ...row.definition, state: 'saved' } })
+    }
+  }
+
   remove (name: string): void {
     this.rows.delete(name)
     this.#view = null
@@ -134,6 +152,7 @@ export class World {
   async run (turns: number, pauseMs = MINUTE_MS): Promise<void> {
     for (let left = turns; left > 0; left--) {
       this.now += pauseMs
+      this.#noteSavedSnapshots()
       for (const job of this.view.subjects[SHOP]?.jobs ?? []) if (job.fact === undefined) this.#carryOut(job)
       this.#view = null
       await this.holder.advance(this.#process.context)
@@ -142,7 +161,7 @@ export class World {
     }
   }
 
-  #carryOut ({ id, node, secret, guests, images, restoreImages }: Job): void {
+  #carryOut ({ id, node, secret, guests, from, images, restoreImages }: Job): void {
     const mood = this.moods[node]
     if (mood === 'hangs' || mood === 'down') return
     const report = (fact: BackupJobFact): void => { this.#facts[id.toLowerCase()] = fact }
@@ -152,7 +171,7 @@ export class World {
         ...guests.map(guest => ({ type: 'volume' as const, name: guest.replace('volume.', '') })),
         ...images.map(name => ({ type: 'image' as const, name }))
       ].map(part => ({ ...part, ...this.#save(repository), ...mood === 'lies' && { snapshot: 'e'.repeat(64) } }))
-      if (mood === 'fails') throw new Error('restic was ended by SIGKILL')
+      if (mood === 'fails' || (from && this.failsUploads)) throw new Error('restic was ended by SIGKILL')
       this.images.push(...restoreImages.map(({ sha256 }) => sha256))
       report({ state: 'done', at: this.now, parts: mood === 'omits' ? [] : parts })
     } catch (error) { report({ state: 'failed', problem: (error as Error).message }) }
@@ -180,6 +199,9 @@ export class World {
     const invariants = {
       'each record has its snapshots': this.recorded.every(id => stored.includes(id)),
       'each record has both volumes': ofVolumes.every(({ parts }) => parts.length === 2),
+      'a snapshot has one record, with its time, and behind all newer data': ofVolumes.every((one, index) =>
+        one.beforeRelease === undefined || (ofVolumes.slice(index + 1).every(({ at }) => at < one.at) &&
+          one.at === this.rows.get(`shop.before-${one.beforeRelease}`)?.definition['at'])),
       'the last good backup stays': !this.#hadData || ofVolumes.length > 0,
       'a restored cluster finds its newest backup': this.#saved?.newest.every(id => stored.includes(id)) ?? true,
       'only nodes of the application get its password': jobs.every(({ node }) => node !== 'c')

@@ -4,8 +4,8 @@
  * A capability appears in the view once a role that performs it is enabled and `hivemind upgrade finish` has run. Until
  * then, nodes of release 0.1.2 may read the log, so nothing is written that they would misread.
  */
-import {
-  formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, REPLICAS_FEATURE,
+import {formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE,
   RUNTIME_OPTIONS, readFacts, type ServiceSpec
 } from '@hivemind/contracts'
 import type { View } from './view.ts'
@@ -65,3 +65,18 @@ export const jobOptionsProblem = (specs: readonly ServiceSpec[], view: View): st
   specs.some(spec => (spec.schedule ?? spec.timeoutSeconds) !== undefined) && !supportsJobs(view)
     ? 'release 0.1.2 knows no schedules and timeouts; upgrade all nodes, and run: hivemind upgrade finish'
     : null
+
+/** Release 0.1.3 knows no snapshots before releases. */
+export const ordersSnapshots = capability(RELEASE_SNAPSHOT_SUPPORT.orders)
+
+/** Why a snapshot could not become a backup; null if it can. */
+export function snapshotsProblem (view: View): string | null {
+  if (!capability(RELEASE_SNAPSHOT_SUPPORT.takes)(view)) return 'hypervisors take none before hivemind upgrade finish'
+  return capability(RELEASE_SNAPSHOT_SUPPORT.uploads)(view) ? null : 'backups are not enabled'
+}
+
+/** The plan has to say this, because until then the log cannot record that a snapshot was skipped. */
+export const snapshotNotes = (backups: object, view: View): string[] =>
+  Object.keys(backups).length === 0 || ordersSnapshots(view)
+    ? []
+    : ['volumes get no snapshot before a release until you run: hivemind upgrade finish']

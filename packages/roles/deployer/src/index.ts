@@ -2,7 +2,15 @@
  * The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See
  * docs/how-to/applications.md.
  */
-import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, JOBS, REPLICA_SECRET_FIELD, ROUTE_GROUPS } from '@hivemind/contracts'
+import {
+  BACKUP_RECORD,
+  DEPLOYER,
+  GUEST_KINDS,
+  JOBS,
+  RELEASE_SNAPSHOT_SUPPORT,
+  REPLICA_SECRET_FIELD,
+  ROUTE_GROUPS
+} from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { jobAsks, jobCommands } from './commands/jobs.ts'
@@ -27,7 +35,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
   holders: 'one',
   degraded: 'stop',
   stallMs: 300_000,
-  performs: [JOBS],
+  performs: [JOBS, RELEASE_SNAPSHOT_SUPPORT.orders],
   watches: {
     members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name], feeds: READ_TOPICS
   },

@@ -5,8 +5,8 @@
  * each service, and shares it with other releases for as long as that service does not change. A *run* is one
  * execution of a scheduled job or of `app run`.
  */
-import {
-  type DefinitionOf, defineKind, type Kind, RUN_STATES, serviceSpec, shadowOrder, variableNames
+import {type DefinitionOf, defineKind, type Kind,
+  RELEASE_SNAPSHOT, RUN_STATES, serviceSpec, shadowOrder, variableNames
 } from '@hivemind/contracts'
 import * as z from 'zod'
 
@@ -58,6 +58,7 @@ const rolloutRecord = z.object({
   since: z.int().min(0).describe('When it entered the phase, in milliseconds since 1970.'),
   outcome: z.enum(OUTCOMES).optional().describe('Set from the phases finishing and returning on.'),
   failure: failure.optional().describe('Why the release has failed.'),
+  hasRunJob: z.boolean().optional().describe('Whether a job had begun when the release failed.'),
   shadow: shadowResult.optional().describe('How its shadow has ended.')
 })
 
@@ -160,7 +161,7 @@ export const RUN = defineKind('hivemind-run', {
 })
 export type Run = DefinitionOf<typeof RUN>
 
-export const KINDS = [APP, RELEASE, REVISION, RUN] as const
+export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT] as const
 
 export const releaseName = ({ app, number }: Pick<Release, 'app' | 'number'>): string => `${app}.${number}`
 export const revisionName = ({ app, service, number }: Pick<Revision, 'app' | 'service' | 'number'>): string =>

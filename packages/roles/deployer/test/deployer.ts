@@ -1,6 +1,14 @@
 /** The asks and the pruner of the deployer in a harness. Tests say themselves how each rollout ends. */
 import { createHash } from 'node:crypto'
-import { type AppStatus, imageNameOf, JOBS, type Plan, PROTECTED_VOLUMES, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import {
+  type AppStatus,
+  imageNameOf,
+  JOBS,
+  type Plan,
+  PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT_SUPPORT,
+  RUNTIME_OPTIONS
+} from '@hivemind/contracts'
 import type { ResourceRow, Role } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { deployerRole } from '../src/index.ts'
@@ -35,7 +43,7 @@ export class Deployer {
   }
 
   finishUpgrade (): this {
-    this.role.apply({ capabilities: [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS] })
+    this.role.apply({ capabilities: [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, RELEASE_SNAPSHOT_SUPPORT.orders] })
     return this
   }
 

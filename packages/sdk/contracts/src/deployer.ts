@@ -4,6 +4,7 @@ import { applicationName, compiledApplication, portHostOf, type ServiceDraft } f
 import type { RestoreStatus } from './guests/replacement.ts'
 import { restoreOptions } from './guests/restore.ts'
 import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadows/shadow.ts'
+import type { ReleaseSnapshotStatus } from './storage/release-snapshot.ts'
 
 export const DEPLOYER = 'hivemind-deployer'
 
@@ -271,6 +272,10 @@ export interface AppStatus {
   readonly shadow?: ShadowStatus
   /** The last restore, if the volumes were ever restored. */
   readonly restore?: RestoreStatus
+  /** The snapshots before releases, the newest first; absent if there are none. */
+  readonly snapshots?: readonly ReleaseSnapshotStatus[]
+  /** The number of the last release, if that has failed after one of its jobs had begun. */
+  readonly failedAfterJob?: number
   /** The newest first. */
   readonly releases: readonly ReleaseStatus[]
 }

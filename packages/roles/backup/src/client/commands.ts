@@ -106,9 +106,9 @@ export const appBackup = defineCommand({
   }
 })
 
-const contentOf = ({ parts }: BackupEntry): string => parts[0]?.type === 'image'
+const contentOf = ({ parts, beforeRelease }: BackupEntry): string => parts[0]?.type === 'image'
   ? `${parts.length} ${parts.length === 1 ? 'image' : 'images'}`
-  : parts.map(({ name }) => name).join(', ')
+  : parts.map(({ name }) => name).join(', ') + (beforeRelease === undefined ? '' : `, before release ${beforeRelease}`)
 
 export const summaryOf = (backup: BackupEntry): string => `backed up ${contentOf(backup)}: ` +
   `${formatCount(backup.files)} files, ${formatSize(backup.bytes)}, ${formatSize(backup.addedBytes)} new`

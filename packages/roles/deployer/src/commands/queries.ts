@@ -1,4 +1,5 @@
 /** `hivemind app list`, `show` and `history`: what the log wants, beside what the nodes report. */
+
 import { type AppStatus, applicationName, exposuresOf } from '@hivemind/contracts'
 import { type Ask, type CommandInput, coversApp, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
@@ -7,6 +8,7 @@ import { someOf } from '../lists.ts'
 import type { OrderContext } from '../orders/order.ts'
 import { progressOf, type ServiceProgress, shadowStatusOf } from '../rollout/progress.ts'
 import { restoreOf } from '../rollout/resources/restores.ts'
+import { findBackupBefore, snapshotStatuses } from '../rollout/snapshots/status.ts'
 import { type Application, findApplication, readApplications, servicesOf } from '../state/applications.ts'
 import { currentRelease, historyOf, releaseState } from '../state/history.ts'
 import { Snapshot } from '../state/snapshot.ts'
@@ -19,11 +21,13 @@ const status = (application: Application, { view, isHolder }: OrderContext) =>
   appStatus(application, isHolder ? progressOf(view, application.row.name) : null)
 
 function details (application: Application, context: OrderContext): AppStatus {
-  const { row: { name }, app: { shadow, wanted } } = application
+  const { row: { name }, app: { shadow, wanted, rollout } } = application
   const restore = restoreOf(name, new Snapshot(context.view))
+  const snapshots = snapshotStatuses(name, new Snapshot(context.view))
   return {
     ...status(application, context), ...shadow && { shadow: shadowStatusOf(context.view, name, wanted) },
-    ...restore && { restore }
+    ...restore && { restore }, ...snapshots.length > 0 && { snapshots },
+    ...rollout?.hasRunJob && { failedAfterJob: rollout.release }
   }
 }
 
@@ -92,6 +96,12 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   'app-restore-status': defineAsk(
     appInput,
     ({ name }, { view }: OrderContext) => ({ restore: restoreOf(name, new Snapshot(view)) }),
+    { fromLog: true, scoped }
+  ),
+  'app-release-backup': defineAsk(
+    appInput.extend({ release: z.int().min(1) }),
+    ({ name: app, release }, { view }: OrderContext) =>
+      ({ record: findBackupBefore({ app, release }, new Snapshot(view)) }),
     { fromLog: true, scoped }
   ),
   'app-history': defineAsk(

@@ -2,11 +2,13 @@
  * The one way to a new release, for `apply`, `rollback`, `restart` and `restore --as`: complete the services, draft the
  * release, collect the refusals and notes for its plan, and write it.
  */
+
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
+import { snapshotNotes } from '../compat.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import {
   exposureRefusals, fittedRelease, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals,
@@ -134,6 +136,7 @@ export async function orderRelease (
       ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),
       ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
+      ...draft.changed ? snapshotNotes(presentSchedules(application).backups, view) : [],
       ...networks.notes(services), ...safeguards === undefined ? [] : volumes.notes(services, safeguards),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
     ]

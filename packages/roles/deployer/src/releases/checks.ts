@@ -2,7 +2,16 @@
  * The checks of a release's images, mounts, size and shadow. Each returns sentences that say why it is refused. Pure.
  */
 import {
-  appOfImage, type Exposure, NOTHING_TO_SHADOW, type ServiceSpec, SHADOW, SHADOWS_MAX, type ShadowOrder, UNKNOWN_IMAGE
+  appOfImage,
+  BACKUP_RECORD,
+  type Exposure,
+  NOTHING_TO_SHADOW,
+  RELEASE_SNAPSHOT,
+  type ServiceSpec,
+  SHADOW,
+  SHADOWS_MAX,
+  type ShadowOrder,
+  UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision } from '../kinds.ts'
 import { someOf } from '../lists.ts'
@@ -104,11 +113,17 @@ export function sizeRefusals (
   ]
 }
 
-/** The number of the next release. It skips what interrupted orders have written, so nothing must be pruned first. */
+/**
+ * The number of the next release. It skips what interrupted orders have written, so nothing must be pruned first. It
+ * also skips the snapshots of a removed application of that name, so that `--before-release` has only one meaning.
+ */
 export function nextNumber (app: string, { rows, applications }: Inventory): number {
   const numbers = [...rows(RELEASE.name), ...rows(REVISION.name)]
     .flatMap(({ definition }) => definition['app'] === app ? [Number(definition['number'])] : [])
-  return 1 + Math.max(applications.get(app)?.app.wanted ?? 0, ...numbers)
+  const saved = [...rows(RELEASE_SNAPSHOT.name), ...rows(BACKUP_RECORD.name)]
+    .filter(({ definition }) => definition['app'] === app || definition['subject'] === `app/${app}`)
+    .map(({ definition }) => Number(definition['release'] ?? definition['beforeRelease'] ?? 0))
+  return 1 + Math.max(applications.get(app)?.app.wanted ?? 0, ...numbers, ...saved)
 }
 
 /** The answer of `app show` must have room for all their reports. */

@@ -8,6 +8,7 @@
  * A release without a new revision skips `watching`. `kinds.ts` describes each phase, and `shadows/shadow-plan.ts` has
  * the three phases of a shadow, which come before `starting`.
  */
+
 import { type App, type Failure, isShadowPhase, type RolloutRecord, shortReason } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
 import { groupName, ingressesOf } from '../state/names.ts'
@@ -19,6 +20,7 @@ import type { RoutesPlan } from './resources/routes.ts'
 import { scheduledSinceAfter } from './runs/schedules.ts'
 import { instanceName, routeOf } from './services/gates.ts'
 import type { ServicePlan } from './services/service-plan.ts'
+import { hasRunJob } from './services/snapshot-need.ts'
 import type { ShadowPlan } from './shadows/shadow-plan.ts'
 import { judge, type Verdict } from './verdict.ts'
 
@@ -75,7 +77,8 @@ function nextTrialPhase (app: App, { services, routes, refusal }: Findings, roll
   if (failure !== undefined) {
     const reason = shortReason(`${failure.reason}${refusal === undefined ? '' : `; ${refusal}`}`)
     const outcome = app.serving === 0 ? 'failed' : 'rolled-back'
-    return { phase: 'returning', outcome, failure: { ...failure, reason } }
+    const job = hasRunJob(rollout) && { hasRunJob: true }
+    return { phase: 'returning', outcome, failure: { ...failure, reason }, ...job }
   }
   const passed: NextPhase = { phase: 'finishing', outcome: 'succeeded', serving: rollout.release }
   // `app promote` takes the percentage away, and the remaining services start.

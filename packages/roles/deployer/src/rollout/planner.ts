@@ -5,6 +5,7 @@
  * Any subset of the operations may reach the log, at any time. The next plan follows from whatever is there then, so a
  * new holder of the role continues where the last one has stopped.
  */
+
 import { POOL, ROUTE } from '@hivemind/contracts'
 import { APP } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
@@ -22,6 +23,7 @@ import { planRoutes } from './resources/routes.ts'
 import { planRuns, type RunsPlan } from './runs/runs-plan.ts'
 import { planServices, type ServicePlan } from './services/service-plan.ts'
 import { planShadow, type ShadowPlan } from './shadows/shadow-plan.ts'
+import { planSnapshots } from './snapshots/snapshot-plan.ts'
 
 export interface ApplicationPlan extends Planned {
   readonly rollout: RolloutState
@@ -65,7 +67,8 @@ export function planApplication (
   const pools = planPools(services, rollout)
   const shadow = planShadow(rollout, [...reserved, ...networksCreatedBy(networks.operations)])
   const restores = planRestores(rollout)
-  const operations = operationsOf([networks, volumes, workload, runs, routes, pools, shadow, restores])
+  const snapshots = planSnapshots(services, rollout)
+  const operations = operationsOf([networks, volumes, workload, runs, routes, pools, shadow, restores, snapshots])
   const plan = { rollout, services, shadow, runs, operations, newNetworks: networksCreatedBy(operations) }
   if (application === undefined) return plan
 

@@ -1,6 +1,7 @@
 /**
  * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
  */
+
 import { GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
@@ -15,6 +16,7 @@ import { noteOf } from './progress.ts'
 import { healingRestartsOf } from './services/healing.ts'
 import { mayBeRunning } from './services/job.ts'
 import type { ServicePlan } from './services/service-plan.ts'
+import { snapshotProblems } from './snapshots/status.ts'
 
 /** @param refusal - why the log has refused one of the application's operations */
 export function problemsOf (
@@ -36,6 +38,7 @@ export function problemsOf (
     ...refused,
     ...releaseFailed(rollout),
     ...releaseStopped(rollout),
+    ...snapshotProblems(rollout),
     ...rolloutStalls(plans, rollout),
     ...plans.flatMap(plan => [...replicasMissing(plan, rollout), ...replicaRestarts(plan, rollout)])
   ]
@@ -56,10 +59,11 @@ function releaseFailed (rolloutState: RolloutState): readonly Problem[] {
   if (rollout?.failure === undefined || isRemoving) return []
   const { service, reason, replica } = rollout.failure
   const state = serving === 0 ? 'has failed' : `has failed, and ${serving} serves`
+  const caution = rollout.hasRunJob === true ? '; a job had begun, so the data may have changed' : ''
   const output = replica === '' ? '' : ` (its output: hivemind app logs ${name} ${service})`
   return [{
     type: 'release-failed', object: `app/${name}`, severity: 'warning', since: rollout.since,
-    cause: `release ${rollout.release} ${state}: ${service}: ${reason}`,
+    cause: `release ${rollout.release} ${state}: ${service}: ${reason}${caution}`,
     remedy: firstReleaseRemedy(rolloutState) ?? `Correct it${output}, and run: hivemind apply`
   }]
 }

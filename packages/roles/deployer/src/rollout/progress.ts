@@ -94,7 +94,8 @@ function serviceState (plan: ServicePlan, rollout: RolloutState): ServiceProgres
 }
 
 /** What a service waits for; empty for nothing. */
-export function noteOf ({ isDone, awaitsPromotion, blocker, job, next, gates }: ServicePlan): string {
+export function noteOf ({ isDone, awaitsPromotion, awaitsSnapshot, blocker, job, next, gates }: ServicePlan): string {
+  if (awaitsSnapshot) return 'it waits for a snapshot of the volumes'
   if (!isDone && awaitsPromotion) return 'it waits for the promotion of the canary'
   if (!isDone && blocker !== undefined && next === undefined && !job?.note) return `it waits for ${blocker.service}`
   return job?.note ?? (next?.blockedBy || (next?.members.map(one => gates.get(one)?.note).find(Boolean) ?? ''))

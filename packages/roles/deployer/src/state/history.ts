@@ -5,7 +5,7 @@ import { type Application, type NamedSpec, ownValue, servicesOf } from './applic
 import type { Snapshot } from './snapshot.ts'
 
 /** This includes the wanted release. */
-const RELEASES_KEPT = 10
+export const RELEASES_KEPT = 10
 /** The reasons of all past releases must fit into the application's definition. */
 const PAST_REASON_MAX = 200
 

@@ -3,6 +3,7 @@
  * that the deployer asks. It never changes, so all decisions of one pass see the same state. Pure.
  */
 import {
+  BACKUP_RECORD,
   GUEST_KINDS,
   GUEST_TOPICS,
   HYPERVISOR_OFFERS,
@@ -11,7 +12,10 @@ import {
   type ObservedReplica,
   POOL,
   pickFields,
+  RELEASE_SNAPSHOT,
+  RELEASE_SNAPSHOTS,
   REPLICA_DEFAULTS,
+  type ReleaseSnapshot,
   type ReplacementSet,
   type ReplicaFields,
   ROUTE,
@@ -37,8 +41,14 @@ import { originalOf, TAGS } from './names.ts'
 /** The kinds that rollouts write, besides the application. */
 export const WRITTEN_KINDS = [GUEST_KINDS.guest, GUEST_KINDS.network, ROUTE.name, POOL.name, SHADOW.name]
 export const READ_KINDS = [...WRITTEN_KINDS, MACHINE.name]
-export const READ_TOPICS =
-  [GUEST_TOPICS.guests, GUEST_TOPICS.hypervisors, ROUTES.name, ROUTE_GROUPS.name, SHADOW_TALLIES.name]
+export const READ_TOPICS = [
+  GUEST_TOPICS.guests,
+  GUEST_TOPICS.hypervisors,
+  ROUTES.name,
+  ROUTE_GROUPS.name,
+  SHADOW_TALLIES.name,
+  RELEASE_SNAPSHOTS
+]
 
 const MACHINES = pickFields(MACHINE, 'pool', 'state')
 
@@ -64,6 +74,7 @@ export interface Replica extends ObservedReplica {
 /** The new volumes of a restore that is underway. */
 export type Restore = ReplacementSet<ResourceRow>
 
+export interface RecordedSnapshot extends ReleaseSnapshot { readonly row: ResourceRow }
 export interface RecordedRun extends Run { readonly row: ResourceRow }
 
 /** A machine of a pool, and the node that it has become. */
@@ -76,6 +87,9 @@ class Resources {
   /** The names of the clones, by the name of their original. */
   readonly clones: ReadonlyMap<string, readonly string[]>
   readonly runs: ReadonlyMap<string, readonly RecordedRun[]>
+  readonly releaseSnapshots: ReadonlyMap<string, readonly RecordedSnapshot[]>
+  /** By subject. */
+  readonly backupRecords: ReadonlyMap<unknown, readonly ResourceRow[]>
   readonly byName: ReadonlyMap<string, ResourceRow>
   readonly byKey: ReadonlyMap<string, ResourceRow>
   readonly machines: ReadonlyMap<string, readonly ResourceRow[]>
@@ -93,6 +107,9 @@ class Resources {
     this.owned = Map.groupBy(owned.sort(byName), ({ tags }) => tags[TAGS.app] ?? '')
     this.clones = Map.groupBy([...this.owned.keys()].filter(name => originalOf(name) !== name), originalOf)
     this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
+    this.releaseSnapshots = Map.groupBy(readReleaseSnapshots(rows), ({ app }) => app)
+    this.backupRecords =
+      Map.groupBy(rows.filter(({ kind }) => kind === BACKUP_RECORD.name), ({ definition }) => definition['subject'])
     this.byName = new Map(rows.map(row => [`${row.kind}/${row.name}`, row]))
     this.byKey = new Map(rows.filter(({ kind }) => kind === ROUTE.name).flatMap(row => row.keys.map(key => [key, row])))
     this.machines = Map.groupBy(machines.map(({ row }) => row).sort(byName), row => String(row.definition['pool']))
@@ -110,6 +127,11 @@ const readRuns = (rows: readonly ResourceRow[]): RecordedRun[] => rows.flatMap(r
   const run = readRow(RUN, row)
   return run === undefined ? [] : { ...run, row }
 }).sort((one, other) => other.number - one.number)
+
+const readReleaseSnapshots = (rows: readonly ResourceRow[]): RecordedSnapshot[] => rows.flatMap(row => {
+  const snapshot = readRow(RELEASE_SNAPSHOT, row)
+  return snapshot === undefined ? [] : { ...snapshot, row }
+}).sort((one, other) => one.release - other.release)
 
 const reservedMiBOf = ({ kind, definition }: ResourceRow): number =>
   kind === GUEST_KINDS.guest && definition['wanted'] === 'running'
@@ -157,8 +179,9 @@ export class Snapshot {
 
   /** Names of all applications, also of those that are gone and have left something behind. */
   get names (): readonly string[] {
-    const { owned, runs } = this.#resources
-    return [...new Set([...this.applications.keys(), ...Array.from(owned.keys(), originalOf), ...runs.keys()])]
+    const { owned, runs, releaseSnapshots } = this.#resources
+    const owners = [...Array.from(owned.keys(), originalOf), ...runs.keys(), ...releaseSnapshots.keys()]
+    return [...new Set([...this.applications.keys(), ...owners])]
   }
 
   /** The names of an application's clones of which any resource still exists. */
@@ -197,6 +220,13 @@ export class Snapshot {
 
   /** The runs of each service come with the newest first. */
   runsOf (app: string): readonly RecordedRun[] { return this.#resources.runs.get(app) ?? [] }
+
+  /** The snapshots of an application's volumes before its releases, the oldest first. */
+  releaseSnapshotsOf (app: string): readonly RecordedSnapshot[] {
+    return this.#resources.releaseSnapshots.get(app) ?? []
+  }
+
+  backupRecordsOf (app: string): readonly ResourceRow[] { return this.#resources.backupRecords.get(`app/${app}`) ?? [] }
 
   /** What the node of a guest has last reported about it. */
   factOf ({ id, parent }: Pick<ResourceRow, 'id' | 'parent'>): unknown {

@@ -4,6 +4,7 @@ import { serviceSpec, shadowOrder } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type * as z from 'zod'
 import { APP, type App, RELEASE, REVISION, type Release, releaseName, revisionName } from '../../src/kinds.ts'
+import { pastAfter } from '../../src/state/history.ts'
 import type { ModelLog } from './log.ts'
 import type { Behaviour } from './node.ts'
 
@@ -21,6 +22,8 @@ const NO_APP: App = { version: 0, wanted: 0, serving: 0, scale: {}, past: [] }
 
 export class ModelClient {
   readonly name: string
+  /** The schedules of the next releases. */
+  backups: Release['backups']
   readonly #log: ModelLog
 
   constructor (log: ModelLog, name = 'shop') {
@@ -65,15 +68,15 @@ export class ModelClient {
   }
 
   #release (content: Partial<Release>, order: Partial<App> | null): void {
-    const { wanted, past } = this.app
-    const release = { app: this.name, number: wanted + 1, author: 'test', at: 0, ...content }
+    const { wanted } = this.app
+    const release = { app: this.name, number: wanted + 1, author: 'test', at: 0, backups: this.backups, ...content }
     this.#replace(RELEASE.name, releaseName(release), release)
     if (order === null) return
     this.order({
       shadow: undefined,
       ...order,
       wanted: wanted + 1,
-      past: [{ release: wanted, outcome: 'served' }, ...past]
+      past: pastAfter(this.app)
     })
   }
 

@@ -2,7 +2,14 @@
  * A cluster in memory, around the real `Reconciler`: the log, hypervisors, placement, a balancer, and requests. Each
  * part follows the others with a delay. The holder reconciles only when its view has changed or a timer is due.
  */
-import { type ReplicaFields, ROUTE_GROUPS, RUNTIME_OPTIONS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
+import {
+  RELEASE_SNAPSHOTS,
+  type ReplicaFields,
+  ROUTE_GROUPS,
+  RUNTIME_OPTIONS,
+  SHADOW,
+  SHADOW_TALLIES
+} from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
 import { Reconciler } from '../../src/rollout/reconciler.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
@@ -14,6 +21,7 @@ import { ModelClient } from './client.ts'
 import { ModelLog } from './log.ts'
 import { type Container, ModelNode } from './node.ts'
 import { ModelShadows } from './shadows.ts'
+import { ModelSnapshots } from './snapshots.ts'
 
 const TICK_MS = 250
 
@@ -51,6 +59,7 @@ export class Model {
   readonly client = new ModelClient(this.log)
   readonly balancer = new ModelBalancer()
   readonly shadows = new ModelShadows()
+  readonly snapshots = new ModelSnapshots(this.log)
   readonly nodes: ModelNode[] = []
   /** Requests a second, for each route. */
   load = 0
@@ -94,11 +103,12 @@ export class Model {
       ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
     return {
       self: { id: 'a', name: 'a' }, degraded: false, resources: this.log.rows,
-      capabilities: this.isUpgraded ? [RUNTIME_OPTIONS] : [],
+      capabilities: this.isUpgraded ? [...this.snapshots.capabilities, RUNTIME_OPTIONS] : [],
       members: [BALANCER, ...this.hasStuckBalancer ? [STUCK] : [], ...this.nodes.map(node => node.member(this.now))],
       feeds: [
         row(ROUTE_GROUPS.name, BALANCER.id, this.balancer.facts),
         row(SHADOW_TALLIES.name, BALANCER.id, this.shadows.facts),
+        ...Object.entries(this.snapshots.facts).map(([node, facts]) => row(RELEASE_SNAPSHOTS, node, facts)),
         ...this.nodes.flatMap(({ name, facts }) => [row('guests', name, facts), row('hypervisors', name, OFFER)])
       ]
     }
@@ -124,6 +134,7 @@ export class Model {
     if (neighbours.some(other => other.revision !== one.revision && other.volumes.some(sharesIt)))
       this.violations.push(`${name} shares a volume with another revision`)
     if (one.isClone && !this.#isApart(one)) this.violations.push(`${name} reaches the real application`)
+    if (this.snapshots.noteStart(one, this.now)) this.violations.push(`${name} runs before its snapshot`)
     this.events.push(`start ${name}`)
   }
 
@@ -223,7 +234,10 @@ export class Model {
       node.runPrograms(this.now)
       if (node.downSince === null && isOnTime()) node.follow(log, this.now)
       if (node.downSince === null && isOnTime()) node.report(this.now)
+      if (node.downSince === null) this.snapshots.follow(node.name, this.now)
+      else this.snapshots.facts[node.name] = {}
     }
+    this.snapshots.upload()
     if (isOnTime() && this.now >= this.balancerPausedUntil) {
       balancer.routes = log.ofKind('route')
       this.shadows.rows = log.ofKind(SHADOW.name)

@@ -41,3 +41,22 @@ export const revisionsOf = ({ running }: Model): readonly string[] =>
   [...new Set(running.map(text => text.split(' ')[0] ?? ''))]
 export const startsOf = ({ events }: Model): readonly string[] => events.filter(text => text.startsWith('start '))
 export const routeOf = ({ log }: Model, name = ROUTE.host) => log.find('route', name)?.definition
+
+/** The first release serves, and its volumes have a backup schedule. */
+export async function backedUp (drafts: Drafts = shop()): Promise<Model> {
+  const model = new Model()
+  model.client.backups = { data: 'hourly', uploads: 'hourly' }
+  await rollOut(model, drafts)
+  model.events.length = 0
+  return model
+}
+
+/** A migration passes while the bucket is down, and the node gives up its snapshot. */
+export async function dropSnapshot (model: Model): Promise<void> {
+  const { snapshots } = model
+  snapshots.isBucketUp = false
+  await rollOut(model, shop({ migrate: version(2) }))
+  for (const { row } of snapshots.all)
+    snapshots.facts['a'] = { [row.id.toLowerCase()]: { state: 'dropped', reason: 'no space' } }
+  await model.wait(1_000)
+}

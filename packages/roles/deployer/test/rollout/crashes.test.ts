@@ -1,6 +1,6 @@
 /**
  * Goal: whoever is killed, and whenever, one release serves in the end, nothing else is left, no migration runs twice,
- * and no volume is lost or shared by two revisions. No clone is left, none
+ * and no volume is lost or shared by two revisions. No snapshot is later than its migration. No clone is left, none
  * touches the real application, and no release that differs is promoted. Method: random orders for an application in
  * the model, and at each write a chance that the holder, the leader or a hypervisor is killed. Then the faults end.
  *
@@ -118,7 +118,12 @@ function expectOneRelease (model: Model, { hasUploads }: Variant): void {
 }
 
 function expectNoHarm (model: Model, hitsNodes: boolean): void {
-  assert.deepEqual(model.violations, [])
+  assert.deepEqual([model.violations, model.snapshots.tooLate], [[], []])
+  const migrated = model.events.flatMap(text => /^start shop\.migrate\.\d+\.for-(\d+)$/.exec(text)?.[1] ?? []).slice(1)
+  for (const release of migrated) {
+    const { state } = model.snapshots.all.find(one => one.release === Number(release)) ?? {}
+    assert.ok(state !== undefined && (hitsNodes || state !== 'skipped'), `release ${release} has a snapshot`)
+  }
   for (const revision of model.balancer.served.keys()) {
     const { image } = REVISION.schema.parse(model.log.find(REVISION.name, revision)?.definition).spec
     assert.ok(image === 'good' || image === 'errors', `${revision} ${image}, and got requests`)
@@ -130,6 +135,7 @@ async function run (model: Model, variant: Variant): Promise<void> {
   const { hitsNodes, hasUploads } = variant
   const { client } = model
   const drafts: Record<string, Draft> = {}
+  client.backups = { data: 'hourly', uploads: 'hourly' }
   client.apply(shop(hasUploads ? { web: uploads(true) } : {}))
   await model.reach('done')
   const volume = model.log.find('vm', 'volume.shop_data')

@@ -1,7 +1,7 @@
 /** Builds the parts of the role, connects them, and passes them each change of the cluster. */
 
 import { join } from 'node:path'
-import { BACKUP_JOBS } from '@hivemind/contracts'
+import { BACKUP_JOBS, RELEASE_SNAPSHOTS } from '@hivemind/contracts'
 import type { Context, Metric, Problem } from '@hivemind/role'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { isReplica, readVm, type Vm } from '../shared/vm.ts'
@@ -160,6 +160,7 @@ export class Hypervisor {
     const guests = new Guests(this.#guestsDirectory, services, signal)
     const volumes = new NodeVolumes({
       access: this.#access, guests, journal, transfer: this.#transfer,
+      publishSnapshots: facts => this.#context.publish(RELEASE_SNAPSHOTS, facts),
       publishBackups: facts => this.#context.publish(BACKUP_JOBS, facts)
     }, signal, this.#run?.volumes)
     const gate = new StartGate({

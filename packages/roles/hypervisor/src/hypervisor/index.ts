@@ -8,6 +8,9 @@ import {
   DEPLOYER,
   GUEST_NETWORKS,
   PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT,
+  RELEASE_SNAPSHOT_SUPPORT,
+  RELEASE_SNAPSHOTS,
   RUNTIME_OPTIONS
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
@@ -48,14 +51,24 @@ export const role = defineRole({
   degraded: 'continue',
   endsChildren: true,
   stallMs: 600_000,
-  performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES],
+  performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes],
   watches: {
-    members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND, BACKUP_JOB.name],
+    members: true,
+    resources: [
+      VM_KIND,
+      NETWORK_KIND,
+      NODE_ADDRESS_KIND,
+      IMAGE_KIND,
+      FENCE_KIND,
+      BACKUP_JOB.name,
+      RELEASE_SNAPSHOT.name
+    ],
     feeds: [MOVES, GUEST_NETWORKS.name, SERVICES]
   },
   observes: [VM_KIND, BACKUP_JOB.name],
   publishes: {
     [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
+    [RELEASE_SNAPSHOTS]: { kiB: 256 },
     [DAMAGE_SIGHTINGS.name]: {}, [SERVICES]: { kiB: 256 }, [BACKUP_JOBS]: { kiB: 256 }
   },
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`, `${BACKUP_ROLE}.*`],

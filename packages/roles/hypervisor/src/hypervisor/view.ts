@@ -5,7 +5,9 @@
  * rebuilt. What other nodes report about their guests, keys and services changes often and matters only to the
  * networks, so it has a tracker of its own.
  */
-import { BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport, movesTo } from '@hivemind/contracts'
+import {
+  BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport, movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows
+} from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
 } from '@hivemind/role'
@@ -40,6 +42,8 @@ export interface OtherNode {
 /** Address of a hypervisor in a network of guests, and those at which other nodes reach it. */
 export interface NetworkNode extends NodeAddress { readonly hosts: readonly string[] }
 
+export interface OrderedSnapshot extends ReleaseSnapshot { readonly id: string }
+
 export interface View {
   /** The addresses of this node; empty until it is in the log. */
   readonly addresses: readonly string[]
@@ -52,6 +56,8 @@ export interface View {
   readonly net: NetworkView
   readonly images: readonly Image[]
   readonly others: readonly OtherNode[]
+  /** The snapshots before releases that this node is to take or keep, with only its own volumes. */
+  readonly releaseSnapshots: readonly OrderedSnapshot[]
   /** The backup jobs for this node. */
   readonly backupJobs: readonly ResourceRow[]
   /** Whether the cluster considers this node switched off, so that its guests may have other nodes by now. */
@@ -66,7 +72,7 @@ export const trackView = (): StateTracker<View> => new ViewTracker()
 
 class ViewTracker implements StateTracker<View> {
   readonly #vms = new Map<string, ResourceRow>()
-  /** Networks, images, fences and backup jobs. */
+  /** Networks, images, fences, backup jobs and snapshots. */
   readonly #rest = new Map<string, ResourceRow>()
   readonly #members = new Map<string, MemberRow>()
   readonly #facts = new Map<string, Readonly<Record<string, unknown>>>()
@@ -83,6 +89,7 @@ class ViewTracker implements StateTracker<View> {
     images: [],
     others: [],
     backupJobs: [],
+    releaseSnapshots: [],
     net: NO_NETWORK_VIEW,
     tracked: new TrackedLog(),
     isFenced: false,
@@ -134,6 +141,7 @@ class ViewTracker implements StateTracker<View> {
         .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
       images: validRows(rest, IMAGE_KIND, readImage),
       backupJobs: rest.filter(({ kind, parent }) => kind === BACKUP_JOB.name && parent === self.id),
+      releaseSnapshots: snapshotsFor(self.id, rest),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
       movesFiles: this.#capabilities.includes(FILE_MOVES),
       others: [...this.#members.values()]
@@ -270,3 +278,9 @@ class TrackedLog {
 export const neededNames = (vm: Vm): readonly string[] => [...new Set([
   `${IMAGE_KIND}/${declared(vm).image}`, ...declared(vm).networks.map(({ network }) => `${NETWORK_KIND}/${network}`)
 ])]
+
+const snapshotsFor = (self: string, rows: readonly ResourceRow[]): OrderedSnapshot[] =>
+  readRows(RELEASE_SNAPSHOT, rows).flatMap(({ row: { id }, definition }) => {
+    const volumes = definition.volumes.filter(({ node }) => node === self)
+    return volumes.length > 0 && ['wanted', 'taken'].includes(definition.state) ? { ...definition, id, volumes } : []
+  })

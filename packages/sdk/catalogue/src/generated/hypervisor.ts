@@ -7,7 +7,7 @@ export const hypervisor: ShippedRole = {
   module: "@hivemind/role-hypervisor",
   holders: "every",
   systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools","tini","btrfs-progs","restic"],
-  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","hivemind-backup-damage","services","hivemind-backup-jobs"],
+  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","hivemind-release-snapshots","hivemind-backup-damage","services","hivemind-backup-jobs"],
   secrets: ["placement.transfer","registry-credentials","hivemind-deployer.*","hivemind-backup.*"],
   settings: [
     {"name":"directory","type":"text","about":"Directory of guests, disks and images; by default in the data directory. A node keeps its present one until it has no guests.","required":false},

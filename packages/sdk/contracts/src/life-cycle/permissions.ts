@@ -27,7 +27,10 @@ export type VolumeOperation =
   | 'drain'
   /** Its node opens it, to start a container or to copy it. A refused start waits. */
   | 'mount'
-  /** Its node backs it up. A move aborts a running backup; see also `owesBackups`. */
+  /**
+   * Its node backs it up, or takes its snapshot before a release, which a refusal skips. A move aborts a running
+   * backup. A completed move or switch drops a snapshot that is not uploaded yet. See also `owesBackups`.
+   */
   | 'backup'
   /** Its node exports a guest, or works with its snapshots. A move waits for a snapshot that has begun. */
   | 'snapshot'

@@ -2,6 +2,7 @@
  * `hivemind app restore` and `backup verify --app`. Both order a restore and follow it until its services work. The
  * cluster drives the restore, so it goes on if the command is interrupted.
  */
+
 import { randomBytes } from 'node:crypto'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
@@ -16,6 +17,7 @@ import {
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { LOST_DATA } from '@hivemind/system/restic'
+import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { planText } from '../rollout/result.ts'
 
@@ -49,13 +51,16 @@ export const appRestore = defineCommand({
     'also restores a failed or removed application, and with --volume a volume that its file no longer names.',
   examples: [
     'hivemind app restore shop --at "2 hours ago"', 'hivemind app restore shop --as shop-copy',
-    'hivemind app restore shop --undo'
+    'hivemind app restore shop --before-release 18', 'hivemind app restore shop --undo'
   ],
   operands: [{ name: 'NAME', about: 'Name of the application.' }],
   options: {
     at: {
       kind: 'text', value: 'TIME',
       about: 'Use the newest backup up to this time, such as "2 hours ago" or 2027-03-01T14:00 (UTC).'
+    },
+    'before-release': {
+      kind: 'count', value: 'N', minimum: 1, about: 'Use the snapshot from just before the migration of this release.'
     },
     volume: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Only these volumes; by default all of the backup.' },
     empty: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Volumes that begin again without data.' },
@@ -67,7 +72,8 @@ export const appRestore = defineCommand({
     yes: yesOption, 'dry-run': checkOption, reason: reasonOption
   },
   async run ({ operands: [name = ''], options }, context) {
-    const { at, as, undo, cancel, detach, wait, yes } = options
+    const at = await chosenBackup(context, name, options)
+    const { as, undo, cancel, detach, wait, yes } = options
     const request = { name, as, undo, cancel, volumes: options.volume?.split(','), empty: options.empty?.split(',') }
     const { output } = context
     const planned = await withRetries(context, 'No restore was ordered.', async () =>

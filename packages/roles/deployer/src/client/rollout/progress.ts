@@ -2,12 +2,14 @@
  * Polls the status of an application and shows its rollout until that ends. The cluster drives the rollout, so it goes
  * on if the command is interrupted.
  */
+
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
 import { formatDuration, printable } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import type { AppStatus, Plan, ServiceStatus } from '@hivemind/contracts'
 import { fetchStatus, lastLinesOf } from '../cluster/requests.ts'
+import { dataChangesOf } from './data-changes.ts'
 import { isSuccess, plainResult, planText, type RolloutResult, resultOf, rolloutText } from './result.ts'
 
 /** An answer costs the cluster time for each replica, so a large application is asked about less often. */
@@ -59,7 +61,7 @@ async function awaitResult (context: Context, plan: Plan, waitMs: number): Promi
       isSeen = true
       showProgress(context, status, shown)
       const end = resultOf(plan, status)
-      if (end !== null) return end
+      if (end !== null) return { ...end, ...dataChangesOf(plan.release, status) }
       if (!isExplained) isExplained = explainFailure(context, plan, status)
     }
     if (waitedMs > waitMs) {

@@ -2,11 +2,13 @@
  * Decides from the status of an application whether a rollout has ended, and how. Also writes a plan and that result as
  * text. Pure.
  */
+
 import { shadowReportText } from '@hivemind/command/health'
 import { type Paint, paint, printable, renderTable, type Style, sign } from '@hivemind/command/output'
 import type { AppStatus, Plan, ReleaseStatus, RouteShadow, ServiceChange, ServiceStatus } from '@hivemind/contracts'
+import { type DataChanges, dataChangeLines } from './data-changes.ts'
 
-export interface RolloutResult {
+export interface RolloutResult extends DataChanges {
   /**
    * `ordered`: the command did not wait. `replaced`: a later order has superseded the release. `shadowed`: the release
    * ran only as a shadow, and was not rolled out.
@@ -137,6 +139,7 @@ export function rolloutText (rollout: Rollout, style: Style): string {
     ...shadows.filter(() => verdict !== 'failed').map(shadow => `${shadowText(shadow, style)}\n`),
     `${mark} release ${release} of ${app} ${printable(sentences[outcome])}`,
     ...quoted('Its health check has printed:', checkLines),
-    ...quoted(`The last lines of ${printable(replica)}:`, lastLines)
+    ...quoted(`The last lines of ${printable(replica)}:`, lastLines),
+    ...dataChangeLines(app, rollout).map(printable)
   ].join('\n')
 }

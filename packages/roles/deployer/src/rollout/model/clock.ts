@@ -77,6 +77,8 @@ export const LIMITS_MS = {
    * new requests wait meanwhile, and a websocket would never finish.
    */
   lastRequests: 5_000,
+  /** How long a release waits for the snapshot of its volumes, before it goes on without one. */
+  snapshot: 30_000,
   /** How long a rollout waits for a balancer to load a route. */
   balancer: 15_000,
   /** The shortest and the longest time for which a new release is watched for errors. */

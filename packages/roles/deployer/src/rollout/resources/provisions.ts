@@ -49,7 +49,7 @@ export function planNetworks (rollout: RolloutState, reserved: readonly NetworkD
  * Whether balancers and ssh proxies must keep everybody but admins out of the application's networks. A clone has the
  * data of its original, so both get the same answer.
  */
-function isAdminOnly ({ snapshot, name }: RolloutState): boolean {
+export function isAdminOnly ({ snapshot, name }: RolloutState): boolean {
   const app = originalOf(name)
   const running = new Set([app, ...snapshot.clonesOf(app)].flatMap(one => snapshot.ownedBy(one, GUEST_KINDS.guest))
     .flatMap(({ tags }) => tags[TAGS.revision] ?? []))

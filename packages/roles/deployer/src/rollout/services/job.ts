@@ -5,6 +5,7 @@
  * the release has passed or failed. The guest is created stopped, and started by a change of that version of its row,
  * which can succeed only once. A job whose end nobody has seen is never repeated: its release fails.
  */
+
 import type { Failure } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import type { Replica } from '../../state/snapshot.ts'
@@ -14,11 +15,14 @@ import type { RolloutState } from '../model/rollout-state.ts'
 import { describeExit, failureBy, isStuck, preparationGate } from './gates.ts'
 import { endStateOf, isDown, isSilent, nodeLossCause, type Retirement, retire, start } from './lifecycle.ts'
 import { createReplica, missingPrerequisite } from './new-replica.ts'
+import { isSnapshotDue } from './snapshot-need.ts'
 
 export interface JobPlan extends Planned {
   readonly isFinished: boolean
   /** What the job waits for, or what is wrong with it. */
   readonly note: string
+  /** Set if only the snapshot before the release keeps it from starting. */
+  readonly awaitsSnapshot?: true
   readonly failure?: Failure | undefined
 }
 
@@ -40,6 +44,7 @@ export function planJob (
   const gate = preparationGate(guest, rollout)
   if (gate !== null) return unfinishedJob(gate.note, gate.hasFailed ? failureBy(guest, gate.note) : undefined)
   const starting = unfinishedJob('it starts')
+  if (guest.phase === 'prepared' && isSnapshotDue(rollout)) return { ...starting, awaitsSnapshot: true }
   if (guest.phase === 'prepared') return { ...starting, operations: [start(guest, rollout)] }
   if (guest.phase !== 'lost' && !isSilent(guest, rollout)) return starting
   // The job was never started, so it can safely get a new guest on another node.

@@ -2,6 +2,7 @@
  * Plans all services of an application, each after the services that it depends on. This file decides when a service
  * may begin its update. `update.ts` then plans a service that keeps running, and `job.ts` one that runs once. Pure.
  */
+
 import type { Failure } from '../../kinds.ts'
 import { inStartOrder, type ServiceVersion, withDependencies } from '../../state/applications.ts'
 import type { Replica } from '../../state/snapshot.ts'
@@ -10,6 +11,7 @@ import { operationsOf, type Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { settingsFailure } from './gates.ts'
 import { FINISHED_JOB, type JobPlan, mayBeRunning, planJob, retireJobs, unfinishedJob } from './job.ts'
+import { bringsNewImage, isSnapshotDue } from './snapshot-need.ts'
 import { planUpdate, type UpdatePlan } from './update.ts'
 import { evictForRestores, isExclusive, type Writers, writersOf } from './volumes.ts'
 
@@ -28,6 +30,8 @@ export interface ServicePlan extends UpdatePlan {
   readonly blocker: Blocker | undefined
   /** Whether the service is updated only after somebody has promoted the canary. */
   readonly awaitsPromotion: boolean
+  /** Whether only the snapshot before the release keeps it from beginning. */
+  readonly awaitsSnapshot: boolean
   /** Whether other services can reach it by its name, which satisfies Compose's `service_started`. */
   readonly hasStarted: boolean
   /** Whether the service is as the target says. */
@@ -56,6 +60,7 @@ class ServicePlanner {
   readonly #rollout: RolloutState
   readonly #replicas: ReadonlyMap<string, readonly Replica[]>
   readonly #writers: Writers
+  readonly #isSnapshotDue: boolean
   readonly #earlierJob: Replica | undefined
   /** The services that change, and their dependencies. */
   readonly #affected: ReadonlySet<string>
@@ -66,6 +71,7 @@ class ServicePlanner {
     this.#rollout = rollout
     this.#replicas = Map.groupBy(replicas, ({ service }) => service)
     this.#writers = writersOf(replicas, rollout)
+    this.#isSnapshotDue = isSnapshotDue(rollout)
     this.#earlierJob = replicas.find(one => one.isJob && one.release !== rollout.release && mayBeRunning(one, rollout))
     this.#affected = withDependencies(order, version => rollout.isChanged(version))
     this.#neededByCanary = withDependencies(order, version => this.#isCanary(version))
@@ -79,7 +85,9 @@ class ServicePlanner {
     const blocker = version !== undefined && this.#affected.has(name) ? blockerOf(version, earlier) : undefined
     const hasWork = version !== undefined && (version.spec.job ? this.#affected.has(name) : rollout.isChanged(version))
     const awaitsPromotion = hasWork && rollout.canaryPercent > 0 && !this.#neededByCanary.has(name)
-    const mayBegin = !hasWork || (blocker === undefined && !awaitsPromotion)
+    const isDue = hasWork && blocker === undefined && !awaitsPromotion
+    const isHeld = isDue && this.#isSnapshotDue && bringsNewImage(version, rollout)
+    const mayBegin = !hasWork || (isDue && !isHeld)
 
     // A release can turn a service into a job or back, so both kinds of guests are planned for every name.
     const { jobs = [], others = [] } = Object.groupBy(replicas, ({ isJob }) => isJob ? 'jobs' : 'others')
@@ -96,6 +104,7 @@ class ServicePlanner {
       (hasWork && !isDone ? dependencyFailure(name, blocker, rollout) : undefined)
     return {
       ...update, replicas, job, blocker, awaitsPromotion, isDone, failure,
+      awaitsSnapshot: isHeld || job?.awaitsSnapshot === true,
       hasStarted: isDone || (mayBegin && isResolvable(update)),
       retiring: [...update.retiring, ...oldJobs.retiring],
       operations: operationsOf([update, job, oldJobs])

@@ -111,7 +111,7 @@ export class GuestWorker {
     const storage = this.#node.storage(vm.storage)
     const place = this.placeOf(vm)
     const isCurrent = this.#node.isCurrent(vm)
-    if (isVolume(vm) && isCurrent) await this.#node.volumes.tendStandbys(place)
+    if (isVolume(vm) && isCurrent) await this.#node.volumes.tend(place)
     const local = await this.#observe(place, driver)
     if (local.process === 'running') this.#node.noteRunning(vm)
     const peer = isMoving(vm) ? this.#node.peerOf(vm) : null

@@ -76,8 +76,8 @@ export interface Volumes {
    * @returns when the originals were frozen
    */
   readonly copy: (place: GuestPlace, signal: AbortSignal) => Promise<number>
-  /** For a volume: finish its promotion if it was a standby, and delete the snapshots that no standby needs. */
-  readonly tendStandbys: (place: GuestPlace) => Promise<void>
+  /** For a volume: finish its promotion if it was a standby, and delete the snapshots that nobody needs. */
+  readonly tend: (place: GuestPlace) => Promise<void>
   /** Why the last transfer of a standby has failed; empty if it has not. */
   readonly standbyFailure: (id: string) => string
   /** Whether this node is ready for the volumes of a guest that moves here. */

@@ -22,7 +22,7 @@ import { percentUsed } from '../volumes/file-system.ts'
 import { isProtected } from '../volumes/formats/recognize.ts'
 import { SPACE_NEEDED } from '../volumes/protected/headroom.ts'
 import { type HeldMount, holdMount } from '../volumes/protected/held-mounts.ts'
-import { parentName, parentsOf, watchParents } from '../volumes/protected/parents.ts'
+import { isReleaseOwner, parentName, parentsOf, watchParents } from '../volumes/protected/parents.ts'
 
 /** A request can arrive before the entry of the log or the ticket that allows it. */
 const WAIT = { limitMs: 3_000, pollMs: 20 } as const
@@ -60,7 +60,8 @@ export class Sender {
   async dropParents (place: DiskPlace): Promise<void> {
     const { id, name, standbySeconds = 0 } = place.vm
     const parents = parentsOf(volumeFile(place))
-    for (const [standby, heardMs] of parents?.standbys ?? []) {
+    for (const [standby, heardMs] of parents?.owners ?? []) {
+      if (isReleaseOwner(standby)) continue
       const isSilent = performance.now() - heardMs > BEHIND_INTERVALS * standbySeconds * 1_000
       const isGone = this.#volumeOf(standby)?.id !== id
       if (!isGone && !(isSilent && await percentUsed(volumeFile(place)) >= FULL_PERCENT)) continue

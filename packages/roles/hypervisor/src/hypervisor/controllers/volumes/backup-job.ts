@@ -15,6 +15,7 @@ import type { VolumeFile } from '../../driver.ts'
 import { type PauseUsers, snapshotTogether } from '../../guests/volume-users.ts'
 import { removeTree, usedBytes } from '../../os/files.ts'
 import { isProtected } from '../../volumes/formats/recognize.ts'
+import { releaseSnapshotName } from '../../volumes/protected/parents.ts'
 import { openSnapshot, type VolumeSnapshot } from '../../volumes/protected/snapshots.ts'
 import type { NodeAccess } from '../archives.ts'
 
@@ -43,7 +44,7 @@ export class Job {
     this.#repository = repository
   }
 
-  async run ({ guests, images, restoreImages }: BackupJob): Promise<Saved> {
+  async run ({ guests, from, images, restoreImages }: BackupJob): Promise<Saved> {
     const repository = this.#repository
     for (const image of restoreImages) await restoreImage(repository, image, this.#node.images)
     const vms: Vm[] = []
@@ -52,7 +53,7 @@ export class Job {
     if (machine !== undefined && (!isQemuMachine(machine) || vms.length > 1))
       throw new Error(`${machine.name}: a backup has either volumes or one virtual machine`)
     const { at, parts } =
-      await (machine === undefined ? this.#saveVolumes(vms.filter(isVolume)) : this.#saveMachine(machine))
+      await (machine === undefined ? this.#saveVolumes(vms.filter(isVolume), from) : this.#saveMachine(machine))
     for (const sha256 of images) parts.push(await saveImage(repository, sha256, this.#node.images))
     return { at, parts: await repository.confirm(parts) }
   }
@@ -94,18 +95,30 @@ export class Job {
     }
   }
 
-  async #saveVolumes (volumes: readonly Volume[]): Promise<Saved> {
+  /** @returns the time as of which the snapshots have the data */
+  async #take (snapshots: ReadonlyMap<Volume, VolumeSnapshot>, from: BackupJob['from']): Promise<number> {
+    const all = [...snapshots.values()]
+    if (from !== undefined) {
+      // Saving changes a snapshot, and may have to be repeated, so it works on a copy.
+      for (const one of all) await one.take(releaseSnapshotName(from.snapshot, from.takenAt))
+      return from.takenAt
+    }
+    await Promise.all(all.map(one => one.flush()))
+    let at = 0
+    await snapshotTogether([...snapshots.keys()], this.#node.pauseUsers, async () => {
+      at = Date.now()
+      await Promise.all(all.map(one => one.take()))
+    })
+    return at
+  }
+
+  async #saveVolumes (volumes: readonly Volume[], from: BackupJob['from']): Promise<Saved> {
     const snapshots = new Map<Volume, VolumeSnapshot>()
     try {
       for (const volume of volumes) snapshots.set(volume, await openSnapshot(() => this.#fileOf(volume), 'backup'))
       const all = [...snapshots.values()]
       const signal = AbortSignal.any([this.#repository.use.signal, ...all.map(one => one.signal)])
-      await Promise.all(all.map(one => one.flush()))
-      let at = 0
-      await snapshotTogether(volumes, this.#node.pauseUsers, async () => {
-        at = Date.now()
-        await Promise.all(all.map(one => one.take()))
-      })
+      const at = await this.#take(snapshots, from)
       const parts: BackupPart[] = []
       for (const [{ id, volumeName: name }, snapshot] of snapshots) {
         parts.push(await this.#withWork(id, async work =>

@@ -26,6 +26,7 @@ import { BackupJobs } from './backup-queue.ts'
 import { Conversions } from './conversions.ts'
 import { VolumeCopies } from './copies.ts'
 import { GrowthWatch } from './growth.ts'
+import { type PublishSnapshots, ReleaseSnapshots } from './release-snapshots.ts'
 
 export interface VolumeSources {
   readonly access: NodeAccess
@@ -34,6 +35,7 @@ export interface VolumeSources {
   readonly journal: Journal
   readonly transfer: Pick<PeerTransfer, 'connectStandby'>
   readonly publishBackups: (facts: Readonly<Record<string, BackupJobFact>>) => void
+  readonly publishSnapshots: PublishSnapshots
 }
 
 export class NodeVolumes implements Volumes {
@@ -46,6 +48,7 @@ export class NodeVolumes implements Volumes {
   readonly #growth: GrowthWatch
   readonly #conversions: Conversions
   readonly #backups: BackupJobs
+  readonly #releaseSnapshots: ReleaseSnapshots
 
   /** @param before - that of the previous run, which must have ended */
   constructor (sources: VolumeSources, signal: AbortSignal, before?: NodeVolumes) {
@@ -62,6 +65,7 @@ export class NodeVolumes implements Volumes {
     this.#receiver = new Receiver({ ...node, journal, transfer }, signal)
     this.#growth = new GrowthWatch(node, guests, signal)
     this.#conversions = new Conversions(node, guests, signal)
+    this.#releaseSnapshots = new ReleaseSnapshots(node, sources.publishSnapshots, signal)
     this.#backups = new BackupJobs(
       { ...access, pauseUsers: this.#pauseUsers, conversionFailure: volume => this.#conversions.failureOf(volume) },
       publishBackups, signal
@@ -75,12 +79,16 @@ export class NodeVolumes implements Volumes {
     this.#receiver.update(vms)
   }
 
-  /** Begin the new backup jobs, and cancel those that are gone. */
-  updateBackups (jobs: readonly ResourceRow[]): void { this.#backups.update(jobs) }
+  /** Begin the new backup jobs and snapshots, and cancel those that are gone. */
+  updateBackups (jobs: readonly ResourceRow[]): void {
+    this.#releaseSnapshots.update()
+    this.#backups.update(jobs)
+  }
 
   /** Resolves when conversions, backups and standbys write no more, after the signal was aborted. */
   async ended (): Promise<void> {
-    await Promise.all([this.#conversions.ended(), this.#backups.ended(), this.#receiver.ended()])
+    const parts = [this.#conversions, this.#backups, this.#releaseSnapshots, this.#receiver]
+    await Promise.all(parts.map(one => one.ended()))
   }
 
   readonly find = (name: string): VolumeFile => {
@@ -126,9 +134,10 @@ export class NodeVolumes implements Volumes {
     await this.#sender.answer(request, send, signal)
   }
 
-  async tendStandbys (place: DiskPlace): Promise<void> {
+  async tend (place: DiskPlace): Promise<void> {
     await this.#receiver.promoteIfOrdered(place)
     await this.#sender.dropParents(place)
+    await this.#releaseSnapshots.tend(place)
   }
 
   standbyFailure (id: string): string { return this.#receiver.failureOf(id) }

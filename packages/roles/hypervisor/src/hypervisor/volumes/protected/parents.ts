@@ -1,5 +1,7 @@
 /**
- * The snapshots that a volume keeps for its standbys. Each is the parent of the next `btrfs send -p`.
+ * The snapshots that a volume keeps for its standbys. Each is the parent of the next `btrfs send -p`. The snapshot
+ * before a release is kept in the same way, as the parent of the one that is uploaded. So the *owner* of a parent is
+ * either the id of a standby, or a result of `releaseOwner`.
  *
  * They outlive this process, because a standby without a parent needs all the data again. So the headroom is watched
  * for as long as the volume is mounted: by this process, and after its end by a shell, until the next process takes
@@ -49,18 +51,24 @@ while read -r guard total margin < "$directory/${GUARD_FILE}" && [ "$guard" = "$
 done`
 
 /** @param transfer - names the snapshots of one moment, and has no dot */
-export const parentName = (standby: string, transfer: string): string => `${PREFIX}${standby}.${transfer}`
+export const parentName = (owner: string, transfer: string): string => `${PREFIX}${owner}.${transfer}`
+
+/** @param snapshot - the id of the resource that has ordered it */
+export const releaseOwner = (snapshot: string): string => `release+${snapshot}`
+export const isReleaseOwner = (owner: string): boolean => owner.startsWith(releaseOwner(''))
+export const releaseSnapshotName = (snapshot: string, takenAt: number): string =>
+  parentName(releaseOwner(snapshot), String(takenAt))
 
 /** The watched volumes, by file. Like the file locks, they are shared by the whole process. */
 const watched = new Map<string, Parents>()
 
 export const parentsOf = (file: string): Parents | undefined => watched.get(file)
 
-/** Watch a mounted volume, which has a parent for that standby or is about to get one. */
-export function watchParents (volume: VolumePlace, standby: string): Parents {
+/** Watch a mounted volume, which has a parent for that owner or is about to get one. */
+export function watchParents (volume: VolumePlace, owner: string): Parents {
   const parents = watched.get(volume.file) ?? new Parents(volume)
   watched.set(volume.file, parents)
-  parents.standbys.set(standby, performance.now())
+  parents.owners.set(owner, performance.now())
   return parents
 }
 
@@ -71,8 +79,8 @@ export function findParents (volume: VolumePlace, top: string): void {
 }
 
 class Parents {
-  /** The ids of the standbys that may have parents, and when each was last heard of. */
-  readonly standbys = new Map<string, number>()
+  /** The owners that may have parents, and when each was last heard of. */
+  readonly owners = new Map<string, number>()
   readonly #volume: VolumePlace
   readonly #id = crypto.randomUUID()
   readonly #guard: Holder
@@ -103,16 +111,16 @@ class Parents {
     this.#sends = new AbortController()
   }
 
-  async keepOnly (standby: string, transfer: string | undefined): Promise<void> {
-    await this.#delete(parentName(standby, ''), transfer === undefined ? '' : parentName(standby, transfer))
+  async keepOnly (owner: string, transfer: string | undefined): Promise<void> {
+    await this.#delete(parentName(owner, ''), transfer === undefined ? '' : parentName(owner, transfer))
   }
 
-  /** Delete the parents of a standby. The watch ends with the last of them. */
-  async drop (standby: string): Promise<void> {
-    const heardMs = this.standbys.get(standby)
-    await this.keepOnly(standby, undefined)
-    if (this.standbys.get(standby) === heardMs) this.standbys.delete(standby)
-    if (this.standbys.size === 0) this.close()
+  /** Delete the parents of an owner. The watch ends with the last of them. */
+  async drop (owner: string): Promise<void> {
+    const heardMs = this.owners.get(owner)
+    await this.keepOnly(owner, undefined)
+    if (this.owners.get(owner) === heardMs) this.owners.delete(owner)
+    if (this.owners.size === 0) this.close()
   }
 
   /** End the watch, when the volume is no longer mounted or has no parents. */

@@ -31,8 +31,8 @@ const PREFIX = 'snapshot-'
  * The script takes a snapshot, and deletes it when its input ends. It retries, because a `btrfs send` that is about to
  * end blocks the deletion. The sync wakes the thread that frees the blocks.
  */
-const KEEPER = `point=$1 snapshot=$1/$2; shift 2
-btrfs subvolume snapshot "$@" "$point/${SUBVOLUME}" "$snapshot" > /dev/null || exit
+const KEEPER = `point=$1 snapshot=$1/$2 source=$1/$3; shift 3
+btrfs subvolume snapshot "$@" "$source" "$snapshot" > /dev/null || exit
 echo taken
 cat
 for pause in 0 1 5; do
@@ -92,10 +92,11 @@ export class VolumeSnapshot {
 
   async flush (): Promise<void> { await flush(this.#point) }
 
-  async take (): Promise<void> {
+  /** @param source - the name of a kept snapshot to copy, instead of the volume as it is now */
+  async take (source = SUBVOLUME): Promise<void> {
     this.signal.throwIfAborted()
     const options = this.purpose === 'backup' ? [] : ['-r']
-    this.#keeper = startHolder(KEEPER, [this.#point, this.name, ...options], 'no snapshot can be taken')
+    this.#keeper = startHolder(KEEPER, [this.#point, this.name, source, ...options], 'no snapshot can be taken')
     this.#watchHeadroom()
     await this.#keeper.ready
   }

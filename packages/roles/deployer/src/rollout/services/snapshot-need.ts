@@ -1,0 +1,63 @@
+/**
+ * Which volumes get a snapshot before a release, and what waits for it. A release has at most one, which is taken when
+ * its first job is ready to start, or when the first service that brings another image to such a volume is due. Pure.
+ */
+import { GUEST_KINDS, lifeOf, owesBackups } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+import { ordersSnapshots } from '../../compat.ts'
+import { protectionOf, type ServiceVersion } from '../../state/applications.ts'
+import { TAGS, volumeResource } from '../../state/names.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+
+const protectedFact = z.object({ isProtected: z.literal(true) })
+
+/** Whether no release serves, as when an application is applied again on the volumes that it has left behind. */
+const isFirst = ({ application }: RolloutState): boolean => application?.app.serving === 0
+
+/** The serving release decides this, so that a release which also ends the schedule still gets its snapshot. */
+const isBackedUp = (volume: string, { application }: RolloutState): boolean =>
+  protectionOf(volume, application?.releases.get(application.app.serving)).backup !== undefined
+
+const guestsOfRelease = ({ snapshot, name, release }: RolloutState) =>
+  snapshot.replicasOf(name).filter(one => one.release === release && !one.isRun)
+
+export function volumesToSave (rollout: RolloutState): readonly ResourceRow[] {
+  const { name: app, snapshot, target, fallback } = rollout
+  const names = [...target.values(), ...fallback.values()]
+    .flatMap(({ spec }) => spec.volumes).flatMap(({ name, external }) => external ? [] : name)
+  return [...new Set(names)].flatMap(name => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
+    if (row?.tags[TAGS.app] !== app || !owesBackups(lifeOf(row))) return []
+    if (isBackedUp(name, rollout)) return row
+    // A volume that only gets its schedule now must not cost the others their snapshot while it is converted.
+    return row.definition['backup'] !== undefined && protectedFact.safeParse(snapshot.factOf(row)).success ? row : []
+  })
+}
+
+/** Whether a service lets another image write to backed-up data, as a database does that upgrades its files. */
+export function bringsNewImage ({ name, spec }: ServiceVersion, rollout: RolloutState): boolean {
+  if (isFirst(rollout)) return true
+  return !spec.job && spec.image !== rollout.fallback.get(name)?.spec.image &&
+    spec.volumes.some(({ name, external, readOnly }) => !external && !readOnly && isBackedUp(name, rollout))
+}
+
+/** Whether the log has yet to say that the snapshot before the release on trial was taken or skipped. */
+export function isSnapshotDue (rollout: RolloutState): boolean {
+  const { name, snapshot, application, release, isTrial, isClone, phase } = rollout
+  if (!isTrial || isClone || phase === 'watching' || !ordersSnapshots(snapshot.view)) return false
+  const own = snapshot.releaseSnapshotsOf(name).find(one => one.release === release)
+  if (own !== undefined) return own.state === 'wanted'
+  if (application?.releases.get(release)?.origin === 'restore' || volumesToSave(rollout).length === 0) return false
+  // Volumes that the first release has made itself have nothing to go back to.
+  return !isFirst(rollout) || guestsOfRelease(rollout).length === 0
+}
+
+export const hasRunJob = (rollout: RolloutState): boolean =>
+  guestsOfRelease(rollout).some(({ isJob, hasRun }) => isJob && hasRun)
+
+/** Whether something has run that should have waited, as when an upgrade is finished in the middle of a rollout. */
+export const isTooLate = (rollout: RolloutState): boolean => guestsOfRelease(rollout).some(guest => {
+  const version = rollout.target.get(guest.service)
+  return guest.hasRun && version?.revision === guest.revision && (guest.isJob || bringsNewImage(version, rollout))
+})

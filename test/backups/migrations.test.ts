@@ -1,0 +1,153 @@
+/**
+ * Goal: after a migration has destroyed data under load, the command that `apply` prints brings back every row that was
+ * committed before the release, although the bucket was down, the release was retried, and the node was killed.
+ * Method: one real agent with PostgreSQL and an S3 server. `SWEEP=all` adds MariaDB, six retries instead of one, a
+ * migration that rewrites a large table, and one that needs the space of the snapshot.
+ *
+ * Roles: backup, deployer, hypervisor, nginx.
+ */
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { Backups } from '../database/backups.ts'
+import { buildImage } from '../docker/stacks/images.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { s3Unavailable } from '../support/s3.ts'
+
+const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'psql') || s3Unavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const IS_SWEEP = process.env['SWEEP'] === 'all'
+const RETRIES = IS_SWEEP ? 6 : 1
+const LARGE_ROWS = 500_000
+
+const ENGINES = {
+  postgres: {
+    path: '/var/lib/postgresql/data',
+    environment: { POSTGRES_PASSWORD: 'example', PGPASSWORD: 'example' },
+    client: (host: string) => `psql -h ${host} -U postgres -Atqc`,
+    random: 'random()',
+    numbers: `generate_series(1, ${LARGE_ROWS})`
+  },
+  mariadb: {
+    path: '/var/lib/mysql',
+    environment: { MARIADB_ROOT_PASSWORD: 'x', MARIADB_DATABASE: 'shop', MARIADB_USER: 'shop', MARIADB_PASSWORD: 'x' },
+    client: (host: string) => `mariadb -h ${host} -u shop -px -D shop -Ne`,
+    random: 'rand()',
+    numbers: `seq_1_to_${LARGE_ROWS}`
+  }
+} as const
+/** It also names the application and its image. */
+type Engine = keyof typeof ENGINES
+
+const cleanup = new Cleanup()
+t.teardown(() => cleanup.run())
+const cluster = new AppHosts(cleanup)
+const { fleet } = cluster
+await fleet.init('a')
+await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'a')
+const { s3 } = await Backups.enable(cleanup, cluster)
+
+const sql = (app: Engine, statement: string, host = 'db'): string => `${ENGINES[app].client(host)} "${statement}"`
+const query = async (app: Engine, statement: string): Promise<string> => expectOk(await run([
+  'app', 'exec', app, 'db', '--data-dir', cluster.living.dataDir, '--timeout', '60s',
+  '--', 'sh', '-c', sql(app, statement, '127.0.0.1')
+])).stdout.trim()
+
+async function apply (app: Engine, migration: string): Promise<CommandResult> {
+  const { path, environment, random } = ENGINES[app]
+  const base = { image: app, environment, storage_opt: { size: '64M' } }
+  const client = { ...base, depends_on: { db: { condition: 'service_healthy' } }, stop_signal: 'SIGKILL' }
+  const insert = sql(app, `INSERT INTO orders (amount) VALUES (${random} * 1000000)`)
+  const healthcheck = { test: sql(app, 'SELECT 1', '127.0.0.1'), interval: '1s', start_period: '3m' }
+  const volumes = [`data:${path}`]
+  const services = {
+    db: { ...base, volumes, healthcheck },
+    load: { ...client, tmpfs: [path], command: ['sh', '-c', `while :; do ${insert}; sleep 0.1; done`] },
+    migrate: { ...client, volumes, command: ['sh', '-c', migration], deploy: { mode: 'replicated-job' } }
+  }
+  const file = join(fleet.directory, 'compose.yaml')
+  const volume = { 'x-hivemind': { backup: 'daily', size: IS_SWEEP ? '640M' : '128M' } }
+  writeFileSync(file, JSON.stringify({ name: app, services, volumes: { data: volume } }))
+  return await cluster.run(['apply', '-f', file, '--yes', '--wait', '5m'])
+}
+
+/** Apply a migration that fails after its work. @returns the commands that `apply` prints */
+async function fail (app: Engine, release: number, migration: string): Promise<readonly string[]> {
+  const applied = apply(app, `${migration}; exit 1`)
+  const { at } = await until('the snapshot', async () =>
+    (await cluster.status(app)).snapshots?.find(one => one.release === release && one.state !== 'wanted'))
+  console.log(`# ${app}: release ${release} has waited at most ${Date.now() - Date.parse(at)} ms for its snapshot`)
+  const { code, stdout } = await applied
+  if (code !== 1 || !stdout.includes('the data may have changed')) throw new Error(`exit ${code}: ${stdout}`)
+  return stdout.match(/(?<=hivemind )app restore .*/g) ?? []
+}
+
+/** @returns a query for the rows that are committed now, and its answer */
+async function committed (app: Engine): Promise<readonly [string, string]> {
+  const last = await until('some rows', async () => Number(await query(app, 'SELECT max(id) FROM orders')) || undefined)
+  const statement = `SELECT count(*), sum(amount), sum(length(note)) FROM orders WHERE id <= ${last}`
+  return [statement, await query(app, statement)]
+}
+
+const type = async (line = ''): Promise<CommandResult> => await cluster.run([...line.split(' '), '--yes'])
+
+for (const app of IS_SWEEP ? ['postgres', 'mariadb'] as const : ['postgres'] as const) {
+  const options = { skip: app === 'mariadb' && unavailable('mariadbd') }
+  const command = (release: number): string => `app restore ${app} --before-release ${release}`
+
+  await t.test(`${app}: the printed command brings back a dropped table`, options, async t => {
+    const archive = join(fleet.directory, 'image.tar')
+    buildImage(app, archive)
+    await cluster.hivemind('image', 'import', app, archive)
+    rmSync(archive)
+    expectOk(await apply(app, sql(app, 'CREATE TABLE orders (id serial PRIMARY KEY, amount int, note text)')))
+    await cluster.hivemind('app', 'backup', app)
+    await s3.kill()
+    const [statement, rows] = await committed(app)
+    const drop = sql(app, 'DROP TABLE orders')
+    t.strictSame(await fail(app, 2, drop), [command(2)])
+    for (let release = 3; release < 3 + RETRIES; release++)
+      t.strictSame(await fail(app, release, drop), [command(2), command(release)])
+    await t.rejects(query(app, statement), /exist/, 'data never goes back by itself')
+    t.match(await type(`${command(2)} --undo`), { code: 2, stderr: /cannot be combined/ })
+
+    await cluster.lose('a')
+    await s3.start()
+    await cluster.bringBack('a')
+    expectOk(await type(command(2)))
+    t.equal(await query(app, statement), rows)
+  })
+  if (!IS_SWEEP) continue
+
+  await t.test(`${app}: the snapshot outlasts the rewrite of a large table`, options, async t => {
+    const { random, numbers } = ENGINES[app]
+    await query(app, `INSERT INTO orders (amount, note) SELECT ${random} * 1000, repeat('x', 200) FROM ${numbers}`)
+    const [statement, rows] = await committed(app)
+    const printed = await fail(app, 3 + RETRIES, sql(app, "UPDATE orders SET amount = 0, note = repeat('y', 190)"))
+    t.not(await query(app, statement), rows)
+    expectOk(await type(printed.at(-1)))
+    t.equal(await query(app, statement), rows)
+  })
+
+  await t.test(`${app}: a snapshot that gives way to the service is a problem, and is refused`, options, async t => {
+    await cluster.hivemind('app', 'backup', app)
+    await s3.kill()
+    const filler = `${ENGINES[app].path}/filler`
+    const isFull = `[ $$(df -Pm ${filler} | awk 'END { print $$4 }') -lt 100 ]`
+    await fail(app, 4 + RETRIES, `until head -c 20000000 /dev/zero >> ${filler}; sync; ${isFull}; do :; done; rm ${filler}`)
+    const isReported = async (): Promise<boolean> =>
+      (await cluster.run(['problems', '-o', 'json'])).stdout.includes(`release ${4 + RETRIES} was dropped`)
+    await until('the problem', isReported)
+    t.match(await type(command(4 + RETRIES)), { stderr: /needed the space.*app restore \w+ --at app\./s })
+    await s3.start()
+    await cluster.hivemind('app', 'remove', app, '--yes')
+  })
+}
