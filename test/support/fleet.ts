@@ -212,8 +212,9 @@ export class Fleet {
   /** kill -9, and wait until the process is gone. */
   async kill (name: string): Promise<void> {
     const agent = this.agent(name)
-    process.kill(agent.pid, 'SIGKILL')
     const { pid } = agent
+    if (pid === 0) throw new Error(`the agent of ${name} does not run`) // For kill(2), 0 is the group of the test.
+    process.kill(pid, 'SIGKILL')
     agent.pid = 0
     await until(`the end of ${name}`, async () => !isAlive(pid))
   }
