@@ -196,6 +196,15 @@ t.test('volumes that run together come back with one command', async t => {
   }
 })
 
+t.test('a promotion is not advised while the node of the standby is drained', async t => {
+  const { model } = await arrange({ state: 'ready', application: 'serving', node: 'removed', copies: ['standby'] })
+  const [, name = ''] = /its standby is on (\w+)/.exec(model.problems.map(({ cause }) => cause).join()) ?? []
+  model.node(name).isDraining = true
+  await model.settle()
+  const advised = model.problems.flatMap(({ remedy }) => commandsOf(remedy, { from: '', raises: [] }))
+  t.same([...new Set(advised.filter(line => /promote|drain/.test(line)))], [`node drain ${name} --undo`])
+})
+
 t.test('a removal that waits for a dead node is no dead end', async t => {
   const { model, contents } = await arrange({
     state: 'ready',

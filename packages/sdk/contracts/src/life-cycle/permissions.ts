@@ -170,6 +170,9 @@ export const BY_STAGE = {
 /**
  * A node keeps a disk that the log does not describe. It ignores all orders for it, gives up its moves, and does not
  * report it as complete, so nothing mounts it. These operations do not come as orders, and are refused.
+ *
+ * A node that returns knows that only once it has read the log. `hypervisor/controllers/start-rules.ts` says what it
+ * starts before.
  */
 const IF_KEPT = {
   backup: 'differs', export: 'differs', replicate: 'differs', snapshot: 'kept', grow: 'kept', convert: 'kept'

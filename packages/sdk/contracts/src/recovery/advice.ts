@@ -71,7 +71,11 @@ function remedyFor (volumes: readonly DataSources[]): string {
       'the cluster.'
   }
   const absent = [...new Set(volumes.flatMap(absentKeepersOf))]
-  const steps = [...Map.groupBy(ways, commandKeyOf).values()].map(same => stepOf(same as [Way])).join('; then ')
+  // A promotion is refused while the containers cannot run beside the standby.
+  const [drained] = ways.flatMap(way => way.by === 'promote' && way.standby.node.isDraining ? way.standby.node : [])
+  const steps = drained === undefined
+    ? [...Map.groupBy(ways, commandKeyOf).values()].map(same => stepOf(same as [Way])).join('; then ')
+    : `end the drain of ${drained.name}, so that its standby can be promoted: hivemind node drain ${drained.name} --undo`
   return absent.length === 0 ? sentence(steps) : `Bring ${absent.join(' or ')} back, or ${steps}`
 }
 

@@ -19,6 +19,7 @@ export interface ReportingNode {
   readonly id: string
   readonly name: string
   readonly reachable: boolean
+  readonly isDraining?: boolean | undefined
   readonly failedAt?: number | undefined
   /** What it has last reported about its guests. */
   readonly facts: Readonly<Record<string, unknown>> | undefined
