@@ -125,11 +125,13 @@ const TIME = '\\d{4}-\\d\\d-\\d\\d[T ][\\d:.]+(?:Z| UTC)'
 const LOSS = new RegExp(`(?:(?:written|writes) (?:after|since|between)|from the backup of) (${TIME})`)
 /** After a wrong clock, a promotion admits that it cannot date its loss (reference/volumes.md). */
 const UNDATED_LOSS = /written (?:after|between) (?:the last transfer \(a wrong clock|\S+ \(or earlier:)/
+/** `--salvage` names each file that it leaves out (how-to/restores.md), and this one has all writes. */
+const LOST_FILE = /lacks what was unreadable in its backup:\s+orders\b/
 
 /** From when a text says that writes to the volume are lost. Within its application, `shop_data` is called `data`. */
 function lossFromMs (text: string, volume: string): number {
   const isNamed = text.includes(volume) || text.includes(`volume ${volume.replace(/^[^_]*_/, '')}:`)
-  if (isNamed && UNDATED_LOSS.test(text)) return 0
+  if (isNamed && (UNDATED_LOSS.test(text) || LOST_FILE.test(text))) return 0
   const time = LOSS.exec(text)?.[1]
   return isNamed && time !== undefined ? Date.parse(time) : Infinity
 }

@@ -1,13 +1,14 @@
 /** Types the commands of a mixed run, each of them once, and records what they promised and what followed. */
 import { globSync } from 'node:fs'
-import { basename } from 'node:path'
+import { dirname } from 'node:path'
 import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
 import { until } from '../../../test/support/until.ts'
 import type { Clients } from './clients.ts'
 import type { Cluster } from './cluster.ts'
 import type { Faults } from './faults.ts'
-import { type Effect, type Facts, isDisturbed } from './history.ts'
+import { type Effect, entriesOf, type Facts, isDisturbed } from './history.ts'
 import type { Journal } from './journal.ts'
+import { Repository } from './repository.ts'
 import { type CommandName, NODES } from './steps.ts'
 import { APP, commandOf, ROLE, VOLUME } from './workload.ts'
 
@@ -23,6 +24,7 @@ export class Operator {
   readonly #clients: Clients
   readonly #faults: Faults
   readonly #journal: Journal
+  readonly #repository: Repository
   /** The releases that have served, the newest last. */
   readonly #releases = [{ number: '1', version: FIRST_VERSION }]
   readonly #drained = new Set<string>()
@@ -36,6 +38,7 @@ export class Operator {
     this.#clients = clients
     this.#faults = faults
     this.#journal = journal
+    this.#repository = new Repository(cluster.path('repository'))
   }
 
   /** The nodes without a fault take turns. */
@@ -66,9 +69,17 @@ export class Operator {
         return await this.type(['app', 'scale', APP, `web=${operand}`],
           [lasting('the scale', operand), { fact: 'the lack of replicas', becomes: '0' }])
       case 'backup': return await this.type(['app', 'backup', APP], [{ fact: 'the list of snapshots' }])
-      case 'restore':
-        this.#marker = await this.#clients.write(this.#node).catch(() => 0)
-        return await this.type(['app', 'restore', APP, '--yes'], [{ fact: 'the last write', becomes: 'gone' }])
+      case 'restore': return await this.#restore()
+      case 'salvage': return await this.#restore('--salvage')
+      case 'migrate': return await this.#migrate()
+      case 'fetch': {
+        const to = dirname(this.#cluster.write(`fetched/${this.#commands}/.keep`, ''))
+        return await this.type(['app', 'restore', APP, '--volume', 'data', '--path', 'orders', '--to', to],
+          [{ fact: 'the number of fetched files' }])
+      }
+      case 'damage':
+        this.#repository.damage()
+        return await this.type(['backup', 'verify', '--read-back'], [{ fact: 'the repository', becomes: 'whole' }])
       case 'promote': return await this.type(['volume', 'promote', VOLUME, '--yes'], [{ fact: 'the node of db' }])
       case 'drain': return await this.#drain(await this.resolve(operand))
       case 'undrain': return await this.#undrain()
@@ -104,12 +115,13 @@ export class Operator {
     if (isDisturbed(this.#journal.history)) return null
     const pages = await Promise.all(NODES.map(node => this.#clients.page(node).catch(error => `${error} at ${node}`)))
     const running = this.#nodesOf('web').length
-    const snapshots = globSync(`app/${APP}/snapshots/*`, { cwd: this.#cluster.path('repository') })
     const facts: Record<string, string> = {
       'the release': [...new Set(pages)].join(),
       'the role': this.#clients.readActs().version,
       'the node of db': this.#nodesOf('db').join(),
-      'the list of snapshots': snapshots.map(path => basename(path).slice(0, 4)).sort().join()
+      'the list of snapshots': this.#repository.snapshots.join(),
+      'the repository': this.#repository.isWhole ? 'whole' : 'damaged',
+      'the number of fetched files': String(globSync(this.#cluster.path('fetched/*/orders')).length)
     }
     for (const node of NODES)
       facts[`the load of ${node}`] = `${this.#cluster.machine(node).countContainers()} containers`
@@ -167,6 +179,19 @@ export class Operator {
     const output = await this.type(words, [lasting('the release', version)])
     const number = /release (\d+) of \S+ serves/.exec(output ?? '')?.[1]
     if (number !== undefined) this.#releases.push({ number, version })
+  }
+
+  async #restore (...options: readonly string[]): Promise<void> {
+    this.#marker = await this.#clients.write(this.#node).catch(() => 0)
+    await this.type(['app', 'restore', APP, ...options, '--yes'], [{ fact: 'the last write', becomes: 'gone' }])
+  }
+
+  /** A migration fails, and the operator takes the way back that `apply` prints. */
+  async #migrate (): Promise<void> {
+    await this.perform('apply', 'migration')
+    const { output = '' } = entriesOf(this.#journal.history, 'command').at(-1) ?? {}
+    const [, release] = /--before-release (\d+)/.exec(output) ?? []
+    if (release !== undefined) await this.#restore('--before-release', release)
   }
 
   async #drain (node: string): Promise<void> {

@@ -11,7 +11,8 @@ const NODE = `${NODES.join('|')}|db|holder|leader`
 /** The operand of each command, as a pattern. */
 const OPERANDS = {
   'apply': 'good|broken|renamed|misnamed', 'rollback': '', 'scale': '[1-9]', 'backup': '', 'restore': '', 'promote': '',
-  'drain': NODE, 'undrain': '', 'replace': NODE, 'update-role': ''
+  'drain': NODE, 'undrain': '', 'replace': NODE, 'update-role': '',
+  'migrate': '', 'fetch': '', 'damage': '', 'salvage': ''
 } as const
 export type CommandName = keyof typeof OPERANDS
 
@@ -47,7 +48,10 @@ const pick = <Item>(chance: RandomSource, items: readonly Item[]): Item => items
 
 function drawCommand (chance: RandomSource, isCalm: boolean): string {
   const ordinary = ['apply good', 'rollback', `scale ${1 + draw(chance, 3)}`, 'backup', `drain ${pick(chance, NODES)}`]
-  const others = ['apply broken', 'apply renamed', 'apply misnamed', 'restore', 'promote', 'update-role']
+  const others = [
+    'apply broken', 'apply renamed', 'apply misnamed', 'restore', 'promote', 'update-role', 'migrate', 'fetch',
+    'damage', 'salvage'
+  ]
   return pick(chance, [...ordinary, ...isCalm ? ['apply good'] : others])
 }
 

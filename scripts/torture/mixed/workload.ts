@@ -43,7 +43,7 @@ export const commandOf = (service: string): string => `/bin/sh /serve ${service}
 
 /**
  * @param variant - `broken` crashes. `renamed` has other keys for the worker and the volume, and keeps the volume by
- *   its name, which `misnamed` forgets.
+ *   its name, which `misnamed` forgets. `migration` has a job that fails.
  * @param outside - the address to which the worker reports
  */
 export function composeFile (variant: string, version: string, outside: string): string {
@@ -51,13 +51,16 @@ export function composeFile (variant: string, version: string, outside: string):
     ({ image: APP, command: commandOf(name), mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '2s' })
   const isRenamed = variant === 'renamed'
   const volume = isRenamed || variant === 'misnamed' ? variant : 'data'
+  const hasJob = variant === 'migration'
+  const needs = { db: { condition: 'service_started' }, migrate: { condition: 'service_completed_successfully' } }
   return JSON.stringify({
     name: APP,
     services: {
       db: { ...service('db'), volumes: [`${volume}:/data`] },
+      ...hasJob && { migrate: { ...service('broken'), environment: { VERSION: version }, depends_on: ['db'] } },
       web: {
-        ...service(variant === 'broken' ? variant : 'web'), environment: { VERSION: version }, depends_on: ['db'],
-        deploy: { replicas: 2 }, 'x-hivemind': { route: ROUTE, port: 8_000 }
+        ...service(variant === 'broken' ? variant : 'web'), environment: { VERSION: version },
+        depends_on: hasJob ? needs : ['db'], deploy: { replicas: 2 }, 'x-hivemind': { route: ROUTE, port: 8_000 }
       },
       [isRenamed ? 'worker2' : 'worker']:
         { ...service('worker'), environment: { REPORT: `http://${outside}/worker` }, depends_on: ['db'] }
