@@ -129,6 +129,11 @@ export const errors = defineErrors({
     hint: 'Discard what has arrived. Check the program that reads it, or the free space, and run the command again.',
     exit: 1, status: 500, changed: 'no', retry: 'yes'
   },
+  HIVE_CLI_UNPACK: {
+    about: 'A file or folder did not arrive completely, or could not be written. No part of it is left.',
+    hint: 'Correct what the message names, and run the command again.',
+    exit: 1, status: 500, changed: 'no', retry: 'yes'
+  },
   HIVE_CLI_REPOSITORY: {
     about: 'The backup of the cluster cannot be read from the repository.',
     hint: 'Check its address and keys, and use the recovery key that was shown last.',

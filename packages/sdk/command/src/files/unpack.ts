@@ -1,0 +1,189 @@
+/**
+ * Unpacks one file or folder from the tar archive of a stranger. The package `tar` reads the archive, and this file
+ * decides what reaches the disk:
+ *
+ * - Everything is written into a private folder beside the target, and gets its name only when the archive is complete.
+ * - Nothing is replaced, not even by a later entry whose name a disk takes for the same one, as that of a Mac may.
+ * - Symbolic links are made last, so nothing is written through one.
+ *
+ * Writes are synchronous, so the archive is read no faster than the disk takes it.
+ */
+import {
+  closeSync, futimesSync, linkSync, lstatSync, mkdirSync, mkdtempSync, openSync, renameSync, rmSync, statSync,
+  symlinkSync, writeFileSync
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { HivemindError } from '@hivemind/base'
+import { Parser, type ReadEntry } from 'tar'
+import { errorOf } from '../errors.ts'
+import { usageError } from '../options.ts'
+
+export interface UnpackOptions {
+  /** The name of the file or folder in the archive. An entry that is not below it is an error. */
+  readonly root: string
+  /** Its path on this machine, where nothing may exist yet. */
+  readonly target: string
+  /** Is called once for each entry, with its path below the root. False drops the entry. */
+  readonly select?: (path: string) => boolean
+}
+
+export interface Unpacked {
+  files: number
+  bytes: number
+  /** The entries that are not safe or not possible here, by their paths below the root. */
+  readonly leftOut: Array<{ readonly path: string, readonly why: string }>
+}
+
+/** Permissions without setuid, setgid and the sticky bit. The umask applies too. */
+const PERMISSIONS = 0o777
+const FILE_TYPES: readonly string[] = ['File', 'OldFile', 'ContiguousFile']
+const NAME_PROBLEMS: Readonly<Record<string, string>> = {
+  EEXIST: 'this disk takes its name for that of another file',
+  ENOTDIR: 'this disk takes the name of its folder for that of a file',
+  ENAMETOOLONG: 'its name is too long for this disk'
+}
+
+/** @throws {HivemindError} unless the folder of a target exists, and has nothing of that name */
+export function expectFreeTarget (target: string): void {
+  if (!isFolder(dirname(target)))
+    throw usageError(`${dirname(target)} is no folder`, 'Create it, or name a folder that exists.')
+  if (lstatSync(target, { throwIfNoEntry: false }) === undefined) return
+  const hint = 'Move it away, or name another folder.'
+  throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `${target} exists already`, { hint }))
+}
+
+function isFolder (path: string): boolean {
+  try { return statSync(path).isDirectory() } catch { return false }
+}
+
+/** @throws {HivemindError} and leaves nothing behind, also if `archive` throws after its last byte */
+export async function unpackArchive (archive: AsyncIterable<Buffer>, options: UnpackOptions): Promise<Unpacked> {
+  const { target } = options
+  let work: string | undefined
+  try {
+    expectFreeTarget(target)
+    work = mkdtempSync(join(dirname(target), '.hivemind-partial-'))
+    const content = join(work, 'content')
+    const unpacked = await new Unpacker(content, options).read(archive)
+    const found = lstatSync(content, { throwIfNoEntry: false })
+    if (found === undefined) throw new Error(unpacked.leftOut[0]?.why ?? 'the archive is empty')
+    // A rename would replace what has appeared meanwhile, so the name is first taken in a way that fails then.
+    if (found.isDirectory()) mkdirSync(target)
+    else closeSync(openSync(target, 'wx'))
+    renameSync(content, target)
+    return unpacked
+  } catch (error) {
+    if (error instanceof HivemindError) throw error
+    throw new HivemindError(errorOf('HIVE_CLI_UNPACK', `${target} was not written: ${(error as Error).message}`))
+  } finally {
+    if (work !== undefined) rmSync(work, { recursive: true, force: true })
+  }
+}
+
+const namesIn = (path: string): string[] => path.split('/').filter(name => name !== '' && name !== '.')
+
+/** A link may go up only at its start, since a later `..` could follow another link, and so lead anywhere. */
+function staysInside (path: string, destination: string): boolean {
+  const names = namesIn(destination)
+  const upward = names.slice(0, names.lastIndexOf('..') + 1)
+  return !destination.startsWith('/') && upward.every(name => name === '..') && upward.length < namesIn(path).length
+}
+
+class Unpacker {
+  readonly #content: string
+  readonly #options: UnpackOptions
+  readonly #result: Unpacked = { files: 0, bytes: 0, leftOut: [] }
+  readonly #links: Array<{ readonly path: string, readonly destination: string }> = []
+  #openFile: number | undefined
+  /** The extended header of the next entry. */
+  #header = ''
+
+  constructor (content: string, options: UnpackOptions) {
+    this.#content = content
+    this.#options = options
+  }
+
+  async read (archive: AsyncIterable<Buffer>): Promise<Unpacked> {
+    let isComplete = false
+    // Without a listener for errors, the parser throws them from `write`.
+    const parser = new Parser({ strict: true })
+      .on('meta', (header: string) => { this.#header = header })
+      .on('entry', (entry: ReadEntry) => this.#take(entry))
+      .on('ignoredEntry', (entry: ReadEntry) => this.#take(entry))
+      .on('eof', () => { isComplete = true })
+    try {
+      for await (const chunk of archive) if (!isComplete) parser.write(chunk)
+    } finally { this.#closeFile() }
+    if (!isComplete) throw new Error('the transfer has ended too early')
+    for (const { path, destination } of this.#links) this.#create(path, place => symlinkSync(destination, place))
+    return this.#result
+  }
+
+  #take (entry: ReadEntry): void {
+    // `tar` drops a name that it cannot decode, and uses the shortened one of the plain header instead.
+    const isMisread = (['path', 'linkpath'] as const).some(field => entry[field]?.includes('\uFFFD') === true ||
+      (new RegExp(`^\\d+ ${field}=`, 'm').test(this.#header) && entry.extended?.[field] === undefined))
+    this.#header = ''
+    const path = isMisread
+      ? namesIn(entry.path).slice(namesIn(this.#options.root).length).join('/')
+      : this.#below(entry.path)
+    if (this.#options.select?.(path) !== false) {
+      if (isMisread) this.#leaveOut(path, 'its name has a line break, or is not UTF-8')
+      else this.#write(path, entry)
+    }
+    entry.resume()
+  }
+
+  #below (name: string): string {
+    const [names, root] = [namesIn(name), namesIn(this.#options.root)]
+    if (name.startsWith('/') || names.includes('..') || root.some((one, at) => names[at] !== one))
+      throw new Error(`the archive has ${JSON.stringify(name)}, which was not asked for`)
+    return names.slice(root.length).join('/')
+  }
+
+  #write (path: string, entry: ReadEntry): void {
+    const { type, mode = 0o600, linkpath: destination = '' } = entry
+    if (FILE_TYPES.includes(type))
+      this.#create(path, place => this.#fill(openSync(place, 'wx', mode & PERMISSIONS), entry))
+    else if (type === 'Directory')
+      this.#create(path, place => mkdirSync(place, { recursive: true, mode: mode & PERMISSIONS | 0o700 }))
+    else if (type === 'Link')
+      this.#create(path, place => linkSync(join(this.#content, this.#below(destination)), place))
+    else if (type !== 'SymbolicLink') this.#leaveOut(path, 'it is a special file')
+    else if (!staysInside(path, destination))
+      this.#leaveOut(path, `it is a link to ${destination}, which may be outside`)
+    // The folder of the link is made now, so that no other link can take its place.
+    else this.#create(path, () => this.#links.push({ path, destination }))
+  }
+
+  #create (path: string, make: (place: string) => unknown): void {
+    const place = join(this.#content, path)
+    try {
+      mkdirSync(dirname(place), { recursive: true })
+      make(place)
+    } catch (error) {
+      const why = NAME_PROBLEMS[(error as NodeJS.ErrnoException).code ?? '']
+      if (why === undefined) throw error
+      this.#leaveOut(path, why)
+    }
+  }
+
+  #fill (file: number, entry: ReadEntry): void {
+    this.#openFile = file
+    this.#result.files++
+    this.#result.bytes += entry.size
+    entry.on('end', () => {
+      if (entry.mtime !== undefined) futimesSync(file, entry.mtime, entry.mtime)
+      this.#closeFile()
+    })
+    entry.on('data', bytes => writeFileSync(file, bytes))
+  }
+
+  #closeFile (): void {
+    const file = this.#openFile
+    this.#openFile = undefined
+    if (file !== undefined) closeSync(file)
+  }
+
+  #leaveOut (path: string, why: string): void { this.#result.leftOut.push({ path, why }) }
+}
