@@ -61,7 +61,7 @@ await backups.take()
 t.test('damage that backup verify meets is a problem, also for the next holder', async t => {
   t.match(await type('volume list'), /\d min ago +not yet/)
   await damage(await backups.access(), 'data', 'changed', Infinity)
-  t.match(await cluster.run(['backup', 'verify', '--app', 'bank']), { stdout: /has not passed: .*has lost data/ })
+  t.match(await cluster.run(['backup', 'verify', '--app', 'bank']), { stdout: /has not passed: .*is damaged/ })
   await until('the verdict in the log', async () => /ago +damaged/.test(await type('volume list')))
   await type('role restart hivemind-backup')
   await until('the problem', async () => (await problems()).includes('hivemind backup repair app/bank'))

@@ -6,6 +6,7 @@ import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
+import { filesInput, sendFiles } from './files/request.ts'
 import { presentBackups } from './health/generations.ts'
 import { readWhole, repair } from './health/orders.ts'
 import type { Holder } from './holder.ts'
@@ -194,6 +195,12 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
     z.strictObject({ name: applicationName, release: z.int().min(1) }),
     ({ name, release }, context: Asked) => followUpload(holder, `app/${name}`, release, context),
     { needs: 'operator', audit: ({ name }) => name, scoped: { app: ({ name }) => name, grant: 'restores' } }
+  ),
+
+  // Like `app exec`, it reads any file of any application. With `reads` it would not be in the audit log.
+  'app-files': defineAsk(
+    filesInput, (input, context: Asked) => sendFiles(input, holder, context),
+    { needs: 'admin', audit: ({ name, volume, path }) => `${name} ${volume} /${path}` }
   ),
 
   'app-backup': defineAsk(

@@ -5,6 +5,7 @@ import type { RestoreStatus } from './guests/replacement.ts'
 import { restoreOptions } from './guests/restore.ts'
 import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadows/shadow.ts'
 import type { ReleaseSnapshotStatus } from './storage/release-snapshot.ts'
+import { salvageOption } from './storage/salvage.ts'
 
 export const DEPLOYER = 'hivemind-deployer'
 
@@ -144,6 +145,7 @@ export interface Plan {
 export const restoreRequest = z.strictObject({
   name: applicationName,
   ...restoreOptions,
+  salvage: salvageOption,
   /** The name of a backup's record, instead of `at`. */
   record: z.string().max(200).optional(),
   /** The volumes to restore; by default all that the backup has. */

@@ -26,6 +26,8 @@ export interface ResticOptions {
   readonly input?: Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
   /** A command that executes restic in its own process, such as `unshare --mount`. */
   readonly through?: readonly string[]
+  /** Gets all of its standard error as bytes, since the names of files in it need not be UTF-8. */
+  readonly onStderr?: (bytes: Buffer) => void
   /** Is called once, as soon as restic complains of damage. Some of its commands still exit with 0 afterwards. */
   readonly onDamage?: ((error: ResticError) => void) | undefined
 }
@@ -46,7 +48,7 @@ const DAMAGE = new RegExp([
   /invalid data returned|ciphertext verification failed|Pack ID does not match|unexpected pack id|wrong data returned/,
   /unexpected file size|file.(is )?too.short|(ReadFull|StreamPack).*(unexpected EOF|range is not satisfiable)/,
   /pack \w+: does not exist|(<data\/|StreamPack).*(key does not exist|file does not exist|no such file)/,
-  /not found in (repository|index)|packs from index missing in repo|index is not complete/,
+  /not found in (repository|index)|packs from index missing in repo|index is not complete|Unknown blob/,
   /config or key \w+ is damaged|config cannot be loaded|config file has zero size|Fatal: Unmarshal:/,
   /repository already contains (keys|snapshots)|only supported KDF|crypto\.KDF/
 ].map(({ source }) => source).join('|'))
@@ -62,9 +64,6 @@ const FAILURES = [
   ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
   ['missing', /(unable to open config file|Stat\(<config).*(does not exist|no such file)/, 'there is no repository']
 ] as const
-
-/** Begins each error about damage, so that it is recognised in the report of another node too. */
-export const LOST_DATA = 'the repository has lost data'
 
 export class ResticError extends Error {
   readonly reason: typeof FAILURES[number][0] | 'damaged' | 'other'
@@ -116,7 +115,7 @@ export function accessProblem ({ repository, keys }: Omit<ResticAccess, 'passwor
  */
 export async function resticStream<Result> (
   access: ResticAccess, args: readonly string[], read: (output: Readable) => Promise<Result>,
-  { signal: given, cwd, cacheDir, input = [], through = [], onDamage }: ResticOptions = {}
+  { signal: given, cwd, cacheDir, input = [], through = [], onStderr, onDamage }: ResticOptions = {}
 ): Promise<Result> {
   const complaints = new Complaints(onDamage)
   const signal = AbortSignal.any([complaints.hopeless, ...given === undefined ? [] : [given]])
@@ -128,6 +127,7 @@ export async function resticStream<Result> (
   const words = ['--pdeathsig', 'KILL', ...LOW_PRIORITY, ...through, 'restic', ...cache, ...args]
   const child = spawn('setpriv', words, { cwd, env: environmentFor(access) })
   createInterface({ input: child.stderr }).on('line', line => complaints.add(line))
+  if (onStderr !== undefined) child.stderr.on('data', onStderr)
   const errors: unknown[] = []
   const fail = (error: unknown): void => {
     errors.push(error)
@@ -225,7 +225,7 @@ class Complaints {
   failure (ending: string): ResticError {
     return this.#damage === undefined
       ? failureOf(ending, this.#text)
-      : new ResticError(`${LOST_DATA}: ${this.#damage}`, 'damaged', this.#text)
+      : new ResticError(`the repository has lost data: ${this.#damage}`, 'damaged', this.#text)
   }
 }
 

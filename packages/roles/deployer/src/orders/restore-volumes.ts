@@ -119,7 +119,7 @@ export class AppVolumes {
     const absent = named.find(name => wanted.includes(name) && backupOf(name) === undefined)
     if (absent !== undefined) throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that by itself`)
     const chosen = among.filter(name => as !== undefined || backupOf(name) !== undefined || emptied.includes(name))
-    return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), as)) }
+    return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), request)) }
   }
 
   /**
@@ -138,13 +138,13 @@ export class AppVolumes {
     return [chosen, ...all.slice(all.findIndex(({ name }) => name === chosen.name) + 1)]
   }
 
-  #newVolume (name: string, backup: Backup | undefined, copy: string | undefined): NewVolume {
+  #newVolume (name: string, backup: Backup | undefined, { as: copy, salvage }: Request): NewVolume {
     const part = partIn(backup, volumeName(this.#app, name))
     const specs = this.#services.filter(one => ownVolumes(one).includes(name)).map(({ spec }) => spec)
     const sizes = specs.flatMap(({ volumes }) => volumes).map(one => one.name === name ? one.sizeMiB ?? 0 : 0)
     const definition = {
       ...volumeLike(this.#rowOf(name), Math.max(part?.sizeMiB ?? 0, ...sizes)),
-      ...backup && part && restoredFields(backup, part),
+      ...backup && part && restoredFields(backup, part, salvage),
       ...copy !== undefined && { backup: undefined, standbySeconds: undefined },
       // The volume must get a node on which its replicas, which may not exist yet, can run.
       nodeTags: specs.map(({ container }) => container.nodeTags).find(Boolean)

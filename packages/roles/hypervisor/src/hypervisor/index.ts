@@ -11,7 +11,8 @@ import {
   RELEASE_SNAPSHOT,
   RELEASE_SNAPSHOT_SUPPORT,
   RELEASE_SNAPSHOTS,
-  RUNTIME_OPTIONS
+  RUNTIME_OPTIONS,
+  SALVAGE
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { FILE_MOVES } from '../compat.ts'
@@ -51,7 +52,7 @@ export const role = defineRole({
   degraded: 'continue',
   endsChildren: true,
   stallMs: 600_000,
-  performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes],
+  performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE],
   watches: {
     members: true,
     resources: [

@@ -4,7 +4,7 @@
  * The log has the desired state of a guest, and these facts have its observed state. They repeat the counters of the
  * `vm` resource (`install`, `run`, `move`), so that a reader can tell which order a report is about.
  */
-import { copiedAt, GUEST_TOPICS, receivedFact, replicaListeners } from '@hivemind/contracts'
+import { copiedAt, GUEST_TOPICS, receivedFact, replicaListeners, unreadableFact } from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
 import { keptFact } from './kept.ts'
@@ -52,6 +52,8 @@ export const guestFact = z.object({
   /** For a volume: whether it has btrfs, and so takes `protectedFileMiB`. It keeps that when `backup` is removed. */
   isProtected: z.boolean().optional(),
   copiedAt,
+  /** For a volume that was restored with `--salvage`: what it lacks. */
+  unreadable: unreadableFact.optional(),
   /** For a standby with a complete copy: the last transfer that it has received. */
   received: receivedFact.optional(),
   ...programFacts.shape,

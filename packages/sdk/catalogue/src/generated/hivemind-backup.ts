@@ -30,6 +30,7 @@ export const hivemindBackup: ShippedRole = {
     {"name":"backup-list","reads":true,"permission":{"needs":"viewer"}},
     {"name":"warnings","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"snapshot-upload","reads":false,"permission":{"needs":"operator","scoped":{"grant":"restores"}}},
+    {"name":"app-files","reads":false,"permission":{"needs":"admin"}},
     {"name":"app-backup","reads":false,"permission":{"needs":"operator"}}
   ],
   actions: [],

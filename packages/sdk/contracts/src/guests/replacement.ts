@@ -12,6 +12,7 @@ import {
   type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
 } from '../life-cycle/record.ts'
 import { advanceSet, enterSet, firstInstallation, type SetHead } from '../life-cycle/transitions.ts'
+import { DAMAGED_BACKUP, type Salvaged } from '../storage/salvage.ts'
 import { GUEST_KINDS } from './replica.ts'
 
 type Definition = Readonly<Record<string, unknown>>
@@ -128,6 +129,8 @@ export interface RestoreStatus {
   readonly progress: string
   /** What `placement` waits for, or why a node fails; empty for nothing. */
   readonly obstacle: string
+  /** When a restore with `--salvage` is done: what its volumes lack. */
+  readonly salvaged?: readonly Salvaged[]
 }
 
 /** A node reports progress and failures in the same field. A report that begins with this text is progress. */
@@ -135,7 +138,7 @@ export const RESTORE_PROGRESS = 'restoring its backup'
 
 /**
  * Detects an obstacle that will not go away by itself. A node keeps retrying, so its failure comes and goes, and the
- * time is counted from when a text was first seen.
+ * time is counted from when a text was first seen. Damage does not go away, so it counts at once.
  *
  * @returns a function that tells whether an obstacle is older than the limit
  */
@@ -144,7 +147,7 @@ export function stallWatch (limitMs = 60_000): (obstacle: string, nowMs: number)
   return (obstacle, nowMs) => {
     const sinceMs = firstSeenMs.get(obstacle) ?? nowMs
     firstSeenMs.set(obstacle, sinceMs)
-    return obstacle !== '' && nowMs - sinceMs > limitMs
+    return obstacle.includes(DAMAGED_BACKUP) || (obstacle !== '' && nowMs - sinceMs > limitMs)
   }
 }
 

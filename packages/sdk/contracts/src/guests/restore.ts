@@ -10,6 +10,7 @@ import { returnToDisks } from '../life-cycle/transitions.ts'
 import {
   BACKUP_RECORD, type BackupPart, type BackupRecord, isMisdated, newestBackupFirst, PROTECTED_VOLUMES
 } from '../storage/backup.ts'
+import { SALVAGE } from '../storage/salvage.ts'
 import { type GuestRow, type ReplacementDraft, replacedIn } from './replacement.ts'
 import { volumeDefinition } from './replica.ts'
 
@@ -29,7 +30,11 @@ export function checkRestore (
 ): void {
   if (!capabilities.includes(PROTECTED_VOLUMES))
     throw new Error('no hypervisor can restore yet; enable that role, or after an upgrade run: hivemind upgrade finish')
-  const other = undo && cancel ? 'undo' : ['at', 'record', 'as', 'empty'].find(name => others[name] !== undefined)
+  if (others['salvage'] === true && !capabilities.includes(SALVAGE))
+    throw new Error('release 0.1.3 knows no --salvage; upgrade all nodes, and run: hivemind upgrade finish')
+  const other = undo && cancel
+    ? 'undo'
+    : ['at', 'record', 'as', 'empty', 'salvage'].find(name => (others[name] ?? false) !== false)
   if ((undo || cancel) && other !== undefined)
     throw new Error(`--${cancel ? 'cancel' : 'undo'} cannot be combined with --${other}. Nothing was changed`)
 }
@@ -97,8 +102,9 @@ export function chooseBackup (query: BackupQuery, rows: readonly GuestRow[]): Ba
 }
 
 /** The fields with which a node fills a new resource from a backup. */
-export const restoredFields = ({ subject, at, secret }: Backup, { snapshot }: BackupPart): Definition =>
-  ({ restored: { subject, snapshot, at }, secret })
+export const restoredFields = (
+  { subject, at, secret }: Backup, { snapshot }: BackupPart, salvage = false
+): Definition => ({ restored: { subject, snapshot, at, ...salvage && { salvage } }, secret })
 
 /** A new volume with the settings of another one, and with at least that size. */
 export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition {

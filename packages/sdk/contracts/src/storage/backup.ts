@@ -120,7 +120,11 @@ export type BackupProgress = { readonly text: string, readonly isNote?: true } |
  * The field `restored` of a volume or machine: the snapshot from which its node fills it. The resource's field `secret`
  * opens the repository.
  */
-export const restoredFrom = z.object({ subject: backupSubject, snapshot: sha256, at: time })
+export const restoredFrom = z.object({
+  subject: backupSubject, snapshot: sha256, at: time,
+  /** Whether unreadable files are left out, instead of failing the restore. */
+  salvage: z.boolean().optional()
+})
 export type RestoredFrom = z.output<typeof restoredFrom>
 
 interface Recorded extends Pick<BackupRecord, 'at' | 'olderThanIndex'> { readonly changedIndex: number }

@@ -4,6 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
@@ -13,13 +14,14 @@ import {
 } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import {
-  APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, stallWatch
+  APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, type Salvaged,
+  salvageLines, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { LOST_DATA } from '@hivemind/system/restic'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { planText } from '../rollout/result.ts'
+import { fileOptions, restoreFiles } from './restore-files.ts'
 
 const ASK = 'app-restore'
 
@@ -51,7 +53,8 @@ export const appRestore = defineCommand({
     'also restores a failed or removed application, and with --volume a volume that its file no longer names.',
   examples: [
     'hivemind app restore shop --at "2 hours ago"', 'hivemind app restore shop --as shop-copy',
-    'hivemind app restore shop --before-release 18', 'hivemind app restore shop --undo'
+    'hivemind app restore shop --before-release 18', 'hivemind app restore shop --undo',
+    'hivemind app restore shop --volume uploads --path invoices/7.pdf --to .'
   ],
   operands: [{ name: 'NAME', about: 'Name of the application.' }],
   options: {
@@ -65,6 +68,8 @@ export const appRestore = defineCommand({
     volume: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Only these volumes; by default all of the backup.' },
     empty: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Volumes that begin again without data.' },
     as: { kind: 'text', value: 'NAME', about: 'Make an isolated copy of this name, and leave the application alone.' },
+    ...fileOptions,
+    salvage: { kind: 'flag', about: 'Restore the readable files of a damaged backup, and list the others.' },
     undo: { kind: 'flag', about: 'Go back to the data that the last restore has replaced.' },
     cancel: { kind: 'flag', about: 'Give up a restore that has not taken effect yet.' },
     detach: { kind: 'flag', about: 'Return when the cluster has the order, without waiting for the restore.' },
@@ -74,10 +79,15 @@ export const appRestore = defineCommand({
   async run ({ operands: [name = ''], options }, context) {
     const at = await chosenBackup(context, name, options)
     const { as, undo, cancel, detach, wait, yes } = options
-    const request = { name, as, undo, cancel, volumes: options.volume?.split(','), empty: options.empty?.split(',') }
+    const request = {
+      name, as, undo, cancel, volumes: options.volume?.split(','), empty: options.empty?.split(','),
+      ...options.salvage && { salvage: true }
+    }
     const { output } = context
-    const planned = await withRetries(context, 'No restore was ordered.', async () =>
+    const planRestore = (): Promise<RestorePlan> => withRetries(context, 'No restore was ordered.', async () =>
       await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }))
+    if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, planRestore)
+    const planned = await planRestore()
     if (options['dry-run']) {
       output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
       return planned.refusals.length === 0 ? EXIT.ok : EXIT.conflict
@@ -142,6 +152,8 @@ interface RestoreResult {
   readonly reason: string
   /** The output of a replica that has failed. */
   readonly lastLines: readonly string[]
+  /** After `--salvage`: what the volumes lack. */
+  readonly salvaged?: readonly Salvaged[]
 }
 
 const restoreResult = (outcome: RestoreResult['outcome'], reason = ''): RestoreResult =>
@@ -176,7 +188,22 @@ function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services
   return isAdmitted && (state === 'settled' || state === 'incomplete') ? null : 'waiting for its services'
 }
 
+/** What a salvage has left out is shown as soon as it is known, because a service may never start without it. */
 async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreResult> {
+  const { output, progress } = context
+  let salvaged: readonly Salvaged[] = []
+  const end = await followRestore(context, plan, waitMs, found => {
+    if (isDeepStrictEqual(found, salvaged)) return
+    salvaged = found
+    progress.clear()
+    if (output.form === 'table') output.write(`${found.flatMap(salvageLines).map(printable).join('\n')}\n`)
+  })
+  return salvaged.length === 0 ? end : { ...end, salvaged }
+}
+
+async function followRestore (
+  context: Context, plan: RestorePlan, waitMs: number, onSalvaged: (volumes: readonly Salvaged[]) => void
+): Promise<RestoreResult> {
   const hint = `The cluster goes on with the restore: ${followCommand(plan)}.`
   const beganMs = performance.now()
   const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
@@ -192,13 +219,12 @@ async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number
       continue
     }
     seenMs = nowMs
+    if (status.restore.salvaged !== undefined) onSalvaged(status.restore.salvaged)
     const failed = status.releases.find(({ release, state }) => release === plan.release && state === 'failed')
     if (failed !== undefined)
       return { ...restoreResult('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
     const wait = waitingFor(plan, status)
     if (wait === null) return restoreResult('restored')
-    // Waiting does not heal damage, and each attempt may name another file, which would look like progress.
-    if (status.restore.obstacle.includes(LOST_DATA)) return restoreResult('stalled', wait)
     if (isStalled(status.restore.obstacle, nowMs)) return restoreResult('stalled', wait)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {

@@ -4,8 +4,8 @@
  * one that had data, and deletes the temporary copies that `app restore --as` makes. Pure.
  */
 import {
-  cancelledReplacement, GUEST_KINDS, hasDisks, lifeOf, type RestoreStatus,replacedIn, restoreStatus,
-  type ServiceSpec, wipeDisks
+  cancelledReplacement, GUEST_KINDS, hasDisks, isSalvaged, lifeOf, type RestoreStatus,replacedIn, restoreStatus,
+  type ServiceSpec, unreadableFact, wipeDisks
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -18,14 +18,25 @@ import { LIMITS_MS } from '../model/clock.ts'
 import { change, type Operation, type Planned, patch, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
-const diskFact = z.object({ state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional() })
+const diskFact = z.object({
+  state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional(),
+  unreadable: unreadableFact.optional()
+})
 
 /** What the node of a volume reports about its disk; undefined while that node is unreachable. */
 export const diskReportOf = (row: Pick<ResourceRow, 'id' | 'parent'>, snapshot: Snapshot) =>
   snapshot.isReachable(row.parent) ? diskFact.safeParse(snapshot.factOf(row)).data : undefined
 
-export const restoreOf = (app: string, snapshot: Snapshot): RestoreStatus | undefined =>
-  restoreStatus(snapshot.ownedBy(app, GUEST_KINDS.guest), row => diskReportOf(row, snapshot)?.problem ?? '')
+export function restoreOf (app: string, snapshot: Snapshot): RestoreStatus | undefined {
+  const rows = snapshot.ownedBy(app, GUEST_KINDS.guest)
+  const status = restoreStatus(rows, row => diskReportOf(row, snapshot)?.problem ?? '')
+  if (status?.phase !== 'done') return status
+  const salvaged = rows.filter(row => replacedIn(row)?.set === status.id && isSalvaged(row)).map(row => ({
+    volume: row.name, node: snapshot.view.members.find(({ id }) => id === row.parent)?.name ?? 'its node',
+    unreadable: diskReportOf(row, snapshot)?.unreadable
+  }))
+  return salvaged.length === 0 ? status : { ...status, salvaged }
+}
 
 /** An application counts as a copy from `app restore --as` until somebody applies a file to it. */
 const copyOf = (application: Application | undefined): ServiceSpec['copy'] =>

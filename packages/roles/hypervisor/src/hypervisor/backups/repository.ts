@@ -8,11 +8,12 @@ import { rm } from 'node:fs/promises'
 import { dirname, relative } from 'node:path'
 import type { Readable } from 'node:stream'
 import { type BackupJob, type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
-import { restic, resticMessages, resticStream } from '@hivemind/system/restic'
+import { type ResticOptions, restic, resticMessages, resticStream } from '@hivemind/system/restic'
 import { type Digest, limitBytes } from '@hivemind/system/transfer'
 import * as z from 'zod'
 import type { ImageStore } from '../images/image-store.ts'
 import { copyToFile } from '../os/files.ts'
+import { type Readings, RestoreErrors } from './restore-errors.ts'
 
 const count = z.number().min(0).default(0)
 const status = z.object({ bytes_done: count, files_done: count })
@@ -100,12 +101,26 @@ export class Repository {
   }
 
   /** restic follows the links that it has restored, so the target must be mounted with `nosymfollow`. */
-  async restore (snapshot: string, target: string, except: string): Promise<void> {
-    await restic(
-      this.#access,
-      ['restore', '--no-lock', `--target=${target}`, `--exclude=/${except}`, snapshot],
-      this.use
-    )
+  async restore (snapshot: string, target: string, except: string, options: ResticOptions = {}): Promise<void> {
+    const words = ['restore', '--no-lock', `--target=${target}`, `--exclude=/${except}`, snapshot]
+    await restic(this.#access, words, { ...this.use, ...options })
+  }
+
+  /** Like `restore`, but damage to single files and folders is no error. @returns those, which may be half written */
+  async salvage (snapshot: string, target: string, except: string): Promise<readonly Readings[]> {
+    const errors = new RestoreErrors(target)
+    try {
+      await this.restore(snapshot, target, except, { onStderr: bytes => errors.write(bytes) })
+      return []
+    } catch (error) {
+      this.use.signal.throwIfAborted()
+      const { damaged, obstacle } = errors
+      if (obstacle !== undefined) throw new Error(`a file that may be whole could not be restored: ${obstacle}`)
+      if (damaged === undefined) throw error
+      // The objects of a disk that has just been unmounted are absent too.
+      await restic(this.#access, ['cat', '--no-lock', 'config'], this.use)
+      return damaged
+    }
   }
 }
 

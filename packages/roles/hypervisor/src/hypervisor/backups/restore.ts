@@ -2,8 +2,11 @@
  * Installs a volume or machine from the backup that its field `restored` names. An interrupted restore begins again.
  */
 import { join } from 'node:path'
-import { hasDisks, isFirstInstallation, RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
+import {
+  DAMAGED_BACKUP, hasDisks, isFirstInstallation, RESTORE_PROGRESS, type RestoredFrom, type UnreadableFact
+} from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { isDamaged } from '@hivemind/system/restic'
 import { isQemuMachine, isVolume, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type ReportProgress } from '../driver.ts'
 import { removeTree } from '../os/files.ts'
@@ -12,6 +15,7 @@ import { pointOf } from '../volumes/driver.ts'
 import { writtenBytesAt } from '../volumes/mounts.ts'
 import { restoreDisks } from './machines.ts'
 import { Repository } from './repository.ts'
+import { recordUnreadable } from './salvage.ts'
 import { restoreVolume } from './volumes.ts'
 
 const POLL_MS = 1_000
@@ -30,10 +34,18 @@ interface Cluster {
   readonly find: (id: string) => Vm | null
 }
 
+/** It does not quote restic, whose words name files, and differ between attempts. */
+function damageError (vm: Vm, isSalvage: boolean): Error {
+  const where = isSalvage ? ' in a part that all files need, such as its index' : ''
+  const orElse = isVolume(vm) && !isSalvage ? ', or add --salvage to restore all that is still readable' : ''
+  return new Error(`${DAMAGED_BACKUP}${where}; choose another backup with --at${orElse}`)
+}
+
+/** @returns for a salvage, what it has left out */
 export async function restoreGuest (
-  place: GuestPlace, { snapshot }: RestoredFrom, node: Cluster, signal: AbortSignal, say: ReportProgress
-): Promise<void> {
-  const { vm } = place
+  place: GuestPlace, from: RestoredFrom, node: Cluster, signal: AbortSignal, say: ReportProgress
+): Promise<UnreadableFact | undefined> {
+  const [{ vm }, { snapshot, salvage = false }] = [place, from]
   if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`guests of the driver ${vm.driver} have no backups`)
   const { secret } = vm
   if (secret === undefined) throw new Error('it names no secret that opens its backup')
@@ -61,7 +73,16 @@ export async function restoreGuest (
       throw new Error(`nothing of its backup has arrived for ${STALL_MINUTES} minutes`)
   }
   const watch = setInterval(() => { try { look() } catch (error) { end.abort(error) } }, POLL_MS)
-  try { await (isVolume(vm) ? restoreVolume : restoreDisks)(repository, snapshot, place) } finally {
+  try {
+    if (isVolume(vm)) {
+      const unreadable = await restoreVolume(repository, from, place)
+      return salvage ? recordUnreadable(unreadable, place.directory) : undefined
+    }
+    await restoreDisks(repository, snapshot, place)
+    return undefined
+  } catch (error) {
+    throw isDamaged(error) ? damageError(vm, salvage) : error
+  } finally {
     clearInterval(watch)
     await removeTree(cacheDir)
   }

@@ -1,28 +1,24 @@
-/**
- * A volume in a repository. Its snapshot there has three entries:
- *
- * - `volume/data`: its files;
- * - `rest.tar`: those that restic would not bring back, as `survey.ts` decides;
- * - `holes`: the names of the other sparse files, each of which ends with a zero byte.
- */
-import { existsSync, mkdirSync, renameSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+/** Saves and restores volumes. `VOLUME_BACKUP` names the entries of a snapshot, and `survey.ts` sorts the files. */
+import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { appendFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import type { BackupPart } from '@hivemind/contracts'
+import { join, resolve } from 'node:path'
+import { type BackupPart, type RestoredFrom, VOLUME_BACKUP } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
+import { isDamaged, ResticError } from '@hivemind/system/restic'
 import { sizeOf } from '../../shared/volume.ts'
 import { copyToFile, MIB, removeTree } from '../os/files.ts'
 import { packListed, unpackExactly } from '../os/tar.ts'
-import { exists, NAME_ENCODING } from '../os/untrusted-paths.ts'
+import { exists, NAME_ENCODING, pathIn } from '../os/untrusted-paths.ts'
 import type { GuestPlace } from '../own-driver.ts'
 import { contentOf, pointOf, volumeFile } from '../volumes/driver.ts'
 import { makeFileSystem, sizeMiBOf } from '../volumes/file-system.ts'
 import { BTRFS } from '../volumes/formats/btrfs.ts'
 import type { VolumeSnapshot } from '../volumes/protected/snapshots.ts'
 import type { Repository } from './repository.ts'
+import { removeDamaged } from './salvage.ts'
 import { Survey } from './survey.ts'
 
-const [ROOT, REST, HOLES] = ['volume', 'rest.tar', 'holes']
+const { root: ROOT, rest: REST, holes: HOLES } = VOLUME_BACKUP
 /**
  * The share of a volume's size that a restore may spend on filled holes. It is limited because btrfs frees a hole that
  * is dug later only together with the surrounding data.
@@ -84,25 +80,58 @@ export async function saveVolume (
 /**
  * The snapshot is untrusted, because each node that has had the password may have written it. The volume's file gets
  * its name only when it is complete.
+ *
+ * @returns what a salvage has left out, in `NAME_ENCODING`
  */
-export async function restoreVolume (repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
-  const { signal } = repository.use
+export async function restoreVolume (
+  repository: Repository, { snapshot, salvage = false }: RestoredFrom, place: GuestPlace
+): Promise<readonly string[]> {
   const fileSystem = { sizeMiB: sizeOf(place.vm), format: BTRFS }
+  let unreadable: readonly string[] = []
   await makeFileSystem(volumeFile(place), fileSystem, pointOf(place), async root => {
     await forbidLinks(pointOf(place))
-    const target = join(root, 'restored')
+    const target = resolve(root, 'restored')
     const files = join(target, ROOT)
-    mkdirSync(files, { recursive: true })
-    // The tar archive comes first, so that restic gives the directories their times, and these files inherit no ACL
-    // from them.
-    await repository.read(snapshot, REST, async archive => await unpackExactly(archive, files, signal))
-    await repository.restore(snapshot, target, REST)
+    if (salvage) unreadable = await salvageFiles(repository, snapshot, target)
+    else {
+      await unpackRest(repository, snapshot, files)
+      await repository.restore(snapshot, target, REST)
+    }
     if (!exists('directory', contentOf(files)) || !exists('file', join(target, HOLES)))
       throw new Error(`the snapshot ${snapshot.slice(0, 8)} is no backup of a volume`)
-    await forEachListed(join(target, HOLES), DIG_HOLES, files, signal)
+    await forEachListed(join(target, HOLES), DIG_HOLES, files, repository.use.signal)
     renameSync(contentOf(files), contentOf(root))
     await removeTree(target)
   })
+  return unreadable
+}
+
+/** This comes first, so that restic gives the directories their times, and these files inherit no ACL from them. */
+async function unpackRest (repository: Repository, snapshot: string, files: string): Promise<void> {
+  mkdirSync(files, { recursive: true })
+  await repository.read(snapshot, REST, async archive => await unpackExactly(archive, files, repository.use.signal))
+}
+
+const CONTENT = `/${contentOf(ROOT)}/`
+const LOST_REST = '(large sparse files and unusual links, if it had any)'
+
+/** Restore the files that are whole. @returns the others, from the top of the volume @throws for all but damage */
+export async function salvageFiles (repository: Repository, snapshot: string, target: string): Promise<string[]> {
+  const hasRest = await unpackRest(repository, snapshot, join(target, ROOT)).then(() => true, async error => {
+    if (!isDamaged(error)) throw error
+    await removeTree(target) // tar has left half a file.
+    return false
+  })
+  const lost = await removeDamaged(target, await repository.salvage(snapshot, target, REST))
+  if ([...lost].some(path => path.endsWith('/') && CONTENT.startsWith(path)))
+    throw new ResticError('the top folder of the volume is unreadable', 'damaged')
+  // Without this list the files are still right, and only take more space.
+  const holes = join(target, HOLES)
+  const sparse = exists('file', holes) ? readFileSync(holes, NAME_ENCODING).split('\0').slice(0, -1) : []
+  const left = sparse.filter(path => existsSync(pathIn(join(target, ROOT), path)))
+  writeFileSync(holes, left.map(path => `${path}\0`).join(''), NAME_ENCODING)
+  const paths = [...lost].filter(path => path.startsWith(CONTENT)).map(path => path.slice(CONTENT.length)).sort()
+  return hasRest ? paths : [LOST_REST, ...paths]
 }
 
 /**

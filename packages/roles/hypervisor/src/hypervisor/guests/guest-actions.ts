@@ -89,20 +89,21 @@ export class GuestActions {
 
   async #provision (place: GuestPlace, driver: Driver): Promise<void> {
     const { install, origin } = diskLabelOf(place.vm)
-    this.#setInstalled(place, 0, { origin, copy: '' })
+    this.#setInstalled(place, 0, { origin, copy: '', unreadable: undefined })
     await driver.deprovision(place)
     if (place.vm.copy?.of !== undefined) {
       const copiedAt = await this.#node.volumes.copy(place, this.#signal)
       return this.#setInstalled(place, install, { copiedAt })
     }
     const backup = backupOf(place.vm)
-    if (backup === undefined) await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
-    else {
-      await restoreGuest(place, backup, this.#node, this.#signal, progress => {
+    if (backup !== undefined) {
+      const unreadable = await restoreGuest(place, backup, this.#node, this.#signal, progress => {
         this.#report.clearProblem() // Otherwise a repeated failure would not be shown again.
         this.#report.show(progress)
       })
+      return this.#setInstalled(place, install, { unreadable })
     }
+    await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
     this.#setInstalled(place, install)
   }
 

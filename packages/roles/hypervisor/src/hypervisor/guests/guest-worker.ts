@@ -205,7 +205,7 @@ export class GuestWorker {
     const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
     if (vm.parent === context.self && state === 'stopped' && lacksDisks(vm, local)) this.#report.fail(NO_DISKS)
     else if (isSettled || this.#report.problem === NO_DISKS) this.#report.clearProblem()
-    const { ports = {}, definition = {}, copiedAt } = this.#actions.file.present ?? {}
+    const { ports = {}, definition = {}, copiedAt, unreadable } = this.#actions.file.present ?? {}
     const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
     const problem = this.#report.problem ||
@@ -219,6 +219,7 @@ export class GuestWorker {
       ...local.isProtected === true && { isProtected: true },
       ...local.received !== undefined && { received: local.received },
       ...copiedAt !== undefined && { copiedAt },
+      ...unreadable !== undefined && { unreadable },
       refused: this.#actions.mover.refused, problem: problem.slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)
     })

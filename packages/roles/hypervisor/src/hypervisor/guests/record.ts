@@ -7,7 +7,7 @@
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { diskLabelOf, moveLabelOf, movesTo, programExit } from '@hivemind/contracts'
+import { diskLabelOf, moveLabelOf, movesTo, programExit, unreadableFact } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
@@ -40,6 +40,8 @@ const record = z.object({
   isReplica: z.boolean().optional(),
   /** For the copy of a volume: when its original was frozen. */
   copiedAt: z.int().optional(),
+  /** For a volume that was restored with `--salvage`: what it lacks. */
+  unreadable: unreadableFact.optional(),
   /** This is written just before a job is started. `problem` says why the start has failed. */
   job: z.object({ exit: programExit.optional(), problem: z.string().optional() }).optional()
 })

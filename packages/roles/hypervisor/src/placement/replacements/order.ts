@@ -4,10 +4,10 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import {
-  isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, stallWatch
+import {isSalvaged,
+  isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, salvageLines, stallWatch
 } from '@hivemind/contracts'
-import { incomplete, steadyNow } from '@hivemind/role'
+import { incomplete, type ResourceRow, steadyNow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
 import { currentFact } from '../cluster/nodes.ts'
 import { mountedBy } from '../cluster/replacement-sets.ts'
@@ -72,11 +72,19 @@ async function * awaitSwitch (ids: readonly string[], context: PlacementAskConte
     const rows = ids.flatMap(id => view.rows.get(id) ?? [])
     const status = restoreStatus(rows, row => currentFact(row, view)?.problem ?? '')
     if (status === undefined) throw incomplete('the restore was cancelled, or a later one has superseded it')
-    if (status.phase === 'done') return
+    if (status.phase === 'done') return yield * listUnreadable(rows, context)
     const message = restoreText(status)
     if (message !== shown) yield { message }
     shown = message
     if (isStalled(status.obstacle, performance.now()))
       throw incomplete(`${message}. The restore is tried further, unless you give it up with --cancel`)
+  }
+}
+
+async function * listUnreadable (rows: readonly ResourceRow[], { view }: PlacementAskContext): Messages {
+  for (const row of rows.filter(isSalvaged)) {
+    const node = view.members.get(row.parent)?.name ?? 'its node'
+    for (const message of salvageLines({ volume: row.name, node, unreadable: currentFact(row, view)?.unreadable }))
+      yield { message }
   }
 }

@@ -17,6 +17,7 @@ import {
   restoreCommand,
   restoredFields,
   restoreOptions,
+  salvageOption,
   undoDraft,
   volumeLike
 } from '@hivemind/contracts'
@@ -38,6 +39,7 @@ import { type Asks, type Commands, WRITE_GUESTS, WRITE_ONE } from '../asks.ts'
 
 const volumeRequest = z.strictObject({
   names: z.array(volumeName).min(1).max(64).describe('Names of the volumes.'), ...restoreOptions,
+  salvage: salvageOption,
   empty: z.array(volumeName).max(64).optional().describe('Volumes that begin again without data.'),
   as: volumeName.optional().describe('Make a new volume of this name, and leave the original alone.')
 })
@@ -143,7 +145,8 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
     if (old === undefined ? source === undefined : !isVolume(expectVm(old)))
       throw notFound(`there is no volume "${name}"`)
     const definition = {
-      ...volumeLike(old, source?.part.sizeMiB), ...source && restoredFields(source.backup, source.part),
+      ...volumeLike(old, source?.part.sizeMiB),
+      ...source && restoredFields(source.backup, source.part, request.salvage),
       ...as !== undefined && { backup: undefined, standbySeconds: undefined }
     }
     // The copy would belong to no application, so every operator could mount it.
