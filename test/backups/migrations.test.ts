@@ -84,7 +84,7 @@ async function fail (app: Engine, release: number, migration: string): Promise<r
   const applied = apply(app, `${migration}; exit 1`)
   const { at } = await until('the snapshot', async () =>
     (await cluster.status(app)).snapshots?.find(one => one.release === release && one.state !== 'wanted'))
-  console.log(`# ${app}: release ${release} has waited at most ${Date.now() - Date.parse(at)} ms for its snapshot`)
+  t.comment(`${app}: release ${release} has waited at most ${Date.now() - Date.parse(at)} ms for its snapshot`)
   const { code, stdout } = await applied
   if (code !== 1 || !stdout.includes('the data may have changed')) throw new Error(`exit ${code}: ${stdout}`)
   return stdout.match(/(?<=hivemind )app restore .*/g) ?? []
