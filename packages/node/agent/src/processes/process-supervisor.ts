@@ -70,7 +70,8 @@ export class ProcessSupervisor {
   #accountLookup: symbol | null = null
   #isChecking = false
   #lastStatus = ''
-  #lastSaved = ''
+  /** Null after a failure, so that each tick tries again. */
+  #lastSaved: string | null = ''
   #detached = false
 
   constructor (options: ProcessSupervisorOptions, process: SupervisedProcess) {
@@ -184,10 +185,13 @@ export class ProcessSupervisor {
     }
     const text = JSON.stringify(state)
     if (text === this.#lastSaved) return
-    this.#lastSaved = text
     try {
       saveState(this.#options.home, state)
-    } catch (error) { this.#log(`cannot save the state of the process: ${String(error)}`, 'warn') }
+      this.#lastSaved = text
+    } catch (error) {
+      if (this.#lastSaved !== null) this.#log(`cannot save the state of the process: ${String(error)}`, 'warn')
+      this.#lastSaved = null
+    }
   }
 
   #perform (effect: Effect): void {

@@ -33,10 +33,16 @@ export interface SavedState {
 
 const FILE = 'process.json'
 
+/** @throws after it has removed the outdated state, whose pid would keep the next agent from looking for the process */
 export function saveState (home: string, state: SavedState): void {
   mkdirSync(home, { recursive: true, mode: 0o700 })
   const path = join(home, FILE)
-  replaceFileSync(path, JSON.stringify(state), { durable: false })
+  try {
+    replaceFileSync(path, JSON.stringify(state), { durable: false })
+  } catch (error) {
+    rmSync(path, { force: true })
+    throw error
+  }
 }
 
 /** @returns null when there is no readable file */

@@ -5,7 +5,7 @@
  */
 
 import { execFileSync, spawn } from 'node:child_process'
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -306,6 +306,23 @@ t.test('a process that has lost its environment and its saved state is adopted',
   writeFileSync(join(homeOf(node, 'p1'), 'process.json'), '')
   node.restart()
   t.equal((await node.becomes('p1', 'ONLINE'))?.pid, pid)
+})
+
+t.test('a process that has restarted while its state could not be saved is adopted', async t => {
+  const node = startNode()
+  node.put('p1', shell(FOREVER))
+  const first = Number((await node.becomes('p1', 'ONLINE'))?.pid)
+  await until('its start', () => startedPids(node, 'p1').length === 1)
+  const file = join(homeOf(node, 'p1'), 'process.json')
+  mkdirSync(`${file}.new`) // Each save fails, as on a full disk.
+  process.kill(first, 'SIGKILL')
+  await until('its restart', () => startedPids(node, 'p1').length === 2)
+  node.restart()
+  const pid = (await node.becomes('p1', 'ONLINE'))?.pid
+  t.same(startedPids(node, 'p1'), [first, pid].map(String))
+  rmSync(`${file}.new`, { recursive: true })
+  await until('the saved state', () => existsSync(file))
+  t.equal(JSON.parse(readFileSync(file, 'utf8')).born.pid, pid)
 })
 
 t.test('only a process of the right account is found', { skip: process.getuid?.() !== 0 && 'needs root' }, async t => {
