@@ -272,7 +272,7 @@ export class ProcessSupervisor {
   }
 
   /** The children get the time to stop that the process has: a script may have exited before the server that it ran. */
-  #stopChildren (leader: ProcessIdentity): void {
+  #stopChildren (leader: Pick<ProcessIdentity, 'pid'>): void {
     const { phase, desired: { stop: { signal, ms, kills } } } = this.#lifecycle
     // If a process has the leader's pid again, the group of that number is another one.
     const areLeft = (): boolean => {
@@ -286,7 +286,9 @@ export class ProcessSupervisor {
   }
 
   #handleExit (reason: string): void {
-    if (this.#options.endsChildren === true && this.#identity !== null) this.#stopChildren(this.#identity)
+    // A quick script may have exited before its identity was read.
+    const pid = this.#identity?.pid ?? this.#child?.pid
+    if (this.#options.endsChildren === true && pid !== undefined) this.#stopChildren({ pid })
     this.#accountLookup = null
     this.#child = null
     this.#identity = null

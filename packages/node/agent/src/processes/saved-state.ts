@@ -99,7 +99,8 @@ function unlessGone<Value> (read: () => Value): Value | null {
 }
 
 /** Signal the process group of a process. @returns why that failed, or an empty string */
-export const signalGroup = ({ pid }: ProcessIdentity, name: NodeJS.Signals): string => sendSignal(-pid, name)
+export const signalGroup = ({ pid }: Pick<ProcessIdentity, 'pid'>, name: NodeJS.Signals): string =>
+  sendSignal(-pid, name)
 
 export const signalProcess = ({ pid }: ProcessIdentity, name: NodeJS.Signals): string => sendSignal(pid, name)
 
