@@ -118,6 +118,14 @@ export async function setFdbEntries (
   await run('bridge', ['-batch', '-'], commands.join(''))
 }
 
+/** Tell this node the MACs of its guests. A `stale` entry is used at once, and ages like one that was learned. */
+export async function setNeighbours (
+  cards: ReadonlyArray<{ readonly address: string, readonly mac: string, readonly bridge: string }>
+): Promise<void> {
+  await changeLinks(cards.map(({ address, mac, bridge }) =>
+    `neighbour replace ${address} lladdr ${mac} dev ${bridge} nud stale`))
+}
+
 export const readIpv4Sysctl = async (name: string): Promise<number> =>
   Number(await readFile(`/proc/sys/net/ipv4/${name}`, 'utf8'))
 

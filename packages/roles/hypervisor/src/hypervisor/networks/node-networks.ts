@@ -18,7 +18,7 @@ import {
 import { Forwarding } from './forwarding.ts'
 import {
   announcement, applyNftScript, changeLinks, disableIpv6, type Links, listCounters, listLinks, listRoutedDevices,
-  readIpv4Sysctl, sendFrames, setFdbEntries, setFlooding, writeIpv4Sysctl
+  readIpv4Sysctl, sendFrames, setFdbEntries, setFlooding, setNeighbours, writeIpv4Sysctl
 } from './links.ts'
 import { cardDevices, isGuestPort, nodePrefix, otherPorts, portsOf } from './names.ts'
 import { deleteNodeRules, nodeRules, ownerName } from './node-rules.ts'
@@ -229,6 +229,9 @@ export class NodeNetworks {
       `link set ${devices.port} alias ${aliasOf(cluster, link)}`
     ]))
     await applyNftScript(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
+    // The node does not hear its own announcements, so it would answer to the MAC that had the address before. A full
+    // neighbour table refuses only new entries, which must not keep a guest from starting.
+    await setNeighbours(cards.map(({ link, bridge }) => ({ ...link, bridge }))).catch(() => {})
     this.#links = await listLinks()
     await this.#applyResolversAndPorts(local, this.#links)
     return cardsOfGuests.map(own => this.#withResolvers(own))

@@ -101,6 +101,18 @@ t.test('a replica finds its resolver at 127.0.0.11, which asks the name servers 
   await site.update({ dns: {} })
 })
 
+t.test('a guest with the address of a removed one resolves names and is reached at once', async t => {
+  const address = '10.21.0.33'
+  for (const id of ['former', 'heir']) {
+    const guest = await site.boot(a, id, { lan: address })
+    t.equal(await look(guest, 'web', '+timeout=2 +retry=0'), '10.21.0.10', `${id} need not wait for its announcement`)
+    await a.call('announce', guest.vm)
+    const answers = await Promise.all([a, b, web.host].map(async host => await host.call('ask', address)))
+    t.strictSame(answers, ['10.21.0.2', '10.21.0.3', '10.21.0.10'])
+    await a.call('detach', guest.vm)
+  }
+})
+
 t.test('a guest that has stopped is no longer answered', async t => {
   await site.update({ names: NAMES.filter(({ address }) => address !== '10.21.0.11') })
   t.same([await look(web, 'pool'), await look(web, 'both')], ['10.21.0.10', 'NXDOMAIN'])

@@ -95,13 +95,14 @@ export class Site {
     await this.update()
   }
 
-  /** Start a guest, as a driver does. @param addresses - by network */
+  /** Start a guest with new MACs, as a driver does. @param addresses - by network */
   async boot (node: Host, id: string, addresses: Readonly<Record<string, string>>): Promise<Guest> {
+    const serial = this.#hosts.length.toString(16).padStart(2, '0')
     const host = await this.#start().ready()
     const networks = Object.entries(addresses).map(([network, address]) => ({
       network,
       address,
-      mac: `02:00:00:00:${address.slice(3, 5)}:${address.slice(-2)}`
+      mac: `02:00:00:${serial}:${address.slice(3, 5)}:${address.slice(-2)}`
     }))
     const vm = readVm({
       id,
