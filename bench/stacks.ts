@@ -3,8 +3,7 @@
  * wordpress, redis, nginx and memory. Options: --stacks NAME,NAME (all), --engine hivemind|docker, --rounds N (20).
  *
  * Images are built once, and kept in node_modules/.cache/docker/images. Needs root, the packages of the long tests, and
- * also mariadb-server-core, mariadb-client-core, php-fpm, php-mysql and redis-tools; for Docker, iptables and
- * micromamba.
+ * also php-fpm, php-mysql and redis-tools; for Docker, iptables and micromamba.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

@@ -28,8 +28,8 @@ export const QUICK_PACKAGES = words(`
  * What `npm run test:long` needs.
  *
  * - Virtual machines: qemu, ovmf, genisoimage, and a kernel.
- * - Workloads: postgresql, python3-django with gunicorn and haproxy, python3-grpcio, ruby-sinatra with puma, and
- *   their database drivers.
+ * - Workloads: postgresql, mariadb, python3-django with gunicorn and haproxy, python3-grpcio, ruby-sinatra with puma,
+ *   and their database drivers.
  * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
  *   (examples of the manual), fish and zsh (completion scripts).
@@ -38,7 +38,8 @@ export const QUICK_PACKAGES = words(`
  */
 export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   qemu-system-x86 qemu-utils ovmf genisoimage
-  postgresql python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
+  postgresql mariadb-server-core mariadb-client-core
+  python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
   knot unbound prometheus docker-registry
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
   xfsprogs faketime strace

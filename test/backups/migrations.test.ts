@@ -6,14 +6,16 @@
  *
  * Roles: backup, deployer, hypervisor, nginx.
  */
-import { rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { Backups } from '../database/backups.ts'
-import { buildImage } from '../docker/stacks/images.ts'
+import {
+  databaseService, ENGINES, type Engine, IS_SWEEP, importImage, queriesOf, sql, TESTED_ENGINES
+} from '../database/engines.ts'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { s3Unavailable } from '../support/s3.ts'
 
@@ -24,28 +26,10 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const IS_SWEEP = process.env['SWEEP'] === 'all'
 const RETRIES = IS_SWEEP ? 6 : 1
 const LARGE_ROWS = 500_000
-
-const ENGINES = {
-  postgres: {
-    path: '/var/lib/postgresql/data',
-    environment: { POSTGRES_PASSWORD: 'example', PGPASSWORD: 'example' },
-    client: (host: string) => `psql -h ${host} -U postgres -Atqc`,
-    random: 'random()',
-    numbers: `generate_series(1, ${LARGE_ROWS})`
-  },
-  mariadb: {
-    path: '/var/lib/mysql',
-    environment: { MARIADB_ROOT_PASSWORD: 'x', MARIADB_DATABASE: 'shop', MARIADB_USER: 'shop', MARIADB_PASSWORD: 'x' },
-    client: (host: string) => `mariadb -h ${host} -u shop -px -D shop -Ne`,
-    random: 'rand()',
-    numbers: `seq_1_to_${LARGE_ROWS}`
-  }
-} as const
-/** It also names the application and its image. */
-type Engine = keyof typeof ENGINES
+/** Room for the large table, its rewritten copy and the logs of the database. */
+const SWEEP_SIZES = { postgres: '640M', mariadb: '900M' } as const
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
@@ -54,27 +38,21 @@ const { fleet } = cluster
 await fleet.init('a')
 await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'a')
 const { s3 } = await Backups.enable(cleanup, cluster)
-
-const sql = (app: Engine, statement: string, host = 'db'): string => `${ENGINES[app].client(host)} "${statement}"`
-const query = async (app: Engine, statement: string): Promise<string> => expectOk(await run([
-  'app', 'exec', app, 'db', '--data-dir', cluster.living.dataDir, '--timeout', '60s',
-  '--', 'sh', '-c', sql(app, statement, '127.0.0.1')
-])).stdout.trim()
+const query = queriesOf(cluster)
 
 async function apply (app: Engine, migration: string): Promise<CommandResult> {
   const { path, environment, random } = ENGINES[app]
   const base = { image: app, environment, storage_opt: { size: '64M' } }
   const client = { ...base, depends_on: { db: { condition: 'service_healthy' } }, stop_signal: 'SIGKILL' }
   const insert = sql(app, `INSERT INTO orders (amount) VALUES (${random} * 1000000)`)
-  const healthcheck = { test: sql(app, 'SELECT 1', '127.0.0.1'), interval: '1s', start_period: '3m' }
   const volumes = [`data:${path}`]
   const services = {
-    db: { ...base, volumes, healthcheck },
+    db: { ...base, ...databaseService(app) },
     load: { ...client, tmpfs: [path], command: ['sh', '-c', `while :; do ${insert}; sleep 0.1; done`] },
     migrate: { ...client, volumes, command: ['sh', '-c', migration], deploy: { mode: 'replicated-job' } }
   }
   const file = join(fleet.directory, 'compose.yaml')
-  const volume = { 'x-hivemind': { backup: 'daily', size: IS_SWEEP ? '640M' : '128M' } }
+  const volume = { 'x-hivemind': { backup: 'daily', size: IS_SWEEP ? SWEEP_SIZES[app] : '128M' } }
   writeFileSync(file, JSON.stringify({ name: app, services, volumes: { data: volume } }))
   return await cluster.run(['apply', '-f', file, '--yes', '--wait', '5m'])
 }
@@ -99,15 +77,12 @@ async function committed (app: Engine): Promise<readonly [string, string]> {
 
 const type = async (line = ''): Promise<CommandResult> => await cluster.run([...line.split(' '), '--yes'])
 
-for (const app of IS_SWEEP ? ['postgres', 'mariadb'] as const : ['postgres'] as const) {
-  const options = { skip: app === 'mariadb' && unavailable('mariadbd') }
+for (const app of TESTED_ENGINES) {
+  const options = { skip: unavailable(ENGINES[app].program) }
   const command = (release: number): string => `app restore ${app} --before-release ${release}`
 
   await t.test(`${app}: the printed command brings back a dropped table`, options, async t => {
-    const archive = join(fleet.directory, 'image.tar')
-    buildImage(app, archive)
-    await cluster.hivemind('image', 'import', app, archive)
-    rmSync(archive)
+    await importImage(cluster, app)
     expectOk(await apply(app, sql(app, 'CREATE TABLE orders (id serial PRIMARY KEY, amount int, note text)')))
     await cluster.hivemind('app', 'backup', app)
     await s3.kill()
@@ -129,7 +104,7 @@ for (const app of IS_SWEEP ? ['postgres', 'mariadb'] as const : ['postgres'] as 
 
   await t.test(`${app}: the snapshot outlasts the rewrite of a large table`, options, async t => {
     const { random, numbers } = ENGINES[app]
-    await query(app, `INSERT INTO orders (amount, note) SELECT ${random} * 1000, repeat('x', 200) FROM ${numbers}`)
+    await query(app, `INSERT INTO orders (amount, note) SELECT ${random} * 1000, repeat('x', 200) FROM ${numbers(LARGE_ROWS)}`)
     const [statement, rows] = await committed(app)
     const printed = await fail(app, 3 + RETRIES, sql(app, "UPDATE orders SET amount = 0, note = repeat('y', 190)"))
     t.not(await query(app, statement), rows)

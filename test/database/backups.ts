@@ -11,8 +11,8 @@ import { S3_KEYS, S3Server, s3Unavailable } from '../support/s3.ts'
 export class Backups {
   readonly s3: S3Server
   readonly #cluster: AppHosts
+  readonly #passwords: Record<string, string> = {}
   #recoveryKey = ''
-  #password: string | undefined
 
   private constructor (cluster: AppHosts, s3: S3Server) {
     this.#cluster = cluster
@@ -43,12 +43,12 @@ export class Backups {
     return JSON.parse(await this.#cluster.hivemind('app', 'backup', 'bank', '-o', 'json')).item
   }
 
-  /** What opens the first repository of the bank. */
-  async access (): Promise<ResticAccess> {
+  /** What opens the first repository of an application. */
+  async access (app = 'bank'): Promise<ResticAccess> {
     const ofCluster = clusterAccess({ location: this.s3.repository, keys: S3_KEYS }, this.#recoveryKey)
-    this.#password ??=
-      String(JSON.parse(await restic(ofCluster, ['dump', '--no-lock', 'latest', '/passwords.json']))['app/bank'])
-    return { repository: `${this.s3.repository}/app/bank`, password: this.#password, keys: S3_KEYS }
+    this.#passwords[app] ??=
+      String(JSON.parse(await restic(ofCluster, ['dump', '--no-lock', 'latest', '/passwords.json']))[`app/${app}`])
+    return { repository: `${this.s3.repository}/app/${app}`, password: this.#passwords[app], keys: S3_KEYS }
   }
 
   /** Read all of a backup with plain restic, which checks the hash of each block. @throws unless it is whole */
