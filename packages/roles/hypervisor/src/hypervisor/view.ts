@@ -6,7 +6,8 @@
  * networks, so it has a tracker of its own.
  */
 import {
-  BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport, movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows
+  BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport, movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
+  SALVAGE
 } from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
@@ -64,6 +65,8 @@ export interface View {
   readonly isFenced: boolean
   /** Whether the log has a manifest with `FILE_MOVES`. */
   readonly movesFiles: boolean
+  /** Whether the manifest in the log has the topic for damage, which came with `SALVAGE`. */
+  readonly mayReportDamage: boolean
   /** The log's lineage, images and networks, for the keepers of disks. It changes together with `vms`. */
   readonly tracked: TrackedLog
 }
@@ -93,7 +96,8 @@ class ViewTracker implements StateTracker<View> {
     net: NO_NETWORK_VIEW,
     tracked: new TrackedLog(),
     isFenced: false,
-    movesFiles: false
+    movesFiles: false,
+    mayReportDamage: false
   }
 
   apply ({ members, resources, feeds, lineage, capabilities }: StateChanges): void {
@@ -144,6 +148,7 @@ class ViewTracker implements StateTracker<View> {
       releaseSnapshots: snapshotsFor(self.id, rest),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
       movesFiles: this.#capabilities.includes(FILE_MOVES),
+      mayReportDamage: this.#capabilities.includes(SALVAGE),
       others: [...this.#members.values()]
         .filter(({ id }) => id !== self.id && this.#facts.has(id))
         .map(member => otherNode(member, this.#facts.get(member.id) ?? {}))

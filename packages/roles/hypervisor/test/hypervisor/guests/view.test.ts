@@ -1,6 +1,8 @@
 /** What hypervisors see of each other. */
+import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import t from 'tap'
+import { DamageSightings } from '../../../src/hypervisor/backups/sightings.ts'
 import { role } from '../../../src/hypervisor/index.ts'
 import { hashFacts, trackView } from '../../../src/hypervisor/view.ts'
 
@@ -46,4 +48,15 @@ t.test('a node that is shut out is in no network and has no ticket for standbys,
   }
   t.strictSame(grantedIf(true), [])
   t.strictSame(grantedIf(false), ['10.0.0.2', 'hash'])
+})
+
+t.test('damage is published only once the manifest in the log has its topic', async t => {
+  const [tracker, none, sightings] = [trackView(), { put: [], drop: [] }, new DamageSightings()]
+  for (const [capabilities, expected] of [[[PROTECTED_VOLUMES], 0], [role.manifest.performs, 1]] as const) {
+    tracker.apply({ members: none, resources: none, feeds: none, capabilities })
+    const view = tracker.view({ self: { id: 'A', name: 'a' }, degraded: false })
+    let published = 0
+    sightings.report({ view, publish: () => { published++ } }, 'secret')
+    t.equal(published, expected)
+  }
 })
