@@ -134,6 +134,8 @@ function keptDisksOf (resource: string, row: GuestRow | undefined, disk: OwnDisk
   return cluster.nodes
     .flatMap(node => keptIn(node.facts).map(kept => ({ ...kept, node })))
     .filter(({ name }) => name === resource || isStandbyName(name, resource))
+    // A node can report any ID, and an adoption would overwrite the resource that has it.
+    .filter(({ id, name }) => id === row?.id || !cluster.resources.some(one => one.id === id && one.name !== name))
     // A disk expires a fixed time after `volume remove`, while those that a restore has replaced before never do.
     .sort((one, other) => other.deleteAt - one.deleteAt || one.name.length - other.name.length)
     .map(({ id, name, node }) => ({ id, node, wasStandby: name !== resource, returnsBy: returnOf(id) }))

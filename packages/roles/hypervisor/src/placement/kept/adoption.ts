@@ -51,6 +51,7 @@ export async function adopt (
   const present = context.view.rows.get(id)
   const name = wanted ?? present?.name ?? kept.name
   checkFree(kept, name, context.view)
+  expectSameGuest(kept, present, wanted)
   const added = await addDependencies(saved, context)
   await freeAddresses(kept, context)
   const { view } = context
@@ -83,6 +84,15 @@ function expectSavedGuest ({ id, name, host }: KeptDisks): SavedGuest {
   if (saved !== null) return saved
   throw new Error(`${host.name} has not told how ${name} was defined. It tells that for some hundred guests at a time: ` +
     'adopt or discard others first')
+}
+
+/** A node can report any id under any name, so the guest of another node is replaced only under its present name. */
+function expectSameGuest (
+  { name, host }: KeptDisks, present: ResourceRow | undefined, wanted: string | undefined
+): void {
+  if (present === undefined || present.parent === host.id || [name, wanted].includes(present.name)) return
+  throw new Error(`${host.name} calls these disks ${name}, but they would replace those of ${present.name}. Only if ` +
+    `that is the same guest under another name, use --as ${present.name}. Nothing was changed`)
 }
 
 /** @throws if the name is taken, or if the guest may be running on another node that the log names */

@@ -76,3 +76,10 @@ t.test('a volume is not replaced while a container uses it', async t => {
     await t.rejects(run('adopt', { names: ['volume.rows'], node: 'a' }), /db is running; shut it down first/)
   }
 })
+
+t.test('disks with the id of a guest of another name replace it only if --as names it', async t => {
+  const run = cluster([db], { A: kept({ ...db, name: 'web' }), B: { v1: stopped } })
+  const input = { names: ['V1'], node: 'a' }
+  for (const as of [undefined, 'old']) await t.rejects(run('adopt', { ...input, as }), /would replace those of db/)
+  t.match(await run('adopt', { ...input, as: 'db' }), [{ name: 'db', node: 'a' }])
+})
