@@ -104,17 +104,16 @@ export async function orderRelease (
 
   const volumes = new VolumeIdentity(head.app, present, new Snapshot(view))
   const needsAdmin = adminReasons(application, inventory.running, services)
-  const findings = dataFindings(head.app, scaledServices(draft), new Snapshot(view), head.at)
+  // Somebody who may not change the application learns nothing about its values, or the external volumes that it names.
+  const mayChange = isAdmin || needsAdmin.length === 0
+  const findings = dataFindings(head.app, mayChange ? scaledServices(draft) : [], new Snapshot(view), head.at)
   const refusals = [
     ...stateRefusals(head.app, inventory), ...draft.changed || app?.removing ? findings.refusals : [],
     ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
     ...draft.changed ? networks.refusals(services, inventory.running) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
     ...volumes.refusals(services, safeguards),
-    // Somebody who may not change the application learns nothing about its values.
-    ...isAdmin || needsAdmin.length === 0
-      ? unsetVariableRefusals(safeguards?.unset ?? [], services, application, parts)
-      : [],
+    ...mayChange ? unsetVariableRefusals(safeguards?.unset ?? [], services, application, parts) : [],
     ...head.origin === 'apply' && !isAdmin ? journalTagRefusals(head.app, draft, application) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [conflictMessage(head.app)] : [],

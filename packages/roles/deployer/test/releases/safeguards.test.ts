@@ -135,3 +135,12 @@ t.test('an operator learns nothing about the values of an admin-only application
   const deployer = await serving(withUrl('key', { rights: { privileged: true } }))
   await t.rejects(deployer.apply(withUrl(''), { safeguards: UNSET }), /only an admin may change shop: [^;]*$/)
 })
+
+t.test('only a plan for an admin tells what has become of an external volume', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  const lost = { driver: 'hivemind-volume', installed: true, install: 1, placed: 1, made: 1 }
+  deployer.put('vm', 'volume.bank_data', lost, { 'hivemind-app': 'bank' })
+  const services = { db: mounting('bank_data', { external: true }) }
+  t.match((await deployer.plan(services, ADMIN)).refusals.join(), /on a node that has left/)
+  t.notMatch(JSON.stringify(await deployer.plan(services)), /on a node that has left/)
+})
