@@ -7,8 +7,9 @@ import * as z from 'zod'
 import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
 import { filesInput, sendFiles } from './files/request.ts'
-import { presentBackups } from './health/generations.ts'
-import { readWhole, repair } from './health/orders.ts'
+import { repairRemedy } from './health/damage.ts'
+import { hasOnlyDamagedBackups, presentBackups } from './health/generations.ts'
+import { ONLY_DAMAGED, readWhole, repair } from './health/orders.ts'
 import type { Holder } from './holder.ts'
 import { damageProblems, readOnlyProblem, roleProblems } from './problems.ts'
 import { awaitingUpload } from './release-snapshots.ts'
@@ -81,9 +82,15 @@ async function * followUpload (
   const isAwaited = (): boolean => awaitingUpload(worker.subject).some(one => one.release === release)
   for (let shown = ''; isAwaited(); await delay(POLL_MS, null, { signal: context.signal })) {
     worker = await workerOf(holder, subject, context)
+    if (worker.reader.damage !== undefined) {
+      throw new Error(`the snapshot before release ${release} stays on its node while the repository is damaged. ` +
+        `Nothing was changed. ${repairRemedy(subject)}`)
+    }
     const failure = worker.failures.get('upload-snapshot')
     if (failure !== undefined && failure.tries > triesMax) {
-      throw new Error(`the snapshot before release ${release} cannot be uploaded yet: ${failure.cause}. Its node keeps ` +
+      // The errors of restic have the address of the repository, which the token of a deployer must not learn.
+      const cause = context.caller.scope === undefined ? failure.cause : 'an operator sees why in hivemind problems'
+      throw new Error(`the snapshot before release ${release} cannot be uploaded yet: ${cause}. Its node keeps ` +
         'it, so remove the cause and repeat this command. Nothing was changed')
     }
     worker.endBackoff()
@@ -142,7 +149,8 @@ function expectSubject (view: BackupView, name: string): Subject {
 async function * readBack (holder: Holder, name: string | undefined, context: Asked): AsyncGenerator<object> {
   await context.refresh()
   const subjects = name === undefined
-    ? Object.values(context.view.subjects).filter(one => one.name === CLUSTER || presentBackups(one).length > 0)
+    ? Object.values(context.view.subjects)
+      .filter(one => one.name === CLUSTER || presentBackups(one).length > 0 || hasOnlyDamagedBackups(one))
     : [expectSubject(context.view, name)]
   for (const subject of subjects) {
     yield { text: `reading ${subject.name}` }
@@ -154,6 +162,11 @@ async function * repairAndBackUp (holder: Holder, given: string, context: Asked)
   await context.refresh()
   const { name, sources } = expectSubject(context.view, given)
   const folder = await repair(holder, await workerOf(holder, name, context), context)
+  const { subject } = await workerOf(holder, name, context)
+  if (sources.length + awaitingUpload(subject).length === 0 && hasOnlyDamagedBackups(subject)) {
+    const { cause, remedy } = ONLY_DAMAGED
+    throw incomplete(`${name} has a new repository, but no data to back up again, so ${cause}. ${remedy}`)
+  }
   const text = folder === undefined
     ? `no damage of ${name} is known, so it keeps its repository`
     : `backups of ${name} now go to the folder ${folder}; the damaged one stays as it is`

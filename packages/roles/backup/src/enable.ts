@@ -1,12 +1,12 @@
 /** `backup enable`: checks a target, and then lets the cluster use it. */
 import { isDeepStrictEqual } from 'node:util'
 import { backupLocation, repositoryAccess } from '@hivemind/contracts'
-import { accessProblem, isDamaged, isMissing } from '@hivemind/system/restic'
+import { accessProblem, folderOf, isDamaged, isMissing } from '@hivemind/system/restic'
 import * as z from 'zod'
 import { damageOf, newHealth, showsDamage, writeHealth } from './health/damage.ts'
-import { healthOf, presentAccess, presentBackups } from './health/generations.ts'
+import { generationOf, healthOf, presentAccess, presentBackups } from './health/generations.ts'
 import { type Holder, readTarget } from './holder.ts'
-import { derive, TARGET_SECRET, type Target } from './target.ts'
+import { accessTo, derive, secretOf, TARGET_SECRET, type Target } from './target.ts'
 import { type Backup, CLUSTER, emptySubject, isWhole, type Subject, storedBytes } from './view.ts'
 import type { BackupContext } from './worker.ts'
 
@@ -46,7 +46,9 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
   if (isTakeover && !readOnly && !yes)
     throw new Error('this cluster may be a copy; if no other cluster writes to that repository any more, add --yes')
   const findings = readOnly ? [] : await inspect(holder, target, recoveryKey, context)
-  const lost = findings.flatMap(one => one.lost)
+  const lost = readOnly
+    ? []
+    : [...findings.flatMap(one => one.lost), ...await lostBeforeRepairs(holder, target, context)]
   if (lost.length > 0 && !forgetMissing) {
     throw new Error(`${target.location} lacks ${lost.length} of the listed backups; copy them there, or add ` +
       '--forget-missing to take them off the list')
@@ -112,4 +114,26 @@ async function inspect (
     }
   }
   return findings
+}
+
+/** Which recorded backups of earlier generations a target lacks. These are known to be damaged, so it only lists. */
+async function lostBeforeRepairs (
+  { openStore }: Holder, target: Target, { view, signal }: BackupContext
+): Promise<readonly Backup[]> {
+  const lost: Backup[] = []
+  for (const subject of Object.values(view.subjects)) {
+    for (let generation = 1; generation < generationOf(subject); generation++) {
+      const backups = subject.backups.filter(({ secret }) => secret === secretOf(folderOf(subject.name, generation)))
+      if (backups.length === 0) continue
+      const access = accessTo(target, subject.name, generation)
+      try {
+        const found = await openStore(access, signal).snapshotIds()
+        lost.push(...backups.filter(backup => !isWhole(backup, found)))
+      } catch (error) {
+        if (isMissing(error)) lost.push(...backups)
+        else if (!showsDamage(error, access)) throw error
+      }
+    }
+  }
+  return lost
 }

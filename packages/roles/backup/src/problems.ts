@@ -3,6 +3,7 @@ import { BACKUP_ROLE } from '@hivemind/contracts'
 import { gauge, type Metric, type Problem } from '@hivemind/role'
 import { repairRemedy } from './health/damage.ts'
 import type { Holder } from './holder.ts'
+import { awaitingUpload } from './release-snapshots.ts'
 import { MINUTE_MS } from './retention.ts'
 import { type Activity, CLUSTER_INTERVAL_MS, newestAt } from './steps.ts'
 import { CLUSTER, hasData } from './view.ts'
@@ -66,9 +67,10 @@ export function problemsOf (holder: Holder): Problem[] {
 }
 
 export const damageProblems = ({ workers }: Holder): Problem[] =>
-  [...workers].filter(([, { reader }]) => reader.damage !== undefined).map(([object, { reader }]) => ({
+  [...workers].filter(([, { reader }]) => reader.damage !== undefined).map(([object, { reader, subject }]) => ({
     object, severity: 'warning', type: 'backup-damaged', remedy: repairRemedy(object),
-    cause: `even new backups of ${object} may not be restorable: ${reader.damage}`
+    cause: `even new backups of ${object} may not be restorable: ${reader.damage}` +
+      (awaitingUpload(subject).length === 0 ? '' : '; its snapshots before releases are not uploaded meanwhile')
   }))
 
 function unreadProblems ({ workers, session }: Holder): Problem[] {

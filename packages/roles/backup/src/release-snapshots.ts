@@ -1,7 +1,7 @@
 /** How the snapshots before releases become backups, and how long these are kept. Pure. */
-import { type BackupRecord, isMisdated } from '@hivemind/contracts'
+import { type BackupRecord, isMisdated, newestBackupFirst } from '@hivemind/contracts'
 import type { Order } from './steps.ts'
-import { type Backup, isRegular, type Job, type LoggedSnapshot, type Subject } from './view.ts'
+import { type Backup, type BackupView, isRegular, type Job, type LoggedSnapshot, type Subject } from './view.ts'
 
 const KEPT = { count: 5, ms: 7 * 86_400_000 } as const
 
@@ -21,8 +21,11 @@ export const uploadOrders = ({ id: snapshot, volumes }: LoggedSnapshot): Order[]
 export type Moment = Pick<BackupRecord, 'at' | 'beforeRelease' | 'olderThanIndex'> & { readonly isAdminOnly?: true }
 
 /** An upload can be late, so its record takes its place behind the backups that were made since the snapshot. */
-export function momentOf (snapshot: LoggedSnapshot, { backups }: Subject, now: number): Moment {
-  const { at, release, orderIndex, isAdminOnly } = snapshot
+export function momentOf (snapshot: LoggedSnapshot, { subjects }: BackupView, now: number): Moment {
+  const { app, volumes, at, release, orderIndex, isAdminOnly } = snapshot
+  // A volume that no release mounts is a subject of its own, and a restore chooses among the backups of both.
+  const backups = [`app/${app}`, ...volumes.map(({ name }) => `volume/${name}`)]
+    .flatMap(name => subjects[name]?.backups ?? []).sort(newestBackupFirst)
   const next = backups.findLast(one =>
     isRegular(one) && one.changedIndex > orderIndex && (one.at >= at || isMisdated(at, now)))
   return {

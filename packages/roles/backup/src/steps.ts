@@ -34,6 +34,8 @@ export interface SubjectState {
   readonly mayWrite: boolean
   /** False while the repository is being read back, or is known to be damaged. */
   readonly mayPrune: boolean
+  /** Snapshots before releases then stay on their nodes, which would delete the only good copy after an upload. */
+  readonly isDamaged: boolean
   /** The digest that the secret for hypervisors should have. */
   readonly granted: string
   /** The folder of the cluster's backups for the present recovery key. */
@@ -78,7 +80,7 @@ export function * stepsFor (state: SubjectState): Generator<Step, void, void> {
   if (name === CLUSTER && isClusterDue(state)) yield { type: 'save-cluster', activity: 'backup' }
   // One run with data at a time, so that `momentOf` knows every backup that has begun earlier.
   if (isIdle('backup') && isIdle('upload-snapshot')) {
-    yield * uploadSnapshot(state)
+    if (!state.isDamaged) yield * uploadSnapshot(state)
     yield * saveSources(state)
   }
   if (isIdle('save-images')) yield * saveImages(state)
@@ -98,7 +100,8 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   const snapshot = uploadedBy(jobs[0], state.subject)
   const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
   // An upload that was complete when its snapshot was dropped still counts.
-  const isCalledOff = snapshot === undefined || (snapshot.state !== 'taken' && done.length < jobs.length)
+  const isCalledOff =
+    snapshot === undefined || (snapshot.state === 'taken' ? state.isDamaged : done.length < jobs.length)
   if (activity === 'upload-snapshot' && isCalledOff) return yield end
   const [failure] = jobs.flatMap(job => failureOf(job, state) ?? [])
   if (failure !== undefined) return yield { ...end, failure }
@@ -106,7 +109,7 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   if (isFetch || isMisdated(run.orderedAt, state.now)) return yield end
   // An impossible time gives way to that of the order. A later one would promise writes that the backup lacks.
   const at = Math.max(run.orderedAt, Math.min(...done.map(fact => fact.at > state.now ? 0 : fact.at)))
-  const moment = snapshot === undefined ? { at } : momentOf(snapshot, state.subject, state.now)
+  const moment = snapshot === undefined ? { at } : momentOf(snapshot, state.view, state.now)
   yield { type: 'record', activity, run: jobs, moment, parts: done.flatMap(({ parts }) => parts) }
 }
 

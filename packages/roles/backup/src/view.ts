@@ -107,7 +107,7 @@ export interface BackupView {
   readonly awaitsUpgrade: boolean
   /** Whether the log takes the health of repositories. A holder of release 0.1.3 would ignore a repair. */
   readonly keepsHealth: boolean
-  /** Where hypervisors have met damage. */
+  /** Where hypervisors say that they have met damage, each with the id of its node. */
   readonly sightings: ReadonlyArray<{ readonly node: string, readonly secret: string, readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
   readonly nodes: Readonly<Record<string, Node>>
@@ -170,7 +170,7 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
     lineage, subjects, nodes, lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
     keepsHealth: capabilities.includes(READ_BACK),
     sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)]
-      .flatMap(([id, { facts }]) => facts.sightings.map(one => ({ ...one, node: nodes[id]?.name ?? id }))),
+      .flatMap(([id, { facts }]) => facts.sightings.map(one => ({ ...one, node: id }))),
     awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)
   }
 }

@@ -102,6 +102,7 @@ export class Worker {
     const state: SubjectState = {
       subject, view, config, now, mayWrite: mayWrite(this.#session),
       mayPrune: this.reader.running?.step.type !== 'read' && this.reader.health?.damage === undefined,
+      isDamaged: this.reader.damage !== undefined,
       granted: digestOf(grantOf(target, this.#name, generationOf(subject))),
       clusterFolder: presentFolder(subject, recoveryKey), requestedAt: this.requestedAt, recordedAt: this.#recordedAt,
       since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)

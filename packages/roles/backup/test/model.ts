@@ -3,12 +3,14 @@
  * clock. Each effect of the holder can fail before or after it happens, and the invariants are checked after each.
  */
 import assert from 'node:assert/strict'
-import { setImmediate as turn } from 'node:timers/promises'
+import { Readable } from 'node:stream'
+import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import {
   BACKUP_JOBS, type BackupJobFact, DAMAGE_SIGHTINGS, READ_BACK, RELEASE_SNAPSHOT, type RepositoryAccess, VOLUME_DRIVER
 } from '@hivemind/contracts'
 import type { NewResource, ResourceChange, ResourceRow } from '@hivemind/role'
 import { ResticError, type Snapshot } from '@hivemind/system/restic'
+import { asksOf } from '../src/commands.ts'
 import { config } from '../src/config.ts'
 import { enable, enableInput } from '../src/enable.ts'
 import { repair } from '../src/health/orders.ts'
@@ -39,6 +41,8 @@ export class World {
   readonly reads: string[] = []
   readsHang = false
   sightings: Array<{ secret: string, at: number }> = []
+  /** The node that reports them. */
+  witness = 'a'
   recoveryKey = 'first'
   /** Why the server refuses everything. */
   outage: string | null = null
@@ -86,7 +90,7 @@ export class World {
       capabilities: this.capabilities,
       feeds: nodes.flatMap(origin => Object.entries({
         [BACKUP_JOBS]: this.#facts, hypervisors: { node: { images: this.images } },
-        [DAMAGE_SIGHTINGS.name]: { sightings: this.sightings }
+        [DAMAGE_SIGHTINGS.name]: { sightings: origin === this.witness ? this.sightings : [] }
       }).map(([topic, facts]) => ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })))
     })
     return this.#view
@@ -136,6 +140,15 @@ export class World {
 
   async repair (subject: string): Promise<string | undefined> {
     return await repair(this.holder, this.holder.workers.get(subject) ?? assert.fail(), this.#process.context)
+  }
+
+  /** Send an ask that streams, and take turns until it has ended. */
+  async ask (name: string, input: object, caller: object = { isAdmin: true }): Promise<unknown[]> {
+    const context = Object.create(this.#process.context, { caller: { value: caller } })
+    const answer = asksOf(this.holder)[name]?.answer(input as never, context)
+    const rows = Readable.from(answer as AsyncIterable<unknown>).toArray()
+    while (await Promise.race([rows, delay(20)]) === undefined) await this.run(1)
+    return await rows
   }
 
   changeHolder (): void { this.#process = this.#start() }

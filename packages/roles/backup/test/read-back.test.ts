@@ -116,3 +116,60 @@ t.test('a snapshot of the cluster from a clock that was ahead hides no later one
   const ahead = { id: 'ahead', at: world.now + DAY_MS, tags: ['lineage=0', 'index=1'] }
   t.equal(newestFirst([ahead, ...snapshots])[0], snapshots.at(-1))
 })
+
+async function damaged (): Promise<World> {
+  const world = await backedUp()
+  world.damage.set(FOLDER, lasting())
+  world.sightings = [{ secret: secretOf(SHOP), at: 1 }]
+  await world.run(3)
+  return world
+}
+
+const savedReleases = ({ shop }: World) => shop.backups.flatMap(({ beforeRelease }) => beforeRelease ?? [])
+
+t.test('a snapshot stays on its nodes until the repair, which leaves no problem', async t => {
+  const world = await damaged()
+  world.takeSnapshot(2)
+  await world.run(10)
+  t.strictSame(savedReleases(world), [])
+  await t.rejects(world.ask('snapshot-upload', { name: 'shop', release: 2 }), /hivemind backup repair app\/shop/)
+  await world.ask('backup-repair', { name: SHOP })
+  t.strictSame([savedReleases(world), world.problems], [[2], []])
+})
+
+t.test('an upload during which damage is seen does not count', async t => {
+  const world = await backedUp()
+  world.takeSnapshot(2)
+  await world.run(1)
+  t.equal(world.shop.jobs.length, 2)
+  world.damage.set(FOLDER, lasting())
+  world.sightings = [{ secret: secretOf(SHOP), at: 1 }]
+  await world.run(5)
+  t.strictSame([savedReleases(world), world.shop.jobs], [[], []])
+})
+
+t.test('the backups of a removed application count as damaged after a repair, until they are given up', async t => {
+  const world = await damaged()
+  const outcomes = async () => (await world.ask('backup-read-back', {})).flatMap(row => Object(row).outcome ?? [])
+  for (const name of ['shop', 'shop.1', 'shop.db.1', 'volume.shop_a', 'volume.shop_b']) world.remove(name)
+  await t.rejects(world.ask('backup-repair', { name: SHOP }), /all backups of its data are in a damaged folder/)
+  t.strictSame(await outcomes(), ['whole', 'damaged'])
+  await world.enable()
+  world.isChecked = false
+  world.repositories.delete(FOLDER)
+  await t.rejects(world.enable(), /lacks 1 of the listed backups/)
+  await world.enable({ forgetMissing: true })
+  t.strictSame([await outcomes(), world.shop.backups], [['whole'], []])
+})
+
+t.test('false reports cause one whole read a day, and none if their node lacks the keys', async t => {
+  for (const [witness, expected] of [['a', 2], ['c', 0]] as const) {
+    const world = Object.assign(await backedUp(), { witness })
+    for (let at = 1; at <= 5; at++) {
+      world.sightings = [{ secret: secretOf(SHOP), at }]
+      await world.run(3)
+    }
+    await passDays(world, 1)
+    t.strictSame([world.reads.filter(part => part === '1/1').length, world.problems], [expected, []])
+  }
+})

@@ -1,4 +1,5 @@
 /** The snapshots before releases are uploaded, ordered and kept beside the regular backups. */
+import { newestBackupFirst } from '@hivemind/contracts'
 import t from 'tap'
 import { DAY_MS, HOUR_MS } from '../src/retention.ts'
 import { hasData } from '../src/view.ts'
@@ -43,4 +44,27 @@ t.test('a snapshot is uploaded after its application was removed', async t => {
   for (const name of ['shop', 'shop.1', 'shop.db.1']) world.remove(name)
   await world.run(10)
   t.strictSame(listOf(world), [2, 'regular'])
+})
+
+t.test('a late upload does not outrank a newer backup of a volume that no release mounts', async t => {
+  const world = await enabled()
+  world.takeSnapshot(2)
+  const [regular] = world.shop.backups.filter(hasData)
+  const { kind = '', definition } = world.rows.get(regular?.name ?? '') ?? {}
+  world.put(kind, 'newer', { definition: { ...definition, subject: 'volume/shop_a', at: world.now + 1 } })
+  await world.run(5)
+  const all = [...world.shop.backups.filter(hasData), ...world.view.subjects['volume/shop_a']?.backups ?? []]
+  t.strictSame(all.sort(newestBackupFirst).map(one => one.beforeRelease ?? one.name), ['newer', 2, regular?.name])
+})
+
+t.test('a deployer does not get the error of restic', async t => {
+  const world = await enabled()
+  world.outage = '/bucket is down'
+  world.takeSnapshot(2)
+  const input = { name: 'shop', release: 2 }
+  await t.rejects(world.ask('snapshot-upload', input), /bucket is down/)
+  await t.rejects(
+    world.ask('snapshot-upload', input, { scope: {} }),
+    /yet: an operator sees why in hivemind problems\./
+  )
 })

@@ -5,7 +5,7 @@
 import type { RepositoryAccess, RepositoryHealth } from '@hivemind/contracts'
 import { clusterAccess, clusterFolder, folderOf } from '@hivemind/system/restic'
 import { accessTo, secretOf, type Target } from '../target.ts'
-import { type Backup, CLUSTER, type Subject } from '../view.ts'
+import { type Backup, CLUSTER, hasData, type Subject } from '../view.ts'
 
 /** Here and below, only the cluster's own repository depends on the recovery key. */
 export const firstFolderOf = ({ name }: Subject, recoveryKey: string): string =>
@@ -34,3 +34,7 @@ export function presentBackups (subject: Subject, recoveryKey = ''): Backup[] {
   const [folder, secret] = [presentFolder(subject, recoveryKey), presentSecret(subject)]
   return subject.backups.filter(one => subject.name === CLUSTER ? one.parts[0]?.name === folder : one.secret === secret)
 }
+
+/** Whether all backups of a subject's data are in repositories that were given up as damaged. */
+export const hasOnlyDamagedBackups = (subject: Subject): boolean =>
+  subject.name !== CLUSTER && subject.backups.some(hasData) && !presentBackups(subject).some(hasData)

@@ -4,7 +4,7 @@ import { incomplete } from '@hivemind/role'
 import type { Holder } from '../holder.ts'
 import type { BackupContext, Worker } from '../worker.ts'
 import { newHealth, repairRemedy, writeHealth } from './damage.ts'
-import { generationOf, presentFolder } from './generations.ts'
+import { generationOf, hasOnlyDamagedBackups, presentFolder } from './generations.ts'
 
 const POLL_MS = 200
 
@@ -15,6 +15,12 @@ export interface ReadResult {
   readonly cause: string
   readonly remedy: string
 }
+
+export const ONLY_DAMAGED = {
+  cause: 'all backups of its data are in a damaged folder',
+  remedy: 'Restore one, with --salvage if necessary, and back it up again. If nobody needs them, delete that folder, ' +
+    'and repeat hivemind backup enable with --forget-missing'
+} as const
 
 function requireHealth ({ view }: BackupContext): void {
   if (!view.keepsHealth) throw new Error('repositories are read back and repaired only after hivemind upgrade finish')
@@ -30,6 +36,12 @@ export async function readWhole (holder: Holder, worker: Worker, context: Backup
   }
   const { damage } = reader
   if (damage !== undefined) return { subject, outcome: 'damaged', cause: damage, remedy: repairRemedy(subject) }
+  if (hasOnlyDamagedBackups(worker.subject)) {
+    const remedy = worker.subject.sources.length > 0
+      ? `Make a new one: hivemind app backup ${subject}`
+      : ONLY_DAMAGED.remedy
+    return { subject, outcome: 'damaged', cause: ONLY_DAMAGED.cause, remedy }
+  }
   const cause = request.hasEnded ? reader.failure?.cause : 'its present repository has no backup yet'
   return { subject, outcome: cause === undefined ? 'whole' : 'unread', cause: cause ?? '', remedy: '' }
 }

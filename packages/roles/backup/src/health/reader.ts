@@ -5,7 +5,7 @@
  */
 import type { RepositoryHealth } from '@hivemind/contracts'
 import { backoffMs } from '@hivemind/system'
-import { HOUR_MS, MINUTE_MS } from '../retention.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../retention.ts'
 import { digestOf } from '../target.ts'
 import { isWhole, type Subject, storedBytes } from '../view.ts'
 import type { Session } from '../worker.ts'
@@ -35,6 +35,9 @@ export class Reader {
   #tries = 0
   #requests: ReadRequest[] = []
   #recoveryKey = ''
+  /** The nodes that have had the keys. They stay, because a report can arrive after its job or restore has ended. */
+  readonly #witnesses = new Set<string>()
+  #falseAlarmAt = -Infinity
 
   constructor (subject: () => Subject, session: Session) {
     this.#subject = subject
@@ -61,6 +64,8 @@ export class Reader {
   nextStep (recoveryKey: string, mayRead: boolean): ReaderStep | undefined {
     if (this.#recoveryKey !== recoveryKey) this.running?.stop.abort()
     this.#recoveryKey = recoveryKey
+    const { hosts, jobs } = this.#subject()
+    for (const id of [...hosts, ...jobs.map(({ node }) => node)]) this.#witnesses.add(id)
     if (this.health?.damage !== undefined) this.suspicion = undefined
     const step = this.#wantedStep(mayRead)
     // A read can take hours, and new damage must not wait so long for the log.
@@ -86,11 +91,14 @@ export class Reader {
 
   /** What hypervisors report about the present repository, unless it was read whole since. */
   #sighted (): { readonly cause: string, readonly digest: string } | undefined {
+    const { context: { view }, now } = this.#session
+    // Without this pause, a hacked node could cause one whole read after another, and prevent every prune.
+    if (Math.abs(now() - this.#falseAlarmAt) < DAY_MS) return undefined
     const secret = presentSecret(this.#subject())
-    const all = this.#session.context.view.sightings.filter(one => one.secret === secret)
+    const all = view.sightings.filter(one => one.secret === secret && this.#witnesses.has(one.node))
     const digest = digestOf(all.map(({ at }) => at).sort().join())
     if (all[0] === undefined || digest === this.health?.refuted) return undefined
-    return { cause: `the node ${all[0].node} could not read a part of it`, digest }
+    return { cause: `the node ${view.nodes[all[0].node]?.name ?? all[0].node} could not read a part of it`, digest }
   }
 
   start (step: ReaderStep): void {
@@ -121,8 +129,9 @@ export class Reader {
     signal.throwIfAborted()
     if (cause !== undefined) return await this.#write({ ...health, damage: damageOf(cause, true) }, 'it is damaged')
     // While there is damage, every read is a whole one.
-    const { damage: _refuted, ...sound } = health
+    const { damage: refuted, ...sound } = health
     const readAt = this.#session.now()
+    if (refuted?.isConfirmed === false) this.#falseAlarmAt = readAt
     const dueAt = nextDueAt(health, part, readAt)
     await this.#write({ ...sound, readAt, dueAt, ...sighted && { refuted: sighted.digest } }, 'it was read back')
   }
