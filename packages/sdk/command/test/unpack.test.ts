@@ -83,6 +83,14 @@ t.test('devices, links that may lead outside, and second entries of a name are l
     t.equal(readFileSync(join(folder, 'out', name), 'utf8'), 'first')
 })
 
+t.test('a name that is left out shows its undecodable byte, which restic drops from the plain header', async t => {
+  const extended = new Pax({ path: 'in/bad?' }).encode()
+  extended[extended.lastIndexOf('?')] = 0xff
+  const archive = Buffer.concat([extended, archiveOf({ path: 'in/bad' }, { path: 'in/good' })])
+  const { leftOut } = await unpackArchive(inPieces(archive), into(t.testdir()))
+  t.strictSame(leftOut.map(({ path }) => path), ['bad\uFFFD'])
+})
+
 t.test('an entry outside the root refuses the whole archive', async t => {
   const folder = t.testdir()
   const entries: Entry[] = [

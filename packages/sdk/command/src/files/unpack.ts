@@ -123,9 +123,11 @@ class Unpacker {
     // `tar` drops a name that it cannot decode, and uses the shortened one of the plain header instead.
     const isMisread = (['path', 'linkpath'] as const).some(field => entry[field]?.includes('\uFFFD') === true ||
       (new RegExp(`^\\d+ ${field}=`, 'm').test(this.#header) && entry.extended?.[field] === undefined))
+    // The extended header still shows where the undecodable bytes are.
+    const [, fullName = entry.path] = /^\d+ path=(.*\uFFFD.*)$/m.exec(this.#header) ?? []
     this.#header = ''
     const path = isMisread
-      ? namesIn(entry.path).slice(namesIn(this.#options.root).length).join('/')
+      ? namesIn(fullName).slice(namesIn(this.#options.root).length).join('/')
       : this.#below(entry.path)
     if (this.#options.select?.(path) !== false) {
       if (isMisread) this.#leaveOut(path, 'its name has a line break, or is not UTF-8')
