@@ -71,7 +71,12 @@ function answer (
   return { ...plan, restore: { id, ...source, volumes: shown, stranded: [], ...more } }
 }
 
-const hasAdminOnlyBackup = ({ volumes }: Selection): boolean => volumes.some(({ backup }) => backup?.isAdminOnly)
+function backupAdminReasons ({ volumes }: Selection): readonly string[] {
+  const subjects = volumes.flatMap(({ backup }) => backup?.isAdminOnly === true ? backup.subject : [])
+  return [...new Set(subjects.map(subject => subject.startsWith('app/')
+    ? 'it was admin-only at that backup'
+    : 'that backup was made while no release mounted the volume'))]
+}
 
 /** The volumes are written one after the other, because the head of a set must come first. */
 async function writeVolumes ({ volumes }: Selection, { context, set, now }: Order): Promise<void> {
@@ -123,7 +128,7 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
     services: base.services.map((one): ServiceChange =>
       restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one),
     needsAdmin: [
-      ...base.needsAdmin, ...hasAdminOnlyBackup(selection) ? ['it was admin-only at that backup'] : [],
+      ...base.needsAdmin, ...backupAdminReasons(selection),
       // Nothing tells any more with which rights their data was written.
       ...listed('no release mounts these volumes', unmounted)
     ],
@@ -197,7 +202,7 @@ async function restoreCopy (app: string, order: Order): Promise<RestorePlan> {
   const content = (await readServices(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
   const volumes = new AppVolumes(request.name, content, snapshot)
   const selection = volumes.fromBackup(request, now)
-  const isAdminOnly = hasAdminOnlyBackup(selection) || adminReasons(application, inventory.running).length > 0
+  const isAdminOnly = [...backupAdminReasons(selection), ...adminReasons(application, inventory.running)].length > 0
   const copy = { of: request.name, isAdminOnly, isTemporary: request.temporary }
   const services = content.map(one => ({ ...one, spec: { ...one.spec, copy } }))
   // The data has been through the jobs already. A release with `restores` runs none, so this one names itself.
