@@ -205,6 +205,57 @@ t.test('a promotion is not advised while the node of the standby is drained', as
   t.same([...new Set(advised.filter(line => /promote|drain/.test(line)))], [`node drain ${name} --undo`])
 })
 
+/** The volume is on b. Its standby is on a, which the constraint forbids, because c is drained. */
+async function withForbiddenStandby () {
+  const model = new RecoveryModel()
+  model.node('a').tags = { at: 'a' }
+  model.node('c').isDraining = true
+  const volumes = [{ name: 'data', path: '/data', standbySeconds: 3_600 }]
+  model.file = { db: { image: 'good', container: { nodeTags: 'at!=a' }, volumes } }
+  await applyOnce(model, {})
+  const content = model.write()
+  model.transfer()
+  await model.settle([])
+  return { model, content }
+}
+
+const remediesOf = ({ problems }: RecoveryModel, ...types: string[]): readonly string[] =>
+  problems.filter(({ type }) => types.includes(type)).map(({ remedy }) => remedy)
+
+t.test('a standby leaves a forbidden node as soon as a permitted one can take it', async t => {
+  const { model } = await withForbiddenStandby()
+  t.match(remediesOf(model, 'standby-unusable'), [/^Give a the tags/])
+  model.node('c').isDraining = false
+  await model.settle([])
+  t.match(remediesOf(model, 'standby-unusable'), [/^Wait until the standby has moved to c/])
+  model.transfer()
+  await model.settle([])
+  t.same(model.log.ofKind('vm').filter(({ name }) => name.includes('.standby-')).map(({ parent }) => parent), ['c'])
+})
+
+t.test('two promotions bring the data from a standby on a forbidden node to its service', async t => {
+  const promote = 'volume promote shop_data'
+  for (const lose of [NODES.dead, NODES.removed]) {
+    const { model, content } = await withForbiddenStandby()
+    lose(model, 'b')
+    model.node('c').isDraining = false
+    await model.settle()
+    for (const texts of [remediesOf(model, 'volume-lost'), await dryRun(model, promote)])
+      t.same(texts.flatMap(ordersIn), [`${promote} --force`, promote])
+    t.match(await model.type(`${promote} --force`), [/^a cannot run its containers: it does not match at!=a.* on c/])
+    await model.settle()
+    model.transfer()
+    await model.settle([])
+    t.same(remediesOf(model, 'replicas-missing', 'no-node').map(ordersIn), [[promote], [promote]])
+    await model.type(promote)
+    await model.until(() => {
+      model.transfer()
+      return model.served !== undefined
+    })
+    t.same([model.served, model.volumes[0]?.parent, model.violations], [[content], 'c', []])
+  }
+})
+
 t.test('a removal that waits for a dead node is no dead end', async t => {
   const { model, contents } = await arrange({
     state: 'ready',

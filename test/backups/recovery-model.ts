@@ -195,7 +195,7 @@ export class RecoveryModel extends PlacedModel {
     } as never
   }
 
-  async #ask (name: string, input: object, dryRun: boolean): Promise<Partial<Plan>> {
+  async #ask (name: string, input: object, dryRun: boolean): Promise<Partial<Plan & { warning: string }>> {
     const ask = this.#orders[name] ?? PLACEMENT_ASKS[name]
     if (ask === undefined) throw new Error(`the model has no ${name}`)
     const viewOf = (): unknown =>
@@ -216,9 +216,9 @@ export class RecoveryModel extends PlacedModel {
     }
     const operands = noun === 'apply' ? { application: compiled(this.file), version: this.client.app.version }
       : ask === 'vm-adopt' || ask === 'volume-restore' ? { names } : { name: names.join() }
-    const { refusals = [], warnings = [] } =
+    const { refusals = [], warnings = [], warning = [] } =
       await this.#ask(ask, { ...operands, ...options, ...volume && { volumes: volume.split(',') } }, dryRun)
-    return [...refusals, ...warnings]
+    return [refusals, warnings, warning].flat()
   }
 }
 

@@ -2,8 +2,10 @@
  * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
  */
 
-import { GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice } from '@hivemind/contracts'
-import type { Problem } from '@hivemind/role'
+import {
+  type DataSources, GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice
+} from '@hivemind/contracts'
+import type { MemberRow, Problem } from '@hivemind/role'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
 import { sourcesOf } from '../state/data-sources.ts'
@@ -168,16 +170,29 @@ function hasFormerCopy (volume: string, snapshot: RolloutState['snapshot']): boo
     .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
 }
 
+/** A replica runs only beside its volumes, so another node is of use only if a standby brings the data there. */
+function placingRemedy (app: string, sources: readonly DataSources[], eligible: readonly MemberRow[]): string {
+  const show = `See what it waits for: hivemind app show ${app}`
+  const volume = sources.find(({ disk }) => disk.state === 'intact')
+  if (volume === undefined) return `Add a node that can run it, or make room on one. ${show}`
+  const other = eligible.find(({ id, reachable }) => reachable && id === volume.standby?.node.id)
+  const remedy = `Its volumes are on ${volume.disk.node}. Give that node the room and the tags that it needs`
+  return other === undefined
+    ? `${remedy}. ${show}`
+    : `${remedy}, or bring them to ${other.name}, which loses nothing: hivemind volume promote ${volume.name}`
+}
+
 /** The remedy for missing replicas: get lost volumes back, make room, or read the output. */
 function remedyFor (
-  { name }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot, target, clock }: RolloutState
+  { name, spec }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot, target, clock }: RolloutState
 ): string {
   const group = colocatedGroups([...target.values()]).find(services => services.some(one => one.name === name)) ?? []
-  const advice = recoveryAdvice(sourcesOf(app, group.flatMap(({ spec }) => spec.volumes), snapshot, clock.now))
+  const sources = sourcesOf(app, group.flatMap(one => one.spec.volumes), snapshot, clock.now)
+  const advice = recoveryAdvice(sources)
   const node = replica?.phase === 'unknown' && replica.isPinned ? replica.node?.name : undefined
   if (node !== undefined) return `Its volumes are on ${node}. ${advice?.remedy ?? 'Bring that node back.'}`
   if (advice !== undefined) return advice.remedy
   return replica?.phase === 'placing'
-    ? `Add a node that can run it, or make room on one. See what it waits for: hivemind app show ${app}`
+    ? placingRemedy(app, sources, snapshot.eligibleNodes(spec))
     : `Read its output (hivemind app logs ${app} ${name}), then try: hivemind app restart ${app} ${name}`
 }

@@ -81,6 +81,7 @@ export interface NodeEvents {
 export class ModelNode {
   readonly name: string
   isDraining = false
+  tags: Readonly<Record<string, string>> = {}
   /** Since when its agent has been away. Containers go on without it. */
   downSince: number | null = null
   readonly containers = new Map<string, Container>()
@@ -105,9 +106,9 @@ export class ModelNode {
   }
 
   member (now: number): MemberRow {
-    const { name, isDraining, downSince } = this
+    const { name, isDraining, tags, downSince } = this
     const reachable = downSince === null || now < downSince + TIMES_MS.notice
-    return { id: name, name, reachable, isDraining, addresses: [], publishes: ['guests', 'hypervisors'] }
+    return { id: name, name, reachable, isDraining, tags, addresses: [], publishes: ['guests', 'hypervisors'] }
   }
 
   cutPower (now: number): void {

@@ -15,19 +15,22 @@ const ASK = 'volume-promote'
 const POLL_MS = 250
 /** How long the command waits for the containers, once the volumes are switched. */
 const START_MS = 180_000
+/** The same, if their node is known to be unfit. The user then has a next step to take. */
+const UNFIT_START_MS = 20_000
 const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
 const MAY_GO_ON = 'The cluster may have the order: hivemind volume list.'
 
 const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
 
 function planText (plan: PromotionPlan): string {
-  const { from, to, losesAfter, reinstalls } = plan
+  const { from, to, losesAfter, reinstalls, warning } = plan
   const loss = losesAfter === null
     ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
     : `What was written after ${transferText(losesAfter)} is lost. The old copy is kept on ${from || 'its node'}.`
   return [
     `The standby on ${to} takes the place of ${namesIn(plan)}.`, loss,
-    ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]
+    ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`],
+    ...warning === undefined ? [] : [`warning: ${warning}`]
   ].map(printable).join('\n')
 }
 
@@ -53,12 +56,13 @@ async function sendOrder (
 
 /** Poll until the promotion ends or the time is up. @returns its last progress */
 async function awaitPromotion (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
+  const startMs = plan.warning === undefined ? START_MS : UNFIT_START_MS
   let endMs = performance.now() + waitMs
   for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, GOES_ON)
     const progress = await progressOf(context, plan, GOES_ON)
     if (progress.phase === 'done' || progress.phase === 'failed' || performance.now() >= endMs) return progress
-    if (progress.phase === 'starting') endMs = Math.min(endMs, performance.now() + START_MS)
+    if (progress.phase === 'starting') endMs = Math.min(endMs, performance.now() + startMs)
     const text = printable(progress.problem || progress.phase)
     if (text !== shown) context.progress.step(text)
     shown = text
@@ -68,7 +72,8 @@ async function awaitPromotion (context: Context, plan: PromotionPlan, waitMs: nu
 function endText (plan: PromotionPlan, { phase, problem }: PromotionProgress): string {
   const promoted = `promoted ${namesIn(plan)} on ${plan.to}`
   if (phase === 'done') return promoted
-  if (phase === 'starting') return printable(`${promoted}, but not all containers work: ${problem || 'see hivemind status'}`)
+  const why = plan.warning ?? (problem || 'see hivemind status')
+  if (phase === 'starting') return printable(`${promoted}, but not all containers work: ${why}`)
   return printable(phase === 'failed' ? `${namesIn(plan)}: ${problem}` : `${problem || `still ${phase}`}. ${GOES_ON}`)
 }
 

@@ -16,6 +16,7 @@ import { discardObstacle, type Listed } from './kept/discard-advice.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
 import { setsOf } from './standbys/groups.ts'
 import { lostWritesProblems, standbyProblems } from './standbys/status.ts'
+import { strandedRemedy } from './standbys/unfit-nodes.ts'
 import type { PlacementView } from './view.ts'
 
 
@@ -93,6 +94,8 @@ function remedyFor (vm: Vm, code: Reason['code'], view: PlacementView, now: numb
     code === 'disks-lost' || (host?.reachable === false && host.offer?.storages[vm.storage]?.shared !== true)
   const advice = vm.type === 'volume' && vm.copy === undefined && isOutOfReach ? adviceFor(vm, view, now) : undefined
   if (advice !== undefined) return advice.remedy
+  const stranded = strandedRemedy(vm, view)
+  if (stranded !== undefined) return stranded
   if (host?.reachable === false) return `Bring ${host.name} back. For its state: ${showCommand(vm)}`
   return vm.type === 'replica' || vm.type === 'volume'
     ? `See its state: ${showCommand(vm)}`

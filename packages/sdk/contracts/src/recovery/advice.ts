@@ -35,15 +35,18 @@ export function restoreCommand (volumes: readonly VolumeIdentifier[], empty: rea
   return `hivemind ${command}${empty.map(one => ` --empty ${keyOf(one)}`).join('')}`
 }
 
-/** @returns undefined if all these volumes can be used as they are */
-export function recoveryAdvice (volumes: readonly DataSources[]): RecoveryAdvice | undefined {
+/**
+ * @param afterForce - if the containers cannot run beside the standby, the sentence that says how to go on from there
+ * @returns undefined if all these volumes can be used as they are
+ */
+export function recoveryAdvice (volumes: readonly DataSources[], afterForce?: string): RecoveryAdvice | undefined {
   const needy = volumes.filter(needsRecovery)
   if (needy.length === 0) return undefined
   const causes = [...Map.groupBy(needy, one => whereaboutsOf(one, 'is'))].map(([, same]) => {
     const [noun, verb] = same.length === 1 ? ['volume', 'is'] : ['volumes', 'are']
     return `the ${noun} ${same.map(({ name }) => name).join(', ')} ${whereaboutsOf(same[0] as DataSources, verb)}`
   })
-  return { cause: causes.join(', and '), remedy: remedyFor(needy) }
+  return { cause: causes.join(', and '), remedy: remedyFor(needy, afterForce) }
 }
 
 /** For a text that has no cause of its own beside it. */
@@ -58,7 +61,7 @@ function whereaboutsOf ({ disk }: DataSources, verb: string): string {
   }
 }
 
-function remedyFor (volumes: readonly DataSources[]): string {
+function remedyFor (volumes: readonly DataSources[], afterForce: string | undefined): string {
   if (volumes.some(({ replacement }) => replacement === 'underway'))
     return 'Wait for the restore or promotion that is underway.'
   if (volumes.some(({ disk, standby }) => disk.state === 'removed' && standby?.node.reachable === true))
@@ -74,7 +77,7 @@ function remedyFor (volumes: readonly DataSources[]): string {
   // A promotion is refused while the containers cannot run beside the standby.
   const [drained] = ways.flatMap(way => way.by === 'promote' && way.standby.node.isDraining ? way.standby.node : [])
   const steps = drained === undefined
-    ? [...Map.groupBy(ways, commandKeyOf).values()].map(same => stepOf(same as [Way])).join('; then ')
+    ? [...Map.groupBy(ways, commandKeyOf).values()].map(same => stepOf(same as [Way], afterForce)).join('; then ')
     : `end the drain of ${drained.name}, so that its standby can be promoted: hivemind node drain ${drained.name} --undo`
   return absent.length === 0 ? sentence(steps) : `Bring ${absent.join(' or ')} back, or ${steps}`
 }
@@ -116,7 +119,7 @@ function commandKeyOf (way: Way): string {
   }
 }
 
-function stepOf (ways: readonly [Way, ...Way[]]): string {
+function stepOf (ways: readonly [Way, ...Way[]], afterForce: string | undefined): string {
   const [[first], volumes] = [ways, ways.map(({ volume }) => volume)]
   switch (first.by) {
     case 'adopt': return adoptionStep(first.volume, first.disk, ways.flatMap(way => 'disk' in way ? way.disk.id : []))
@@ -124,17 +127,20 @@ function stepOf (ways: readonly [Way, ...Way[]]): string {
     case 'promote': {
       const newer = volumes.filter(one => !prefersStandby(one)).map(({ name }) => name)
       const note = newer.length === 0 ? '' : ` (the backup of ${newer.join(', ')} is newer)`
-      return `lose what was written after ${first.standby.atText}${note}: ${promoteCommands(first.volume, volumes)}`
+      const commands = promoteCommands(first.volume, volumes, afterForce)
+      return `lose what was written after ${first.standby.atText}${note}: ${commands}`
     }
     default: return restoreStep(ways)
   }
 }
 
 /** A promotion is refused during a restore. Without `--force`, it waits for a transfer from a node that answers. */
-function promoteCommands ({ name, disk }: DataSources, group: readonly DataSources[]): string {
+function promoteCommands ({ name, disk }: DataSources, group: readonly DataSources[], afterForce?: string): string {
   const stuck = group.filter(({ replacement }) => replacement === 'stuck')
   const cancel = stuck.length === 0 ? '' : `${restoreCommand(stuck)} --cancel and `
-  return `${cancel}hivemind volume promote ${name}${disk.state === 'missing' ? ' --force' : ''}`
+  const commands = `${cancel}hivemind volume promote ${name}`
+  if (afterForce !== undefined) return `${commands} --force. ${afterForce}`
+  return disk.state === 'missing' ? `${commands} --force` : commands
 }
 
 /** A standby has another name than its volume, and no tags. */

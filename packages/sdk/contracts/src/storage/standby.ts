@@ -59,6 +59,8 @@ export interface PromotionPlan {
   readonly containers: number
   /** Containers outside applications that are installed afresh, because their own disks are on the lost node. */
   readonly reinstalls: readonly string[]
+  /** Why the new node cannot run the containers, and what to do about that. */
+  readonly warning?: string
 }
 
 /** The answer to the ask `volume-promotion`. */

@@ -27,14 +27,14 @@ import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeTe
 
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
 export function refusalsOf (vm: Declared, capacity: NodeCapacity): readonly string[] {
-  const { host: { reachable, isDraining, offer, tags }, freeMemoryMiB } = capacity
+  const { host: { reachable, isDraining, offer }, freeMemoryMiB } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
   if (!reachable) return ['it is unreachable']
   if (offer === null) return ['it has not reported yet']
   const refusals: string[] = []
   if (isDraining) refusals.push('it is drained')
   if (capacity.host.isLeaving) refusals.push('its machine is being deleted')
-  if (vm.nodeTags !== '' && !selects(selectorOf(vm.nodeTags), tags)) refusals.push(`it does not match ${vm.nodeTags}`)
+  if (!matchesTags(vm, capacity.host)) refusals.push(`it does not match ${vm.nodeTags}`)
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
   refusals.push(...[machineRefusals, runRefusals, backupRefusals].flatMap(check => check(vm, capacity.host)))
@@ -56,6 +56,9 @@ export function refusalsOf (vm: Declared, capacity: NodeCapacity): readonly stri
 
 /** For a replica of a global service, the hint is not a preference but the only possible node. */
 const isPinned = (vm: Vm): boolean => isGlobal(vm) && !isJob(vm) && vm.hint !== ''
+
+export const matchesTags = ({ nodeTags }: Declared, { tags }: Host): boolean =>
+  nodeTags === '' || selects(selectorOf(nodeTags), tags)
 
 const selectors = new Map<string, Selector>()
 

@@ -1,7 +1,9 @@
 /** Which node gets the standbys of a group: one that could run its containers, in another zone if possible. Pure. */
-import { type Vm, withChange } from '../../shared/vm.ts'
+import { wasEverPlaced } from '@hivemind/contracts'
+import { declared, isJob, isReplica, type Vm, withChange } from '../../shared/vm.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isService } from '../cluster/replicas.ts'
+import { matchesTags } from '../scheduler/feasibility.ts'
 import type { RankedNode } from '../scheduler/rank.ts'
 import { capacityOf } from '../scheduler/scorers.ts'
 import type { Host, PlacementView } from '../view.ts'
@@ -14,11 +16,29 @@ const rankAlone = (vm: Vm, view: PlacementView): readonly RankedNode[] =>
 const refusalsIn = (ranks: readonly RankedNode[]): ReadonlyMap<string, string> =>
   new Map(ranks.filter(({ score }) => score === null).map(({ id, reasons }) => [id, reasons.join(', ')]))
 
-/** By the id of a node, why it could not run the containers of a group now. */
-export function serviceRefusals ({ guests }: StandbyGroup, view: PlacementView): ReadonlyMap<string, string> {
+/** The containers that are to run on the volumes. A replica that waits for a node has not been ordered to run yet. */
+export function servicesOf ({ guests }: StandbyGroup): StandbyGroup['guests'] {
   const running = guests.filter(isService)
+  return running.length > 0 ? running : guests.filter(vm => isReplica(vm) && !isJob(vm) && !wasEverPlaced(vm))
+}
+
+/** By the id of a node, why it could not run the containers of a group now. */
+export function serviceRefusals (group: StandbyGroup, view: PlacementView): ReadonlyMap<string, string> {
+  const running = servicesOf(group)
   const memoryMiB = running.reduce((sum, vm) => sum + vm.memoryMiB, 0)
   return refusalsIn(running.flatMap(vm => rankAlone({ ...vm, memoryMiB }, view)))
+}
+
+/** Whether a constraint keeps a container of the group from a node. Unlike a lack of room, that does not pass. */
+export const isForbidden = (host: Host, { guests }: StandbyGroup): boolean =>
+  guests.some(vm => !isJob(vm) && !matchesTags(declared(vm), host))
+
+/**
+ * Rates nodes: 0 could run the containers, 1 could not now, and 2 is forbidden, where a standby only saves the data.
+ */
+export function unfitnessFor (group: StandbyGroup, view: PlacementView): (host: Host) => number {
+  const refusals = serviceRefusals(group, view)
+  return host => isForbidden(host, group) ? 2 : Number(refusals.has(host.id))
 }
 
 export interface Candidates {
@@ -35,11 +55,11 @@ export function candidatesFor (group: StandbyGroup, view: PlacementView): Candid
     const disks = volumes.filter(({ storage }) => storage === vm.storage).flatMap(one => one.disks)
     return rankAlone(withChange(vm, { disks, cpus: 0, memoryMiB: 0 }), view)
   })
-  const [refusals, crowded] = [refusalsIn(ranks), serviceRefusals(group, view)]
+  const [refusals, unfitness] = [refusalsIn(ranks), unfitnessFor(group, view)]
   const refusalOf = ({ id, offer }: Host): string | undefined =>
     volumes.some(({ storage }) => offer?.storages[storage]?.shared) ? 'its storage is shared' : refusals.get(id)
   const zone = view.hosts.get(group.node)?.tags['zone']
-  const drawbacks = ({ id, tags }: Host): number => 2 * Number(crowded.has(id)) + Number(tags['zone'] === zone)
+  const drawbacks = (host: Host): number => 2 * unfitness(host) + Number(host.tags['zone'] === zone)
   const others = [...new Set(ranks.flatMap(({ id }) => id === group.node ? [] : view.hosts.get(id) ?? []))]
   const { hosts = [], refused = [] } = Object.groupBy(others, host => refusalOf(host) ? 'refused' : 'hosts')
   return {

@@ -26,6 +26,8 @@ export interface Promotion {
   /** The time up to which the standbys have the data, in milliseconds since 1970. */
   readonly receivedAt: number
   readonly everySeconds: number
+  /** Why the containers could not start afterwards. Only a forced promotion accepts that. */
+  readonly obstacle: string | undefined
 }
 
 /**
@@ -38,15 +40,18 @@ export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom
   if (refusal !== undefined) return refusalText(volumes[0], refusal)
   const sites = group.sites.filter(({ host }) => host.id !== node)
   if (sites.length === 0) return 'it has no standby on another node'
-  const refusals = needsRoom ? serviceRefusals(group, view) : undefined
+  const refusals = serviceRefusals(group, view)
   const choices = sites.map((site): Promotion | string => {
     const { host, receivedAt } = site
     const lacking = volumes.find(volume => standbyAt(site, volume) === undefined)
     if (!host.reachable) return `${host.name}, which has its standby, is unreachable`
     if (receivedAt === null) return `its standby on ${host.name} has no complete copy`
     if (lacking !== undefined) return `it runs together with the volume ${lacking.volumeName}, which has no standby`
-    if (refusals?.has(host.id)) return `${host.name} cannot run its containers: ${refusals.get(host.id)}`
-    return { volumes, host, receivedAt, everySeconds, standbys: volumes.flatMap(one => standbyAt(site, one) ?? []) }
+    const why = refusals.get(host.id)
+    const obstacle = why && `${host.name} cannot run its containers: ${why}`
+    if (needsRoom && obstacle !== undefined) return obstacle
+    const standbys = volumes.flatMap(one => standbyAt(site, one) ?? [])
+    return { volumes, host, receivedAt, everySeconds, standbys, obstacle }
   })
   return choices.find(choice => typeof choice !== 'string') ?? String(choices[0])
 }

@@ -10,6 +10,7 @@ import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
 import { promotionOf } from './promotion.ts'
+import { stepAfterForce, unfitStandbyRemedy } from './unfit-nodes.ts'
 
 export interface StandbyStatus {
   /** Name of its node; empty while it has none. */
@@ -95,10 +96,13 @@ function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView
   // One volume's standby is of no use if another volume of the group has none.
   const sources = sourcesOf(group.volumes.map(identifierOf), view, now)
     .map(one => isRefused && one.standby?.node.reachable === true ? { ...one, standby: undefined } : one)
+  const obstacle = isRefused ? undefined : promotion.obstacle
+  const afterForce = isRefused || obstacle === undefined ? undefined : stepAfterForce(promotion.host, group, view)
+  const state = isRefused ? `, and ${promotion}` : `; its standby is on ${promotion.host.name}`
   return {
     type: 'volume-lost', severity: 'critical', dependsOn: node ? [`node/${node}`] : [],
-    cause: isRefused ? `${found}, and ${promotion}` : `${found}; its standby is on ${promotion.host.name}`,
-    remedy: recoveryAdvice(sources)?.remedy ?? `See its state: hivemind volume show ${name}`
+    cause: `${found}${state}${obstacle === undefined ? '' : `, but ${obstacle}`}`,
+    remedy: recoveryAdvice(sources, afterForce)?.remedy ?? `See its state: hivemind volume show ${name}`
   }
 }
 
@@ -150,9 +154,7 @@ function obstacles (name: string, group: StandbyGroup, view: PlacementView): rea
   }
   const refusal = serviceRefusals(group, view).get(host.id)
   if (refusal !== undefined)
-    return [
-      unusable(`has no room for its containers: ${refusal}`, 'Make room on a node, or add one: hivemind vm nodes')
-    ]
+    return [unusable(`is where its containers cannot run: ${refusal}`, unfitStandbyRemedy(host, group, view))]
   const failed = standbys.find(({ problem }) => problem !== '')
   return failed === undefined ? [] : [failedPromotion(name, failed.problem)]
 }

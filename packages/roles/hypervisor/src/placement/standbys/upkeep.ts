@@ -22,7 +22,7 @@ import { type Write, Writes } from '../writes.ts'
 import {
   canBeCopied, receivedAtOf, type Site, type StandbyGroup, setsOf, standbyAt, standbyGroups, volumeOf
 } from './groups.ts'
-import { candidatesFor, serviceRefusals } from './nodes.ts'
+import { candidatesFor, isForbidden, unfitnessFor } from './nodes.ts'
 import { leavesByStandby, promotionOf, promotionOrder } from './promotion.ts'
 
 /** How long each condition has to last before it has consequences. */
@@ -135,14 +135,16 @@ class UpkeepStep {
   #targetOf (group: StandbyGroup): Site | undefined {
     const { node, guests, sites, volumes: [{ id }] } = group
     if (sites.length === 0 && guests.length === 0 && !this.#hasLasted('unused', id)) return undefined
-    const refusals = serviceRefusals(group, this.#view)
+    const unfitness = unfitnessFor(group, this.#view)
     const elsewhere = sites.filter(({ host }) => host.id !== node)
     const usable = elsewhere.filter(({ host }) => !isDeparting(host) && !this.#isDead(host))
-    const [fit] = usable.filter(({ host }) => !refusals.has(host.id) || !this.#hasLasted('crowded', `${id} ${host.id}`))
+    const [fit] = usable.filter(({ host }) => !isForbidden(host, group))
+      .filter(({ host }) => unfitness(host) === 0 || !this.#hasLasted('crowded', `${id} ${host.id}`))
     if (fit !== undefined || this.#hasPlaced) return fit
+    const [best] = usable.toSorted((one, other) => unfitness(one.host) - unfitness(other.host))
     const host = candidatesFor(group, this.#view).hosts
-      .find(one => (usable.length === 0 || !refusals.has(one.id)) && !this.#isWiping(one, group))
-    if (host === undefined) return usable[0] ?? elsewhere[0]
+      .find(one => (best === undefined || unfitness(one) < unfitness(best.host)) && !this.#isWiping(one, group))
+    if (host === undefined) return best ?? elsewhere[0]
     this.#hasPlaced = true
     return { host, standbys: [], receivedAt: null }
   }

@@ -8,7 +8,9 @@ import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
 import { guestState } from '../../guests/state.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
+import { servicesOf } from '../../standbys/nodes.ts'
 import { lossBeginOf, promotionOf, promotionOrder } from '../../standbys/promotion.ts'
+import { refusedPromotionRemedy, stepAfterForce } from '../../standbys/unfit-nodes.ts'
 import type { PlacementAskContext, PlacementView } from '../../view.ts'
 import { type Asks, WRITE_ONE } from '../asks.ts'
 import { findVolume } from './volumes.ts'
@@ -26,12 +28,18 @@ async function promote (
 ): Promise<PromotionPlan> {
   await context.refresh()
   const { view } = context
-  const refusal = (why: string): Error => new Error(`${name} cannot be promoted: ${why}. Nothing was changed`)
+  const refusal = (why: string, remedy = ''): Error =>
+    new Error(`${name} cannot be promoted: ${why}. Nothing was changed${remedy && `. ${remedy}`}`)
   const volume = findVolume(name, view)
   const group = standbyGroupOf(volume, view)
   if (group === undefined) throw refusal('it has no standby')
   const promotion = promotionOf(group, view, !force)
-  if (typeof promotion === 'string') throw refusal(promotion)
+  if (typeof promotion === 'string') {
+    const forced = promotionOf(group, view, false)
+    if (typeof forced === 'string') throw refusal(promotion)
+    throw refusal(forced.obstacle ?? promotion, refusedPromotionRemedy(forced.host, group, view))
+  }
+  const { host, obstacle } = promotion
   const isAway = !isReachable(group.node, view)
   const mode = force || isAway ? 'failover' : 'switchover'
   if (mode === 'switchover') expectNoPendingJob(volume, view)
@@ -39,9 +47,10 @@ async function promote (
   await context.propose(promotionOrder(promotion, view, steadyNow(), mode), { reason: `a ${mode} was ordered` })
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
-    from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,
+    from: view.hosts.get(group.node)?.name ?? '', to: host.name,
+    ...obstacle !== undefined && { warning: `${obstacle}. ${stepAfterForce(host, group, view)}` },
     losesAfter: mode === 'failover' ? lossBeginOf(promotion.receivedAt, group.node, view, steadyNow()) : null,
-    containers: group.guests.filter(isService).length,
+    containers: servicesOf(group).length,
     reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && hasDisks(vm)).map(vm => vm.name)
   }
 }
