@@ -1,11 +1,11 @@
 /** What fails on this node: its guests, their disks and networks, and its storages. Pure. */
 
-import { hasDisks } from '@hivemind/contracts'
+import { applicationOfVolume, hasDisks, restoreCommand, volumeStateOf } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { isStandby, isVolume, type Replica, type Vm, type Volume } from '../shared/vm.ts'
-import { resourceNameOf } from '../shared/volume.ts'
+import { resourceNameOf, volumeNameOf } from '../shared/volume.ts'
 import { MIB } from './os/files.ts'
 import { NEARLY_FULL_PERCENT } from './os/storages.ts'
 
@@ -44,9 +44,19 @@ export function memoryKillProblem (
   }
 }
 
+/** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */
+function restoreRemedy (vm: Vm, name: string): string {
+  const way = isVolume(vm)
+    ? `: ${restoreCommand([{ name: volumeNameOf({ name }), app: applicationOfVolume(vm) }])} --cancel.`
+    : ', repeat its command with --cancel.'
+  return `The restore is tried further, and a new one takes its place. To give it up${way}`
+}
+
 /** The remedy depends on the type: for example, `vm define` refuses to change a replica. */
 function remedyFor (vm: Vm): string {
   const { name } = vm
+  const state = volumeStateOf(vm)
+  if (state.name === 'replacement' && hasDisks(vm)) return restoreRemedy(vm, state.set.name)
   switch (vm.type) {
     case 'volume':
       return vm.grows === true

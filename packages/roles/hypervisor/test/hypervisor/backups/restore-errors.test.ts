@@ -1,7 +1,11 @@
 /** The errors of `restic restore`, in the words of 0.14 and 0.18, count only if all of them are damage. */
+
+import { APPLICATION_TAG, volumeDefinition } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
 import { RestoreErrors } from '../../../src/hypervisor/backups/restore-errors.ts'
+import { hypervisorProblems } from '../../../src/hypervisor/problems.ts'
+import { restoreVm } from '../../../src/shared/vm.ts'
 
 const WRONG = 'ciphertext verification failed'
 const DAMAGE = [
@@ -51,4 +55,12 @@ t.test('the other names of a file that was never created are lost too', async t 
     .map(error => `${error}: no such file or directory`)
   t.strictSame(read([`/a: ${WRONG}`, ...later]), [['/a'], ['/b']])
   t.equal(read(later), undefined)
+})
+
+t.test('the remedy of a restore that keeps failing is the command that gives it up', async t => {
+  const name = 'volume.shop_data.new-1'
+  const definition = { ...volumeDefinition(), installed: true, replaces: { set: '1', at: 1, name: 'volume.shop_data' } }
+  const vm = { ...restoreVm('V', name, definition), tags: { [APPLICATION_TAG]: 'shop' } }
+  const [problem] = hypervisorProblems([{ name, vm, shouldRun: false, failure: 'it is damaged' }], new Map(), 'a')
+  t.match(problem?.remedy, /To give it up: hivemind app restore shop --volume data --cancel\. /)
 })
