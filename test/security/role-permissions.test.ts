@@ -60,6 +60,7 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hivemind-deployer app-jobs': OTHER,
   'hivemind-deployer app-list': null,
   'hivemind-deployer app-logs': OTHER,
+  'hivemind-deployer app-restore-status': OTHER,
   'hivemind-deployer app-run': { ...OTHER, service: 'web' },
   'hivemind-deployer app-runs': OTHER,
   'hivemind-deployer app-scale': { ...OTHER, replicas: {} },
