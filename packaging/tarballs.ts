@@ -16,6 +16,7 @@ function pack (folder: string, release: string): string {
 
 /**
  * Both commands, the agent and the shipped roles, without what only a checkout needs. Installation fetches nothing.
+ * It names no `os`: on Windows npm would only refuse it, while the command says what to use instead.
  *
  * @param assembled - the folder that `assemble` filled
  */
@@ -25,7 +26,7 @@ export function packHivemind (assembled: string, release: string): string {
   mkdirSync(folder)
   cpSync(assembled, join(folder, 'package'), { recursive: true })
   for (const name of ['bin', 'README.md', 'LICENSE']) cpSync(join(ROOT, name), join(folder, name), { recursive: true })
-  const manifest = { name, version, description, license, type: 'module', engines: ENGINES, os: ['linux'], bin, files }
+  const manifest = { name, version, description, license, type: 'module', engines: ENGINES, bin, files }
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const tarball = pack(folder, release)
   rmSync(folder, { recursive: true })
