@@ -5,7 +5,7 @@
  * Roles: host, nginx, ssh-proxy.
  */
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { verdictOf } from '@hivemind/api/health'
@@ -56,6 +56,15 @@ await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
     for (const node of ['b', 'a']) await hivemind('agent stop --processes', node)
     await fleet.start('a')
     await fleet.start('b')
+    await until('the verdict', isHealthy)
+    t.equal(await askStatus({ host, port }, 'shop.test'), 200)
+  })
+
+  await t.test('after a node was replaced, the first HEALTHY comes when its successor serves', async t => {
+    await hivemind('agent stop --processes', 'b')
+    await until('b to be missed', async () => (await problems()).includes('unreachable node/b'))
+    rmSync(fleet.agent('b').dataDir, { recursive: true })
+    await fleet.join('b', 'a', ['--replace', 'b', '--token', await fleet.token(['--replace', 'b'])])
     await until('the verdict', isHealthy)
     t.equal(await askStatus({ host, port }, 'shop.test'), 200)
   })

@@ -39,9 +39,7 @@ export class OwnEvidence {
 
   constructor (options: OwnEvidenceOptions) {
     this.#options = options
-    const { control, phase, self } = options.kernel
-    const hasDuties = control.voters.includes(self) ? control.roles.size > 0 : rolesHeldBy(control, self).length > 0
-    if (phase === 'member' && hasDuties) this.#missing = { waitsFor: NO_LOG, behind: {} }
+    if (owesEvidence(options.kernel)) this.#missing = { waitsFor: NO_LOG, behind: {} }
   }
 
   get missing (): MissingEvidence { return this.#missing }
@@ -101,6 +99,13 @@ export class OwnEvidence {
       facts: [{ key: EVIDENCE_FACT, value: encodeEvidence(this.#missing) }]
     })
   }
+}
+
+/** Nobody relies on a new node yet, unless it takes the place of another, whose problems end with its removal. */
+function owesEvidence ({ control, joining, phase, self }: Kernel): boolean {
+  if (phase === 'joining') return joining?.plan.replaces === true
+  const hasDuties = control.voters.includes(self) ? control.roles.size > 0 : rolesHeldBy(control, self).length > 0
+  return phase === 'member' && hasDuties
 }
 
 /**
