@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { Level } from 'level'
+import type { Level } from 'level'
 import { crashOnRead, markOpening } from './crash-on-open.ts'
 import { errorOf } from './errors.ts'
 
@@ -24,11 +24,13 @@ const DAMAGED_MAX = 1_000
 export async function openStore<Result> (
   directory: string, note: (problem: string) => void, start: (store: Store) => Promise<Result>
 ): Promise<Result> {
+  // Native code, which the check of a backup on a Mac must do without. A failure to load it is no damage of the store.
+  const level = await import('level')
   await mkdir(dirname(directory), { recursive: true })
   try {
     const crash = await crashOnRead(directory)
     if (crash !== null) throw new Error(crash)
-    return await open(directory, start)
+    return await open(level.Level, directory, start)
   } catch (error) {
     if (isLock(error)) {
       throw new HivemindError(errorOf('HIVE_DB_LOCKED', `${directory} is used by another process`), { cause: error })
@@ -39,15 +41,17 @@ export async function openStore<Result> (
     note(`the database could not be opened (${reason(error)}); it was moved to ${aside} and is rebuilt`)
   }
   try {
-    return await open(directory, start)
+    return await open(level.Level, directory, start)
   } catch (error) {
     throw openError(directory, error)
   }
 }
 
-async function open<Result> (directory: string, start: (store: Store) => Promise<Result>): Promise<Result> {
+async function open<Result> (
+  Database: typeof Level, directory: string, start: (store: Store) => Promise<Result>
+): Promise<Result> {
   const removeMarker = markOpening(directory)
-  const store: Store = new Level(directory, { keyEncoding: 'utf8', valueEncoding: 'view' })
+  const store: Store = new Database(directory, { keyEncoding: 'utf8', valueEncoding: 'view' })
   store.once('closed', removeMarker)
   try {
     await store.open()
