@@ -1,5 +1,4 @@
 /** How the program of a service runs: its command, health check, restarts, limits and rights. */
-import { constants } from 'node:os'
 import { posix } from 'node:path'
 import { readSelector } from '@hivemind/base'
 import { containerSpec, serviceRights } from '@hivemind/contracts'
@@ -49,9 +48,13 @@ function noteSecrets (value: Value): void {
     `and write $$${name} in a command for a shell`)
 }
 
+/** The signals of Linux. Node lists those of this computer, which may be a Mac. */
+const SIGNALS = `HUP INT QUIT ILL TRAP ABRT IOT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM CHLD STKFLT CONT STOP TSTP
+  TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO POLL PWR SYS`.split(/\s+/)
+
 function signalOf (value: Value): string | undefined {
   const name = value.text()?.toUpperCase().replace(/^SIG/, '')
-  const isKnown = name === undefined || `SIG${name}` in constants.signals ||
+  const isKnown = name === undefined || SIGNALS.includes(name) ||
     /^(RTMIN(\+[12]?\d)?|RTMAX(-[12]?\d)?|[1-9]|[1-5]\d|6[0-4])$/.test(name)
   return isKnown ? value.text() : value.reject('expected a signal such as SIGQUIT')
 }

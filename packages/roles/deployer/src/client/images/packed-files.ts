@@ -47,8 +47,9 @@ class Listing {
   #bytes = 0
 
   constructor (secret: readonly string[]) {
-    // The folders have their real paths, and a secret file may be named through a link.
-    this.#secret = new Set(secret.filter(path => existsSync(path)).map(path => realpathSync(path)))
+    // The folders have their real paths, and a secret file may be named through a link. On the disk of a Mac it may
+    // also be named in another case, which only the system's own function corrects.
+    this.#secret = new Set(secret.filter(path => existsSync(path)).map(path => realpathSync.native(path)))
   }
 
   add (from: string, path: string): void {
