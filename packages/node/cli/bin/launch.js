@@ -21,7 +21,7 @@ function newerNode () {
   try {
     var manifest = require.resolve('node/package.json', { paths: [root] })
     if (parseInt(JSON.parse(fs.readFileSync(manifest, 'utf8')).version, 10) < NEEDED) return null
-    var binary = path.join(path.dirname(manifest), 'bin', process.platform === 'win32' ? 'node.exe' : 'node')
+    var binary = path.join(path.dirname(manifest), 'bin', 'node')
     return fs.existsSync(binary) ? binary : null
   } catch (_) {
     return null
@@ -63,7 +63,14 @@ function refuse () {
   process.exit(78)
 }
 
+function refuseWindows () {
+  process.stderr.write('error HIVE_CLI_SYSTEM: hivemind does not run on Windows; use WSL. Run wsl --install, and ' +
+    'install Node.js and hivemind there.\n')
+  process.exit(78)
+}
+
 module.exports = function launch (entry) {
+  if (process.platform === 'win32') return refuseWindows()
   var bundle = path.join(root, 'bundle', entry.replace('/', '-') + '.js') // Made by scripts/bundle.ts.
   var sources = wantsSources(bundle)
   var old = parseInt(process.versions.node, 10) < NEEDED

@@ -69,7 +69,7 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly permission?: CommandPermission | undefined
   /** Whether the command supports `--watch`. */
   readonly watches?: true
-  /** Whether the command works on the data directory of this machine, and so not in a context. */
+  /** Whether the command works on the data directory of this machine, and so only on Linux and not in a context. */
   readonly isLocal?: true
   /**
    * Whether the command works without an agent. It then runs although no agent can confirm that no role of the team has

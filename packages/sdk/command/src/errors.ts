@@ -154,6 +154,11 @@ export const errors = defineErrors({
     hint: 'Run npm ci in a checkout, or npm install node@24 in your project; then use npx hivemind.',
     exit: 78, status: 500, changed: 'no', retry: 'no'
   },
+  HIVE_CLI_SYSTEM: {
+    about: 'The command needs Linux. macOS runs those that go through a context or ssh; on Windows, use WSL.',
+    hint: 'Run it on a Linux machine. To make nodes of such machines from here: hivemind setup root@HOST.',
+    exit: 78, status: 500, changed: 'no', retry: 'no'
+  },
   HIVE_CLI_UNEXPECTED: {
     about: 'Unexpected error, probably a bug.',
     hint: 'Run the command again with HIVEMIND_DEBUG=1 for a stack trace, and report it.',

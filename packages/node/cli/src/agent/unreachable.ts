@@ -1,6 +1,7 @@
 /** Explains why an agent is unreachable, by its data directory or its context. */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
+import { isLinux } from './linux.ts'
 
 /** Replace HIVE_AGENT_UNREACHABLE when the agent is on standby, waits for its address, was removed, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
@@ -16,6 +17,11 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable || !isLocal(location)) return error
+  if (!isLinux()) {
+    const hint = 'An agent needs Linux. Make a cluster elsewhere with: hivemind setup root@HOST; or choose one with: ' +
+      'hivemind context add, or hivemind context use.'
+    return new HivemindError({ ...error.details, hint }, { cause: error })
+  }
   const { lastError, removalOf, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
   const { dataDir } = location
   if (waitingPid(dataDir) !== null) {

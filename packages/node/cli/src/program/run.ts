@@ -5,6 +5,7 @@ import {
   rejectSingleDash, usageError, usageOf
 } from '@hivemind/command'
 import { errorJson, errorText, styleOf, terminalText } from '@hivemind/command/output'
+import { needsLinux, requireLinux } from '../agent/linux.ts'
 import { explainUnreachable } from '../agent/unreachable.ts'
 import { type Found, findCommand } from './lookup.ts'
 
@@ -35,6 +36,7 @@ async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCod
   if (found.type !== 'command') return await showHelp(found, readOptions(globalOptions, found.rest).options, io)
   const { command, rest } = found
   if (asksForHelp(rest)) return await showHelp(found, null, io)
+  if (needsLinux(command)) requireLinux(command.name)
   const { options, operands, overridden } =
     readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
   checkOperands(command, operands)

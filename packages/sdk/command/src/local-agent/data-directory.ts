@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeText, type ErrorDetails, EXIT, HivemindError, LIMITS, parseJson } from '@hivemind/base'
-import { commandLineOf, replaceFileSync, runSync } from '@hivemind/system'
+import { commandLineOf, replaceFileSync } from '@hivemind/system'
 import { errorOf } from '../errors.ts'
 
 /** Contents of `agent.json`, which the agent reads when it starts. */
@@ -32,8 +32,8 @@ const file = (dataDir: string, name: string): string => join(dataDir, name)
 const GONE: ReadonlySet<string> = new Set(['HIVE_MEMBER_LEFT', 'HIVE_MEMBER_CUT', 'HIVE_MEMBER_REMOVED'])
 /** Last errors of an agent that is no longer a member. */
 const FENCED: ReadonlySet<string> = new Set(['HIVE_MEMBER_LEFT', 'HIVE_MEMBER_CUT'])
-/** Longest path of a Unix socket: 107 bytes on Linux, 103 on macOS. */
-const SOCKET_PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
+/** Longest path of a Unix socket. */
+const SOCKET_PATH_BYTES_MAX = 107
 
 /**
  * Write the settings and the join token of a new agent, readable by their owner only.
@@ -203,15 +203,11 @@ export function runningPid (dataDir: string): number | null {
   return pid > 1 && isAgentOf(dataDir, pid) ? pid : null
 }
 
-/** The command line of a process on systems without `/proc`. */
-const commandLineFromPs = (pid: number): string[] =>
-  runSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)]).stdout.trim().split(/\s+/)
-
 /** Whether the process is an agent of this directory. */
 export function isAgentOf (dataDir: string, pid: number): boolean {
   try {
     process.kill(pid, 0)
-    const words = process.platform === 'linux' ? commandLineOf(pid) : commandLineFromPs(pid)
+    const words = commandLineOf(pid)
     const at = words.indexOf('--data-dir')
     return words.includes('run') && at !== -1 && words[at + 1] === dataDir
   } catch {

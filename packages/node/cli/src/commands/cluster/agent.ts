@@ -12,6 +12,7 @@ import {type AgentSettings,
 import { fields, type Style, showReply, yesOption } from '@hivemind/command/output'
 import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
 import { waitUntilAnswering } from '../../agent/first-start.ts'
+import { requireLinux } from '../../agent/linux.ts'
 import { runAgent, startAgent } from '../../agent/start.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
@@ -131,6 +132,7 @@ export const agentStop = defineCommand({
     const more = (['processes', 'guests'] as const).find(name => options[name])
     if (more !== undefined && !isLocal(context.location))
       throw usageError(`--${more} needs the data directory of the agent`, 'Run the command on that node.')
+    if (isLocal(context.location)) requireLinux('agent stop')
     const pid = isLocal(context.location) ? runningPid(dataDir) : null
     if (pid !== null) await stopAgents(context, [{ dataDir, pid }], options.wait, 'fail')
     if (more !== undefined) return await stopMore(context, pid, options)

@@ -50,11 +50,13 @@ export const ui = defineCommand({
 
 /** Other accounts can read the arguments of a program, so the browser gets a private file that leads to the link. */
 function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {
-  if (!env['DISPLAY'] && !env['WAYLAND_DISPLAY']) return
+  const isMac = process.platform === 'darwin'
+  const hasDesktop = isMac ? !env['SSH_CONNECTION'] : Boolean(env['DISPLAY'] || env['WAYLAND_DISPLAY'])
+  if (!hasDesktop) return
   const directory = temporaryDirectory('ui', homedir())
   closing.push(() => rmSync(directory, { recursive: true, force: true }))
   const file = join(directory, 'console.html')
   writeFileSync(file, `<!doctype html><meta http-equiv="refresh" content="0; url=${link}">\n`, { mode: 0o600 })
   // Without the program, the printed link is enough.
-  spawn('xdg-open', [file], { stdio: 'ignore', detached: true, env }).on('error', () => {}).unref()
+  spawn(isMac ? 'open' : 'xdg-open', [file], { stdio: 'ignore', detached: true, env }).on('error', () => {}).unref()
 }

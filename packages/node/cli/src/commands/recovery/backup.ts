@@ -17,6 +17,7 @@ import {
   fields, formatCount, formatDuration, STDOUT, type Style, showFileResult, sign, standardOutput
 } from '@hivemind/command/output'
 import { waitUntilAnswering, waitUntilLeading } from '../../agent/first-start.ts'
+import { requireLinux } from '../../agent/linux.ts'
 import {
   type Restored, type RestoreGiven, restore, restoreHere, restoreOptions, showRestored
 } from '../../agent/restore.ts'
@@ -196,6 +197,7 @@ export const backupVerify = defineCommand({
     if ((app === undefined) === (given === '')) throw usageError('backup verify needs either a FILE or --app APP')
     if (app !== undefined && keyFile !== undefined) throw usageError('--recovery-key-file tests a FILE, not --app')
     if (app !== undefined) return await (await ROLE_CLIENTS.soleExtensionOf('backup verify --app'))(context, app)
+    requireLinux('backup verify FILE')
     const file = resolve(given)
     const began = performance.now()
     const checked = await checkBackup(context, file)
