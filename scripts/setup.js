@@ -1,12 +1,15 @@
 /**
  * The first step of `npm start` and `npm test`: installs what is missing, and prints nothing if all is there. With
- * --tests or --long-tests that includes the packages of Debian for that suite. Starts npm, apt and micromamba.
+ * --tests, --long-tests or --machine-tests that includes the packages of Debian for that suite. Starts npm, apt and
+ * micromamba.
  *
  * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
  */
 // @ts-check
 import { installCondaPackages } from './setup/conda.js'
-import { installLine, installPackages, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
+import {
+  installLine, installPackages, LONG_PACKAGES, MACHINE_PACKAGES, missingPackages, QUICK_PACKAGES
+} from './setup/debian.js'
 import { installModules, missingModules } from './setup/npm.js'
 
 /**
@@ -31,7 +34,8 @@ async function setUpModules () {
 const results = await Promise.allSettled([
   setUpModules(),
   process.argv.includes('--tests') && setUpDebian(QUICK_PACKAGES),
-  process.argv.includes('--long-tests') && setUpDebian(LONG_PACKAGES)
+  process.argv.includes('--long-tests') && setUpDebian(LONG_PACKAGES),
+  process.argv.includes('--machine-tests') && setUpDebian(MACHINE_PACKAGES)
 ])
 for (const result of results) {
   if (result.status === 'fulfilled') continue

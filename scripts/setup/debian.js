@@ -46,6 +46,12 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   mmdebstrap systemd-container
 `)]
 
+/** What `npm run test:machine` needs outside its machines. */
+export const MACHINE_PACKAGES = words(`
+  mmdebstrap debian-archive-keyring e2fsprogs mount qemu-system-x86 gcc libc6-dev iproute2 openssh-client
+  busybox-static curl
+`)
+
 /** Installing the kernel would take half a minute and change how the machine boots; its files are enough. */
 const UNPACK_KERNEL = `set -euo pipefail
   directory=$(mktemp -d) && trap 'rm --recursive "$directory"' EXIT && cd "$directory"

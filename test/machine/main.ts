@@ -1,0 +1,103 @@
+/** `npm run test:machine`: the Debian package on machines with a kernel of their own. */
+import { existsSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { buildPackages } from '../../scripts/testing/build.ts'
+import { runSystem, unavailable } from '../support/cleanup.ts'
+import { application } from './application/scenario.ts'
+import { prepareImage } from './harness/images.ts'
+import { Machine } from './harness/machine.ts'
+import type { Given, Scenario } from './harness/scenario.ts'
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = { application }
+
+const ROOT = join(import.meta.dirname, '../..')
+const FOLDER = join(ROOT, 'tmp/machine')
+const PARTS = Object.entries(SCENARIOS).flatMap(([name, { parts }]) =>
+  Object.keys(parts).map(part => `${name}/${part}`)
+)
+const USAGE = `usage: npm run test:machine -- [SCENARIO | SCENARIO/PART]... [--keep] [--package FILE] [--seed N]
+       npm run test:machine -- --remove
+  --keep      leave the machines running, for later parts or for a look inside
+  --package   install this Debian package instead of building one
+  --seed      for random moments (default: 1)
+  --remove    turn off the machines of earlier runs, and delete them
+parts:\n  ${PARTS.join('\n  ')}`
+
+function refuse (reason: string): never {
+  console.error(`${reason}\n${USAGE}`)
+  process.exit(2)
+}
+
+function readArguments (): { parts: string[], keeps: boolean, removes: boolean, given: Given } {
+  const [flag, text] = [{ type: 'boolean', default: false }, { type: 'string' }] as const
+  const { values, positionals } =
+    parseArgs({ allowPositionals: true, options: { keep: flag, remove: flag, package: text, seed: text } })
+  const parts = positionals.flatMap(word => {
+    const named = PARTS.filter(part => `${part}/`.startsWith(`${word}/`))
+    return named.length > 0 ? named : refuse(`there is no scenario or part ${word}`)
+  })
+  const seed = Number(values.seed ?? 1)
+  if (!Number.isSafeInteger(seed)) refuse(`--seed takes a whole number, found ${values.seed}`)
+  let path = values.package && resolve(values.package)
+  if (path !== undefined && !existsSync(path)) refuse(`there is no file ${path}`)
+  const debianPackage = (): string => {
+    path ??= buildDebianPackage()
+    return path
+  }
+  const given = { debianPackage, seed }
+  return { parts: parts.length > 0 ? parts : PARTS, keeps: values.keep, removes: values.remove, given }
+}
+
+function buildDebianPackage (): string {
+  const words = [join(ROOT, 'scripts/package.ts'), '--to', join(FOLDER, 'release'), '--only', 'deb']
+  return /^\/.*\.deb$/m.exec(runSystem(process.execPath, ...words))?.[0] ?? ''
+}
+
+const machineOf = (name: string, { suite, emulator }: Scenario): Machine =>
+  new Machine(join(FOLDER, name), prepareImage(suite), emulator)
+
+/** It ends at the first part that fails, since the later ones build on it. Only a whole success deletes the disk. */
+async function runScenario (name: string, scenario: Scenario): Promise<void> {
+  const all = Object.entries(scenario.parts)
+  const chosen = all.filter(([part]) => options.parts.includes(`${name}/${part}`))
+  if (chosen.length === 0) return
+  const machine = machineOf(name, scenario)
+  if (chosen[0] === all[0]) await machine.create()
+  else if (!machine.exists) refuse(`there is no machine yet; begin with ${name}/${all[0]?.[0]}`)
+  turnOff = async () => { if (!options.keeps) await machine.cutPower() }
+  for (const [part, run] of chosen) {
+    const startMs = performance.now()
+    try {
+      if (!machine.isOn) await machine.boot()
+      await run(machine, options.given)
+    } catch (error) {
+      console.error(`not ok ${name}/${part}; the machine is in ${machine.folder}\n`, error)
+      counts.failed++
+      return await turnOff()
+    }
+    console.log(`ok ${name}/${part} (${Math.round((performance.now() - startMs) / 1_000)} s)`)
+    counts.passed++
+  }
+  await (chosen.length === all.length && !options.keeps ? machine.remove() : turnOff())
+}
+
+let options: ReturnType<typeof readArguments>
+try { options = readArguments() } catch (error) { refuse(String(error)) }
+const problem = process.arch === 'x64' ? unavailable('mmdebstrap', 'qemu-system-x86_64', 'gcc', 'ssh') : 'needs x86-64'
+if (problem !== false) refuse(`this test ${problem}`)
+
+const counts = { passed: 0, failed: 0 }
+let turnOff = async (): Promise<void> => {}
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void turnOff().finally(() => process.exit(130)))
+
+if (options.removes) {
+  for (const [name, scenario] of Object.entries(SCENARIOS))
+    if (existsSync(join(FOLDER, name))) await machineOf(name, scenario).remove()
+  rmSync(FOLDER, { recursive: true, force: true })
+} else {
+  buildPackages(ROOT)
+  for (const [name, scenario] of Object.entries(SCENARIOS)) await runScenario(name, scenario)
+  console.log(`${counts.passed} passed, ${counts.failed} failed`)
+  process.exitCode = counts.failed === 0 ? 0 : 1
+}
