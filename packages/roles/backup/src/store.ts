@@ -92,7 +92,6 @@ async function check (
 ): Promise<void> {
   const damage = new AbortController()
   const subset = part === undefined ? [] : [`--read-data-subset=${part.number}/${part.of}`]
-  await mkdir(cacheDir, { recursive: true })
   try {
     await restic(access, ['check', '--no-lock', '--quiet', ...subset],
       { cacheDir, signal: AbortSignal.any([signal, damage.signal]), onDamage: error => damage.abort(error) })

@@ -13,7 +13,7 @@ import { makeSessionDirectory } from './ssh-proxy/accounting/journal.ts'
 import { serveRequests } from './ssh-proxy/gate/control-socket.ts'
 import { Gate, log } from './ssh-proxy/gate/gate.ts'
 import {
-  digestOf, FILES, LISTENER_VERSION, type ListenerSettings, type ListenerState, readState
+  digestOf, FILES, LISTENER_VERSION, type ListenerSettings, type ListenerState, readState, THIS_BOOT
 } from './ssh-proxy/sessions.ts'
 
 class Listener {
@@ -77,7 +77,7 @@ class Listener {
 
   #save (): void {
     const state: ListenerState = {
-      pid: process.pid, version: LISTENER_VERSION, applied: this.#applied, problem: this.#problem,
+      pid: process.pid, boot: THIS_BOOT, version: LISTENER_VERSION, applied: this.#applied, problem: this.#problem,
       connections: this.gate.connections
     }
     replaceFileSync(FILES.state, JSON.stringify(state), { durable: false })

@@ -1,5 +1,8 @@
-/** Replaces small files atomically: a reader finds the old content or the new one, never a part. */
-import { closeSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+/**
+ * Changes files so that a power cut cannot undo it (docs/internals/durability.md). Small files are replaced atomically:
+ * a reader finds the old content or the new one, never a part.
+ */
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { open, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 
@@ -67,6 +70,19 @@ export async function syncFile (path: string): Promise<void> {
 export function syncDirectory (path: string): void {
   const directory = openSync(path, 'r')
   try { fsyncSync(directory) } finally { closeSync(directory) }
+}
+
+/** The new name is on the disk when this returns. The caller must have synced the content. */
+export function renameDurably (from: string, to: string): void {
+  renameSync(from, to)
+  syncDirectory(dirname(to))
+}
+
+/** Remove a file, if it exists, so that a power cut does not bring it back. */
+export function removeDurably (path: string): void {
+  if (!existsSync(path)) return
+  rmSync(path, { force: true })
+  syncDirectory(dirname(path))
 }
 
 /** @returns null when the file does not exist. @throws when it cannot be read */

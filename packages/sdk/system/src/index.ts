@@ -6,14 +6,16 @@
  */
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
 export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, SelfCheck } from './connect-probes.ts'
-export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory, syncFile } from './files.ts'
+export {
+  type ReplaceOptions, readIfAny, removeDurably, renameDurably, replaceFile, replaceFileSync, syncDirectory, syncFile
+} from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export { formatMoment, parseMoment } from './moment.ts'
 export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
 export {
-  childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
+  bootId, childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
   type ProcessIdentity, type ProcessStat, processIds, readProcessFile, sendSignal, statOf, usageOf
 } from './processes.ts'
 export {

@@ -57,7 +57,7 @@ export function usageOf (pid: number): { readonly cpuSeconds: number, readonly m
 /** Identity of a running process; null when there is none. Without `/proc` it is the pid alone. */
 export function identityOf (pid: number): ProcessIdentity | null {
   const stat = statOf(pid)
-  if (stat !== null) return { pid, start: stat.start, boot: read('sys/kernel/random/boot_id').trim() }
+  if (stat !== null) return { pid, start: stat.start, boot: bootId() }
   return !existsSync('/proc/self/stat') && exists(pid) ? { pid, start: '', boot: '' } : null
 }
 
@@ -121,3 +121,6 @@ export function sendSignal (pid: number, name: NodeJS.Signals): string {
     return code === 'ESRCH' ? '' : `cannot send ${name}: ${code}`
   }
 }
+
+/** Differs after each boot of the machine; empty on systems without `/proc`. */
+export const bootId = (): string => read('sys/kernel/random/boot_id').trim()

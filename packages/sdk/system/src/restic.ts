@@ -4,10 +4,13 @@
  */
 import { spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
+import { mkdir, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
+import { bootId } from './processes.ts'
 import { findProgram } from './programs.ts'
 
 export interface ResticAccess {
@@ -20,7 +23,7 @@ export interface ResticAccess {
 export interface ResticOptions {
   readonly signal?: AbortSignal | undefined
   readonly cwd?: string
-  /** Where restic keeps encrypted metadata between runs. By default it keeps none. */
+  /** A directory only for the encrypted metadata that restic keeps between runs. By default it keeps none. */
   readonly cacheDir?: string
   /** Its standard input. If reading fails, restic is killed, so that it does not take a part for the whole. */
   readonly input?: Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
@@ -109,6 +112,20 @@ export function accessProblem ({ repository, keys }: Omit<ResticAccess, 'passwor
 }
 
 /**
+ * restic does not sync its cache, and takes a file that a power cut has damaged there for damage of the repository. So
+ * each boot has its own cache, and removes the earlier ones.
+ */
+async function cacheIn (directory: string): Promise<string> {
+  const own = `boot-${bootId()}`
+  try {
+    await mkdir(join(directory, own), { recursive: true, mode: 0o700 })
+    for (const name of await readdir(directory))
+      if (name !== own) await rm(join(directory, name), { recursive: true, force: true })
+  } catch { /* On a full or read-only disk, restic decides whether it can do without a cache. */ }
+  return join(directory, own)
+}
+
+/**
  * Run restic, and hand its standard output to `read`, which must read all of it. When the call ends, restic has ended.
  *
  * @throws {ResticError} unless it exits with 0; the reason of `signal`; what `read` or `input` throws
@@ -117,13 +134,13 @@ export async function resticStream<Result> (
   access: ResticAccess, args: readonly string[], read: (output: Readable) => Promise<Result>,
   { signal: given, cwd, cacheDir, input = [], through = [], onStderr, onDamage }: ResticOptions = {}
 ): Promise<Result> {
+  const cache = cacheDir === undefined ? ['--no-cache'] : ['--cache-dir', await cacheIn(cacheDir), '--cleanup-cache']
   const complaints = new Complaints(onDamage)
   const signal = AbortSignal.any([complaints.hopeless, ...given === undefined ? [] : [given]])
   signal.throwIfAborted()
   const problem = accessProblem(access)
   if (problem !== null) throw new ResticError(problem)
   if (findProgram('restic') === undefined) throw new ResticError('restic is not installed: apt-get install restic')
-  const cache = cacheDir === undefined ? ['--no-cache'] : ['--cache-dir', cacheDir, '--cleanup-cache']
   const words = ['--pdeathsig', 'KILL', ...LOW_PRIORITY, ...through, 'restic', ...cache, ...args]
   const child = spawn('setpriv', words, { cwd, env: environmentFor(access) })
   createInterface({ input: child.stderr }).on('line', line => complaints.add(line))

@@ -7,10 +7,10 @@
  * 3. The file gets its final name only when it is complete, so a reader never finds a part of it.
  */
 import { createHash } from 'node:crypto'
-import { closeSync, createReadStream, fsyncSync, openSync, renameSync, rmSync, statSync } from 'node:fs'
+import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory, syncFile } from './files.ts'
+import { renameDurably, syncFile } from './files.ts'
 
 /** Ends the name of a file that is not complete. */
 export const PARTIAL_SUFFIX = '.part'
@@ -65,8 +65,7 @@ export class PartialFile {
   commitSync (): void {
     const file = openSync(this.path, 'r')
     try { fsyncSync(file) } finally { closeSync(file) }
-    renameSync(this.path, this.#target)
-    syncDirectory(dirname(this.#target))
+    renameDurably(this.path, this.#target)
   }
 }
 

@@ -1,5 +1,5 @@
 /** How restic is started. A script stands in for it here, so that a broken guard could not reach any address. */
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { restic, resticMessages } from '../src/restic.ts'
@@ -36,4 +36,12 @@ t.test('an error that restic has wrapped in JSON is shown as its text', async t 
   const message = 'repository is already locked by PID 7\nthe `unlock` command can be used to remove stale locks'
   install(`cat >&2 <<'END'\n${JSON.stringify({ message_type: 'exit_error', code: 11, message })}\nEND\nexit 11`)
   await t.rejects(restic(access, ['backup']), { message: /30 minutes: repository is already locked by PID 7$/ })
+})
+
+t.test('restic keeps its cache during a boot, and gets none of an earlier boot', async t => {
+  const cacheDir = t.testdir({ 'boot-earlier': { index: '' }, repository: { index: '' } })
+  install('ls "$2"; touch "$2/index"')
+  t.equal(await restic(access, ['snapshots'], { cacheDir }), '')
+  t.equal(await restic(access, ['snapshots'], { cacheDir }), 'index\n')
+  t.equal(readdirSync(cacheDir).length, 1)
 })

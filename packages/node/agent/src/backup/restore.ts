@@ -5,11 +5,9 @@
  * a symbolic link. The files are built in a temporary directory on the same file system and moved at the end, so a
  * failed restore changes nothing.
  */
+
 import { hash } from 'node:crypto'
-import {
-  chmodSync, createReadStream, lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync,
-  writeFileSync
-} from 'node:fs'
+import { chmodSync, createReadStream, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import {
   decodeText, fingerprint, fingerprintText, HivemindError, type NodeId, parseJson, index as toIndex, term as toTerm,
@@ -17,6 +15,7 @@ import {
 } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, nextLineage } from '@hivemind/control'
 import { openDb } from '@hivemind/db'
+import { renameDurably } from '@hivemind/system'
 import { type Base, openWal, type StoredEntry, type Wal } from '@hivemind/wal'
 import { encodeState } from '@hivemind/wire'
 import { chooseAddresses } from '../addresses/node-addresses.ts'
@@ -167,7 +166,7 @@ async function buildIn (
       reason, actor, at
     })
     const settings = { name, listen, advertise, start: { type: 'init', cluster: cluster.name } }
-    writeFileSync(directory.file('agent.json'), `${JSON.stringify(settings, null, 2)}\n`, { mode: 0o600, flush: true })
+    directory.writeFile(SETTINGS, `${JSON.stringify(settings, null, 2)}\n`)
     return {
       id, dataDir: target, cluster, index: control.appliedIndex, chain, stateHash: fingerprintText(control.hash),
       entries, lost: lost.length, work, paused, secrets, written
@@ -246,7 +245,8 @@ export function openRestoreTarget (dataDir: string): RestoreTarget {
   } catch (cause) {
     throw targetError(`cannot create files in ${exists ? path : dirname(path)}: ${(cause as Error).message}`, cause)
   }
-  return { path, temporary, finish: () => exists ? moveFiles(temporary, path) : renameSync(temporary, path), discard }
+  const finish = (): void => exists ? moveFiles(temporary, path) : renameDurably(temporary, path)
+  return { path, temporary, finish, discard }
 }
 
 /** @returns false if there is nothing at the path */
@@ -266,7 +266,7 @@ function moveFiles (from: string, to: string): void {
   try {
     chmodSync(to, 0o700)
     for (const name of names) {
-      renameSync(join(from, name), join(to, name))
+      renameDurably(join(from, name), join(to, name))
       moved.push(name)
     }
   } catch (error) {

@@ -2,11 +2,13 @@
  * The entries that a node gave up when it joined again: those of its archived log that the cluster's log lacks. They
  * may have been acknowledged, so they are written to a file beside the archived log, one JSON object a line.
  */
-import { createWriteStream, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+
+import { createWriteStream, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
+import { renameDurably, replaceFileSync } from '@hivemind/system'
 import { openWal, sameChain, type Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import { rowOf } from '../history/log-rows.ts'
@@ -46,13 +48,13 @@ export async function saveDroppedEntries (archive: string, self: NodeId, wal: Wa
         },
         createWriteStream(`${file}.new`, { mode: 0o600, flush: true })
       )
-      if (count > 0) renameSync(`${file}.new`, file)
+      if (count > 0) renameDurably(`${file}.new`, file)
       else rmSync(`${file}.new`)
     }
   } finally {
     await old?.close()
   }
-  writeFileSync(join(archive, COMPARED_FILE), `${count}\n`, { mode: 0o600, flush: true })
+  replaceFileSync(join(archive, COMPARED_FILE), `${count}\n`)
   return count
 }
 

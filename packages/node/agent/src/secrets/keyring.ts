@@ -5,10 +5,12 @@
  * The keys are in the order in which they were made. A key that is newer than the present key of the cluster may be
  * about to replace it, so only older ones are dropped.
  */
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
+
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { parseRecoveryKey } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
+import { removeDurably } from '@hivemind/system'
 import { errorOf } from '../errors.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { KEY_BYTES, keyId, unseal } from './cipher.ts'
@@ -47,7 +49,7 @@ export class Keyring {
 
   clear (): void {
     if (this.#keys.size === 0) return
-    rmSync(this.#directory.file(KEY_FILE), { force: true })
+    removeDurably(this.#directory.file(KEY_FILE))
     this.#keys = new Map()
   }
 

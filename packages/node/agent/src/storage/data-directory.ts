@@ -14,7 +14,7 @@ import {
 import type { KnownPeer, KnownPeers, Peer } from '@hivemind/kernel'
 import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hivemind/net'
 import type { Repair } from '@hivemind/raft'
-import { replaceFile, replaceFileSync } from '@hivemind/system'
+import { removeDurably, replaceFile, replaceFileSync } from '@hivemind/system'
 import { errorOf, isTransient } from '../errors.ts'
 import { closeToOthers } from './permissions.ts'
 
@@ -77,7 +77,7 @@ export class DataDirectory {
   becomeMember (cluster: string, id: string): void {
     if (this.wasMember()) return
     this.#write('member.json', `${JSON.stringify({ cluster, id })}\n`)
-    for (const name of ['join-token', 'rejoin.json']) rmSync(this.file(name), { force: true })
+    for (const name of ['join-token', 'rejoin.json']) removeDurably(this.file(name))
   }
 
   readToken (name: string): string | null {
@@ -98,7 +98,7 @@ export class DataDirectory {
 
   /** Write the mark before the old log is deleted; null removes it. */
   writeRepair (repair: Repair | null): void {
-    if (repair === null) rmSync(this.file('repair.json'), { force: true })
+    if (repair === null) removeDurably(this.file('repair.json'))
     else this.#write('repair.json', `${JSON.stringify(repair)}\n`)
   }
 

@@ -5,10 +5,12 @@
  * To rejoin, the node moves its state to `archive/`, which the agent never deletes, and notes in `rejoin.json` which
  * peers to join through. Identity, boot number and settings remain: it is the same member, and needs no token.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError, LIMITS, type NodeId, nodeId } from '@hivemind/base'
 import type { QuarantineReason } from '@hivemind/kernel'
+import { removeDurably, renameDurably } from '@hivemind/system'
 import { errorOf } from '../errors.ts'
 import type { DataDirectory } from './data-directory.ts'
 
@@ -19,8 +21,7 @@ export function writeQuarantine (directory: DataDirectory, { code, message }: Qu
   directory.writeFile(QUARANTINE_FILE, `${JSON.stringify({ code, message })}\n`)
 }
 
-export const clearQuarantine = (directory: DataDirectory): void =>
-  rmSync(directory.file(QUARANTINE_FILE), { force: true })
+export const clearQuarantine = (directory: DataDirectory): void => removeDurably(directory.file(QUARANTINE_FILE))
 
 /** @returns null without a mark; an unreadable one counts */
 export function readQuarantine (directory: DataDirectory): QuarantineReason | null {
@@ -76,7 +77,7 @@ export function finishArchiving (directory: DataDirectory): Rejoin | null {
   try {
     const to = directory.file(rejoin.archive)
     mkdirSync(to, { recursive: true, mode: 0o700 })
-    for (const name of STATE) if (existsSync(directory.file(name))) renameSync(directory.file(name), join(to, name))
+    for (const name of STATE) if (existsSync(directory.file(name))) renameDurably(directory.file(name), join(to, name))
   } catch (cause) {
     const { message } = cause as Error
     const error = errorOf('HIVE_AGENT_DISK', `the state cannot be moved to ${rejoin.archive}: ${message}`)

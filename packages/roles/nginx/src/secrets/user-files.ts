@@ -3,9 +3,9 @@
  * `htpasswd`. nginx reads the file for each request, so a change needs no reload, and logins work while no voter can be
  * reached. Without its file, a route admits nobody.
  */
-import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { replaceFileSync } from '@hivemind/system'
+import { removeDurably, renameDurably, replaceFileSync } from '@hivemind/system'
 import { FILES } from '../files.ts'
 import { letWorkersEnter } from '../nginx/directory.ts'
 import type { ProxyContext } from '../view.ts'
@@ -40,7 +40,7 @@ export async function writeUserFiles (
       writeUsers(name, await readUsers(name, context))
     } catch (error) {
       const { code = '', message } = error as Error & { readonly code?: string }
-      if (WITHDRAWN.includes(code)) rmSync(join(FILES.users, name), { force: true })
+      if (WITHDRAWN.includes(code)) removeDurably(join(FILES.users, name))
       const effect = existsSync(join(FILES.users, name)) ? 'keep the users from before' : 'admit nobody'
       problems.set(name, `routes with --auth ${name} ${effect}: ${message}`)
       context.again(Date.now() + RETRY_MS)
@@ -58,7 +58,7 @@ function writeUsers (name: string, lines: string): void {
   const written = `${path}~`
   replaceFileSync(written, lines, { mode: 0o640 })
   chownSync(written, -1, statSync(FILES.users).gid)
-  renameSync(written, path)
+  renameDurably(written, path)
 }
 
 /** bcrypt, MD5 of Apache and of crypt(3), SHA-256 and SHA-512 of crypt(3), yescrypt, and SHA-1. */

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import type { AdminNetwork } from '@hivemind/contracts'
-import { readIfAny, sendSignal, statOf } from '@hivemind/system'
+import { bootId, readIfAny, sendSignal, statOf } from '@hivemind/system'
 import type { Limits } from './limits.ts'
 
 export interface Connection {
@@ -34,6 +34,8 @@ export const LISTENER_VERSION = 4
 export interface ListenerState {
   /** Of the listener. */
   readonly pid: number
+  /** The boot of the machine, after which pids repeat. Absent up to release 0.1.3. */
+  readonly boot?: string
   /** Absent in release 0.1.1. */
   readonly version?: number
   /** Digest of the files that it has applied. */
@@ -72,10 +74,16 @@ export function makeRuntimeDirectory (): void {
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
 }
 
-/** @returns null before the first listener has started */
+export const THIS_BOOT: string = bootId()
+
+/** @returns null before the first listener of this boot has started */
 export function readState (): ListenerState | null {
   const text = readIfAny(FILES.state)
-  return text === null ? null : JSON.parse(text) as ListenerState
+  if (text === null) return null
+  try {
+    const state = JSON.parse(text) as ListenerState
+    return (state.boot ?? THIS_BOOT) === THIS_BOOT ? state : null
+  } catch { return null } // The file is not synced, so a power cut can leave it empty.
 }
 
 /** Start time of a process; null when it does not run. */

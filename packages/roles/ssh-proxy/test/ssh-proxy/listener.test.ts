@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { readIfAny } from '@hivemind/system'
 import t from 'tap'
-import { digestOf, type ListenerState } from '../../src/ssh-proxy/sessions.ts'
+import { digestOf, type ListenerState, readState, THIS_BOOT } from '../../src/ssh-proxy/sessions.ts'
 
 const LISTENER = fileURLToPath(new URL('../../src/listener.ts', import.meta.url))
 
@@ -69,4 +69,14 @@ t.test('the address changes on the same port, also when both cannot be open at o
   await change('127.0.0.3', /EADDRINUSE/, '127.0.0.2')
   other.close()
   await change('127.0.0.3', /^$/, '127.0.0.3')
+})
+
+t.test('a state that a power cut has damaged, or that is of an earlier boot, counts as none', async t => {
+  t.chdir(t.testdir())
+  const read = (text: string): number | undefined => {
+    writeFileSync('connections.json', text)
+    return readState()?.pid
+  }
+  t.strictSame(['', '\0\0\0', '{"pid":7,"boot":"earlier"}'].map(read), [undefined, undefined, undefined])
+  t.strictSame([`{"pid":7,"boot":"${THIS_BOOT}"}`, '{"pid":7}'].map(read), [7, 7])
 })

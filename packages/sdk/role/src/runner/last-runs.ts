@@ -1,7 +1,7 @@
 /** Remembers when schedules with `catchUp` ran last, so that a missed run can be made up for. */
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import type { Context } from '../context/context.ts'
 import { LAST_RUN_KIND } from '../definition/timed-work.ts'
 import type { Manifest } from '../manifest/manifest.ts'
@@ -18,7 +18,7 @@ export interface LastRuns {
 }
 
 /** @param directory - the role's own on this node, which is enough if every node holds the role */
-export const lastRunsOf = ({ name, holders }: Manifest, directory: string): LastRuns =>
+export const lastRunsOf = ({ name, holders }: Pick<Manifest, 'name' | 'holders'>, directory: string): LastRuns =>
   holders === 'every' ? new LocalRuns(join(directory, '.last-runs.json')) : sharedRuns(name)
 
 /** A resource for each schedule: the next holder finds it. */
@@ -58,9 +58,12 @@ class LocalRuns implements LastRuns {
     return now
   }
 
+  /** The file is synced, because a power cut is a usual reason for a missed run. */
   async write (schedule: string, atMs: number): Promise<void> {
-    writeFileSync(`${this.#path}.new`, JSON.stringify({ ...this.#load(), [schedule]: atMs }))
+    writeFileSync(`${this.#path}.new`, JSON.stringify({ ...this.#load(), [schedule]: atMs }), { flush: true })
     renameSync(`${this.#path}.new`, this.#path)
+    const directory = openSync(dirname(this.#path), 'r')
+    try { fsyncSync(directory) } finally { closeSync(directory) }
   }
 
   #load (): Record<string, number> {

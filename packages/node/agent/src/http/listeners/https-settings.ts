@@ -1,8 +1,10 @@
 /** The settings of the HTTPS port, in `https.json` of the data directory; without the file it is closed. */
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+
+import { existsSync, readFileSync } from 'node:fs'
 import { BlockList } from 'node:net'
 import { errorOf } from '@hivemind/api'
 import { decodeText, HivemindError, ipFamily, parseHostPort, parseJson, withPort } from '@hivemind/base'
+import { removeDurably } from '@hivemind/system'
 import type { CertificateFiles } from './https-certificate.ts'
 
 export interface HttpsSettings {
@@ -38,7 +40,7 @@ export function readHttpsSettings (directory: SettingsDirectory): HttpsSettings 
 }
 
 export function writeHttpsSettings (directory: SettingsDirectory, settings: HttpsSettings | null): void {
-  if (settings === null) rmSync(directory.file(FILE), { force: true })
+  if (settings === null) removeDurably(directory.file(FILE))
   else directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
 }
 

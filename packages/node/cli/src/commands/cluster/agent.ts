@@ -1,5 +1,6 @@
 /** `hivemind agent`: runs, starts, stops and resets the agent of a data directory, and opens its HTTPS port. */
-import { existsSync, mkdirSync, renameSync } from 'node:fs'
+
+import { existsSync, mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Https } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
@@ -10,6 +11,7 @@ import {type AgentSettings,
   runOffline, stopAgents, waitingPid
 } from '@hivemind/command/local-agent'
 import { fields, type Style, showReply, yesOption } from '@hivemind/command/output'
+import { renameDurably } from '@hivemind/system'
 import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
 import { waitUntilAnswering } from '../../agent/first-start.ts'
 import { requireLinux } from '../../agent/linux.ts'
@@ -218,7 +220,7 @@ export const agentReset = defineCommand({
       await confirm(context, options.yes, 'reset', `give up the identity and the log in ${dataDir}`)
       expectStopped(dataDir)
       mkdirSync(join(archive, 'roles'), { recursive: true, mode: 0o700 })
-      for (const name of names) renameSync(join(dataDir, name), join(archive, name))
+      for (const name of names) renameDurably(join(dataDir, name), join(archive, name))
     }
     context.output.show({
       kind: 'AgentReset', item: { dataDir, archive },

@@ -2,8 +2,9 @@
  * `hivemind backup save`, `inspect`, `verify` and `restore`, which work with a backup of the log and the state. The
  * commands about repositories and volumes belong to the clients of roles.
  */
+
 import { createReadStream, existsSync, rmSync, statSync } from 'node:fs'
-import { open, rename } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
 import type { Client } from '@hivemind/api'
@@ -16,6 +17,7 @@ import { runningPid, runOffline, stopAgents } from '@hivemind/command/local-agen
 import {
   fields, formatCount, formatDuration, STDOUT, type Style, showFileResult, sign, standardOutput
 } from '@hivemind/command/output'
+import { renameDurably } from '@hivemind/system'
 import { waitUntilAnswering, waitUntilLeading } from '../../agent/first-start.ts'
 import { requireLinux } from '../../agent/linux.ts'
 import {
@@ -45,7 +47,7 @@ export const backupSave = defineCommand({
     try {
       await save(context, part)
       const checked = await checkBackup(context, part)
-      await rename(part, file)
+      renameDurably(part, file)
       context.output.show({
         kind: 'BackupSaved',
         item: { file, ...checked },

@@ -7,7 +7,7 @@
 
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { replaceFileSync } from '@hivemind/system'
+import { replaceFileSync, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 
 /** This file is in the role's working directory, on a disk without which the agent would not run either. */
@@ -72,6 +72,7 @@ export class Directories {
     }
     mkdirSync(path, { recursive: true, mode: 0o700 })
     closeSync(openSync(mark, 'a', 0o600))
+    syncDirectory(path) // The record below may be on another disk, and must not outlast the mark in a power cut.
     this.#remember({ ...this.#present, marked: [...marked, path] })
   }
 

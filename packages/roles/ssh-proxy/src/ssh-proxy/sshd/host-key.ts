@@ -1,11 +1,11 @@
 /**
  * The key with which this node's sshd identifies itself: that of a secret, which all nodes share, or one of its own.
  */
-import { rename, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
-import { ProgramError, readIfAny, replaceFileSync, run } from '@hivemind/system'
+import { ProgramError, readIfAny, renameDurably, replaceFileSync, run, syncFile } from '@hivemind/system'
 import { SSH_KEYGEN, SSHD } from '../config-check.ts'
 import { FILES } from '../sessions.ts'
 
@@ -34,6 +34,7 @@ export class HostKey {
     if (present !== null && await this.#install(present) === '') return
     await rm(FILES.hostKey, { force: true })
     await run(SSH_KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', 'ssh-proxy', '-f', FILES.hostKey])
+    for (const path of [FILES.hostKey, `${FILES.hostKey}.pub`]) await syncFile(path)
     this.#working = readIfAny(FILES.hostKey)
   }
 
@@ -48,7 +49,7 @@ export class HostKey {
     replaceFileSync(NEXT_FILE, text)
     const problem = await problemOfFile(resolve(NEXT_FILE))
     if (problem === '') {
-      await rename(NEXT_FILE, FILES.hostKey)
+      renameDurably(NEXT_FILE, FILES.hostKey)
       this.#working = text
     } else await rm(NEXT_FILE)
     return problem

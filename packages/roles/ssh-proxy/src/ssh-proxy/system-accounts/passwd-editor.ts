@@ -12,7 +12,7 @@ const { mtimeMs } = statSync(passwd)
 const { names, lastUid } = JSON.parse(readFileSync(file, 'utf8')) as WantedAccounts
 const edited = editAccounts(readFileSync(passwd, 'utf8'), comment, names, lastUid)
 replaceFileSync(file, JSON.stringify({ names, lastUid: edited.lastUid }))
-writeFileSync(passwd, edited.passwd)
+writeFileSync(passwd, edited.passwd, { flush: true }) // vipw renames this file to /etc/passwd.
 // vipw drops the edit if the time of the change is the same second as before.
 const seconds = Math.max(Date.now(), mtimeMs) / 1_000 + 1
 utimesSync(passwd, seconds, seconds)

@@ -80,7 +80,7 @@ export class BackupJobs {
       if (signal.aborted) return
       const problem = (error as Error).message.slice(0, PROBLEM_MAX)
       this.#node.services().log('warn', `the backup job for ${definition['subject']} has failed: ${problem}`)
-      // A power cut can damage a file in the cache, which would make each further backup fail.
+      // A damaged file in the cache would make each further backup fail.
       if (this.#queue.pending === 1) await this.#remove(this.#cacheDir)
       progress.result = { state: 'failed', problem }
     }

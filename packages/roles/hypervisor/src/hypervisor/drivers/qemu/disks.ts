@@ -5,11 +5,9 @@
  * QEMU runs as root, and opens whatever a link or a qcow2 header names. So disks that another node may have written are
  * checked first. See "Header" in qemu/docs/interop/qcow2.rst.
  */
-import {
-  closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, renameSync, rmSync, truncateSync
-} from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
-import { replaceFileSync, run, syncDirectory, syncFile } from '@hivemind/system'
+import { renameDurably, replaceFileSync, run, syncDirectory, syncFile } from '@hivemind/system'
 import * as z from 'zod'
 import type { ImageFile } from '../../driver.ts'
 import { QCOW2_HEADER_BYTES, referencesOf } from '../../images/formats/recognize.ts'
@@ -67,8 +65,7 @@ export async function ensureVariables ({ vm, disks, signal }: Guest): Promise<vo
   if (existsSync(path)) return
   await run('qemu-img', ['convert', '-f', 'raw', '-O', 'qcow2', uefi.variables, `${path}.new`], { signal })
   await syncFile(`${path}.new`)
-  renameSync(`${path}.new`, path)
-  syncDirectory(disks)
+  renameDurably(`${path}.new`, path)
 }
 
 const createEmpty = async (path: string, sizeMiB: number, signal: AbortSignal): Promise<void> =>

@@ -3,11 +3,11 @@
  * beside the disks, so that it moves with the guest, and gets its name only when it is complete.
  */
 
-import { constants, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { constants, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { replaceFile, syncDirectory, syncFile } from '@hivemind/system'
+import { renameDurably, replaceFile, syncFile } from '@hivemind/system'
 import * as z from 'zod'
 import type { Snapshot } from '../../driver.ts'
 import { exists } from '../../os/untrusted-paths.ts'
@@ -70,8 +70,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
     rmSync(next, { recursive: true, force: true })
     throw error
   }
-  renameSync(next, path)
-  syncDirectory(join(place.disks, DIRECTORY))
+  renameDurably(next, path)
 }
 
 /** Remove what interrupted work has left, whichever snapshot it was for. */
@@ -127,7 +126,7 @@ async function restore (place: GuestPlace, name: string): Promise<void> {
     mkdirSync(next, { mode: 0o700 })
     await copyDisks(path, next)
     for (const file of readdirSync(next)) await syncFile(join(next, file))
-    renameSync(next, join(place.disks, RESTORE))
+    renameDurably(next, join(place.disks, RESTORE))
     finishRestore(place)
   })
 }
@@ -139,8 +138,7 @@ export function finishRestore ({ disks }: Disks): void {
   const from = join(disks, RESTORE)
   rmSync(`${from}.new`, { recursive: true, force: true })
   if (!existsSync(from)) return
-  for (const name of readdirSync(from)) renameSync(join(from, name), join(disks, name))
-  syncDirectory(disks)
+  for (const name of readdirSync(from)) renameDurably(join(from, name), join(disks, name))
   rmSync(from, { recursive: true })
 }
 
@@ -172,7 +170,7 @@ export const snapshots: Snapshots = {
   remove: async (place, name) => {
     const path = existingSnapshotPath(place, name)
     // The rename removes the snapshot atomically.
-    renameSync(path, `${path}.new`)
+    renameDurably(path, `${path}.new`)
     rmSync(`${path}.new`, { recursive: true })
   },
   list: async place => list(place)
