@@ -4,6 +4,7 @@
  * Pure.
  */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { durabilityProblems } from './durability.ts'
 import { commandImportProblems } from './imports/command-imports.ts'
 import { folderCycles, importCycles } from './imports/import-cycles.ts'
 import { importProblems, manifestProblems } from './imports/package-imports.ts'
@@ -33,6 +34,7 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
       ...oldNameProblems(source),
       ...leakProblems(source),
       ...sharedCodeProblems(source),
+      ...durabilityProblems(source),
       ...weakAssertions(source),
       ...layoutProblems(source),
       ...sizeProblems(source)
