@@ -11,7 +11,7 @@ import { GUEST_NETWORKS, REPLICAS_FEATURE } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
 import { type HypervisorFact, hasFeature, type MoveFact } from './shared/facts.ts'
-import { LAYERS_FEATURE } from './shared/image.ts'
+import { type Image, LAYERS_FEATURE } from './shared/image.ts'
 import { RUN_OPTIONS } from './shared/run-options.ts'
 import { VOLUME_DRIVER } from './shared/volume.ts'
 
@@ -94,6 +94,12 @@ export function migrateOutputFiles (paths: readonly string[], addToLog: (path: s
     addToLog(path)
     rmSync(path)
   }
+}
+
+/** The `placement` of release 0.1.3 refuses an image with an `architecture`, which so waits for `upgrade finish`. */
+export function recordedFacts (facts: Omit<Image, 'id' | 'name'>, isUpgraded = false): typeof facts {
+  const { architecture: _architecture, ...known } = facts
+  return isUpgraded ? facts : known
 }
 
 /** Release 0.1.3 let every account read the files of a resolver. Its dnsmasq goes on, so its group keeps that right. */

@@ -7,6 +7,7 @@ import {
   DAMAGE_SIGHTINGS,
   DEPLOYER,
   GUEST_NETWORKS,
+  IMAGE_ARCHITECTURES,
   PROTECTED_VOLUMES,
   RELEASE_SNAPSHOT,
   RELEASE_SNAPSHOT_SUPPORT,
@@ -52,7 +53,9 @@ export const role = defineRole({
   degraded: 'continue',
   endsChildren: true,
   stallMs: 600_000,
-  performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE],
+  performs: [
+    FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE, IMAGE_ARCHITECTURES
+  ],
   watches: {
     members: true,
     resources: [

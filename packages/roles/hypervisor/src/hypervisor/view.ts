@@ -6,7 +6,8 @@
  * networks, so it has a tracker of its own.
  */
 import {
-  BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport, movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
+  BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport,
+  IMAGE_ARCHITECTURES,movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
   SALVAGE
 } from '@hivemind/contracts'
 import {
@@ -65,6 +66,8 @@ export interface View {
   readonly isFenced: boolean
   /** Whether the log has a manifest with `FILE_MOVES`. */
   readonly movesFiles: boolean
+  /** Whether the log has a manifest with `IMAGE_ARCHITECTURES`. */
+  readonly recordsArchitectures?: boolean
   /** Whether the manifest in the log has the topic for damage, which came with `SALVAGE`. */
   readonly mayReportDamage: boolean
   /** The log's lineage, images and networks, for the keepers of disks. It changes together with `vms`. */
@@ -148,6 +151,7 @@ class ViewTracker implements StateTracker<View> {
       releaseSnapshots: snapshotsFor(self.id, rest),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
       movesFiles: this.#capabilities.includes(FILE_MOVES),
+      recordsArchitectures: this.#capabilities.includes(IMAGE_ARCHITECTURES),
       mayReportDamage: this.#capabilities.includes(SALVAGE),
       others: [...this.#members.values()]
         .filter(({ id }) => id !== self.id && this.#facts.has(id))

@@ -84,6 +84,8 @@ export const HYPERVISORS = GUEST_TOPICS.hypervisors
 
 export const hypervisorFact = z.object({
   cpus: z.int().min(0),
+  /** Its kind of processor, as images name it. Absent up to release 0.1.3. */
+  architecture: z.string().max(16).optional(),
   /** The memory for guests: that of the node, minus what the node reserves for itself. */
   memoryMiB: z.int().min(0),
   /** Free space by storage. */

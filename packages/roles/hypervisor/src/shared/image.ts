@@ -1,6 +1,6 @@
 /** The resource kind `image`: the name and hash of a file from which the first disk of a guest is made. Pure. */
 import { hash } from 'node:crypto'
-import { appOfImage, GUEST_KINDS } from '@hivemind/contracts'
+import { appOfImage, architectureName, GUEST_KINDS } from '@hivemind/contracts'
 import { coversApp, isGranted, type ResourceRow, type TokenScope } from '@hivemind/role'
 import * as z from 'zod'
 
@@ -27,6 +27,8 @@ export const imageFields = {
     .describe('How the SHA-256 of each layer begins, if these are kept apart from its file.'),
   volumes: z.array(z.string().max(VOLUME.characters)).max(VOLUME.count).optional()
     .describe('Directories in which its containers keep data, as the image says.'),
+  architecture: architectureName.optional().catch(undefined)
+    .describe('The processor that its containers need. Without it, they may get any node.'),
   source: z.string().max(512).optional().describe('From where it was pulled, with the digest.')
 } as const
 const fields = z.object(imageFields)

@@ -103,6 +103,8 @@ const fields = z.object({
   ready: z.boolean().optional().describe('For a replica: whether the names of its service lead to it.'),
   exit: programExit.optional().describe('For a replica: how its program has ended for good.'),
   grows: z.boolean().optional().describe('For a replica or volume: whether its disk grows before it is full.'),
+  architecture: addedField(z.string().max(16))
+    .describe('For a volume that is being restored: the processor that its replicas need.'),
   copy: volumeCopy.optional().describe('Makes a volume a copy for the clone of an application, which ends with that.')
 })
 type VmFields = Omit<z.output<typeof fields>, keyof StateFields>

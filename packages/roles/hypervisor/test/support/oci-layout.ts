@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { goArchitecture } from '../../src/hypervisor/images/formats/oci.ts'
+import { goArchitecture } from '@hivemind/contracts'
 import { tarArchive } from './tar-archive.ts'
 
 export const MB = 1_000_000

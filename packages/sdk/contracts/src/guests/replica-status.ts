@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { type LifeRecord, lifeOf } from '../life-cycle/record.ts'
 import { hasDisks, wasEverPlaced } from '../life-cycle/state.ts'
 import type { Topic } from '../topic.ts'
+import { architectureName } from './architecture.ts'
 import type { GuestRow } from './replacement.ts'
 
 /** `guests` has a fact for each guest, under its ID in lower case. `hypervisors` has the one fact `node`. */
@@ -24,7 +25,8 @@ export const replicaListeners = z.array(z.object({ host: z.string().max(45), por
 
 const offer = z.object({
   node: z.object({
-    drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional()
+    drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional(),
+    architecture: architectureName.optional()
   })
 })
 type Offer = z.output<typeof offer>

@@ -4,8 +4,10 @@
  */
 import { readFile } from 'node:fs/promises'
 import { getCACertificates } from 'node:tls'
+import { architectureName } from '@hivemind/contracts'
 import { type Ask, type AskContext, type CommandInput, defineAsk, isGranted } from '@hivemind/role'
 import * as z from 'zod'
+import { recordedFacts } from '../../compat.ts'
 import type { Config } from '../config.ts'
 import type { ImageStore } from '../images/image-store.ts'
 import { pullImage, type RegistryAccess } from '../images/registry/client.ts'
@@ -27,6 +29,8 @@ const name = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,62}$/, 'expected letters, di
 const parameters = z.string().max(1_024).regex(/^[\x20-\x7e]*$/, 'expected one line of ASCII').optional()
   .describe('For a kernel: its parameters.')
 const tag = z.string().max(512).optional().describe('Which image, if an archive or a layout has several.')
+const architecture = architectureName.optional()
+  .describe('Processor that the image is for, amd64 or arm64; by default that of the node that fetches it.')
 
 const importInput = z.strictObject({
   name,
@@ -39,11 +43,12 @@ const importInput = z.strictObject({
 })
 const uploadInput = z.strictObject({
   name, parameters, tag, content: z.enum(['archive', 'layout', 'any']), hasInitrd: z.boolean().default(false),
-  anyPlatform: z.boolean().default(false)
+  anyPlatform: z.boolean().default(false), architecture
 })
 const pullInput = z.strictObject({
   reference: z.string().max(512).describe('As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.'),
-  name: name.optional().describe('Name of the image; by default the last word and the tag, such as `nginx-1.27`.')
+  name: name.optional().describe('Name of the image; by default the last word and the tag, such as `nginx-1.27`.'),
+  architecture
 })
 
 const readsFile = ({ file = '', initrd = '' }: z.output<typeof importInput>): boolean =>
@@ -81,11 +86,12 @@ const importAsk = (store: Store): ImageAsk =>
 
 /** `image import` uses this ask for a file on the client's machine. */
 const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(uploadInput,
-  ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller }: ImageContext) => {
+  ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller, view }: ImageContext) => {
     const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
-    return uploads.during(signal, async (read, say) => ({
-      name, ...await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller.scope)
-    }))
+    return uploads.during(signal, async (read, say) => {
+      const facts = await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller.scope)
+      return { name, ...recordedFacts(facts, view.recordsArchitectures) }
+    })
   }, {
     ...BRINGS, audit: ({ name }) => name,
     stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ content }) => content === 'any' }
@@ -97,9 +103,10 @@ const pullAsk = (store: Store): ImageAsk => defineAsk(pullInput, (input, context
   if (chosen === undefined) throw new Error('its name is too long for an image; choose one with --name')
   return withProgress(async say => {
     const access = await accessTo(reference.registry, context)
-    const request = { reference, access, bytesMax: bytesMaxOf(context.config) }
+    const request = { reference, access, bytesMax: bytesMaxOf(context.config), architecture: input.architecture }
     const { signal, caller: { scope } } = context
-    return { name: chosen, ...await store.make(async tools => await pullImage(request, tools), signal, say, scope) }
+    const facts = await store.make(async tools => await pullImage(request, tools), signal, say, scope)
+    return { name: chosen, ...recordedFacts(facts, context.view.recordsArchitectures) }
   })
 }, { ...BRINGS, audit: ({ reference }) => reference })
 

@@ -1,6 +1,7 @@
 /** The *offer* tells `placement` what this node has for guests. */
 
 import { availableParallelism, totalmem } from 'node:os'
+import { goArchitecture } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { replicaFeatures } from '../../compat.ts'
 import { HYPERVISORS, type HypervisorFact, storageProblemKey } from '../../shared/facts.ts'
@@ -66,6 +67,7 @@ export class Offer {
     const replicas = replicaFeatures(view().net.isUpgraded)
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
+      architecture: goArchitecture(process.arch),
       memoryMiB: offeredMiB(config),
       storages,
       drivers: [...drivers.working],

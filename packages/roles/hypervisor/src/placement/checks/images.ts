@@ -2,7 +2,7 @@
 import type { ResourceRow } from '@hivemind/role'
 import { readImage } from '../../shared/image.ts'
 import { type Declared, declared, isQemuMachine } from '../../shared/vm.ts'
-import { canUseImage } from '../scheduler/feasibility.ts'
+import { architectureRefusals, canUseImage } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 
 type ImageView = Pick<PlacementView, 'vms' | 'images' | 'hosts'>
@@ -44,6 +44,8 @@ export function guestImageProblem (vm: Declared, { vms, images, hosts }: ImageVi
   const host = hosts.get(vm.parent)
   if (host !== undefined && !canUseImage(image, host))
     return `the image ${name} has layers, which the release on ${host.name} cannot use; upgrade that node first`
+  const [refusal] = host === undefined ? [] : architectureRefusals(vm, image, host)
+  if (refusal !== undefined) return `${host?.name} cannot run the image ${name}: ${refusal}`
   const isArchive = image.format === 'rootfs'
   if (driver === 'container' && !isArchive)
     return `the image ${name} is a ${image.format === 'kernel' ? 'kernel' : 'disk'}; a container needs an archive of files`

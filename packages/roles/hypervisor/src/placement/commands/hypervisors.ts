@@ -29,7 +29,7 @@ export const hypervisorAsks: Asks = {
       return {
         id, name, state: stateOf(host), guests: guests.get(id)?.length ?? 0, cpus: offer?.cpus ?? null,
         memoryMiB: offer?.memoryMiB ?? null, freeMemoryMiB, drivers: offer?.drivers ?? [],
-        virtualization: accelerationOf(offer?.features) ?? null,
+        virtualization: accelerationOf(offer?.features) ?? null, architecture: offer?.architecture ?? null,
         memory: offer === null ? '' : `${sizeText(freeMemoryMiB ?? 0)} of ${sizeText(offer.memoryMiB)} free`
       }
     })
@@ -46,7 +46,7 @@ export const hypervisorCommands: Commands = {
     about: 'List the nodes that run guests, and what they have left.', examples: ['hivemind vm nodes'],
     details: 'Virtualization is "kvm", or "emulated" on a node without a usable /dev/kvm, where virtual machines are ' +
       'many times slower. It does not affect containers.',
-    columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers', 'virtualization']
+    columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers', 'architecture', 'virtualization']
   }
 }
 

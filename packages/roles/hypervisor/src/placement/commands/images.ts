@@ -29,13 +29,13 @@ const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] 
   [...hosts.values()].filter(({ offer }) => offer?.images.includes(sha256) === true).map(({ name }) => name).sort()
 
 function describeImage (
-  { name, format, bytes, sizeMiB, sha256, parameters, source = '', layers = [], volumes = [] }: Image,
+  { name, format, bytes, sizeMiB, sha256, parameters, source = '', layers = [], volumes = [], architecture }: Image,
   { view, isHolder, caller }: PlacementAskContext
 ) {
   return {
     name, format, size: formatSize(bytes), disk: sizeMiB === 0 ? '' : formatSize(sizeMiB * 1_048_576),
     nodes: isHolder ? nodesWith(sha256, view) : null, guests: caller.scope === undefined ? guestsOf(name, view) : [],
-    sha256, bytes, parameters, source, layers, volumes
+    sha256, bytes, parameters, source, layers, volumes, ...architecture && { architecture }
   }
 }
 

@@ -215,7 +215,7 @@ class ReplacementStep {
       networks: networks?.map(card => isFree(card) ? card : { network: card.network }),
       // `resumeGuests` starts the guest later, because its volumes may not have their names yet.
       ...wanted === 'running' ? suspendGuest() : endSuspension(),
-      ...type === 'volume' && promotion === undefined && { nodeTags: undefined }
+      ...type === 'volume' && promotion === undefined && { nodeTags: undefined, architecture: undefined }
     }
     this.writes.change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
   }

@@ -5,7 +5,9 @@
  * node is feasible. Only feasible nodes get a score (`scoring.ts`).
  */
 
-import { destinationOf, isLost, isPlaced, membershipOf, nodesOf, wasEverPlaced } from '@hivemind/contracts'
+import {
+  destinationOf, fitsArchitecture, isLost, isPlaced, membershipOf, nodesOf, wasEverPlaced
+} from '@hivemind/contracts'
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
 import { collides, type PublishedPort, portProblem, portText, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
@@ -94,6 +96,14 @@ export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonl
   if (!isNeeded || offer === null || hasFeature(offer, PROTECTION_FEATURE)) return []
   const task = vm.standbySeconds === undefined ? 'make or restore backups' : 'have volumes with standbys'
   return [`it cannot ${task}: ${offer.problems[PROTECTION_FEATURE] ?? 'it runs an older release'}`]
+}
+
+/** Check that a node has the processor that the image of a guest needs, or the future replicas of a volume. */
+export function architectureRefusals (vm: Declared, image: Image | undefined, { offer }: Host): readonly string[] {
+  const needed = vm.driver === VOLUME_DRIVER ? vm.architecture : image?.architecture
+  return fitsArchitecture(needed, offer?.architecture)
+    ? []
+    : [`its processor is ${offer?.architecture}, and the image is for ${needed}`]
 }
 
 export const canUseImage = (image: Image | undefined, { offer }: Host): boolean =>

@@ -10,7 +10,7 @@ import { type Declared, declared, hasNode, isJob, isReplica, type PublishedVm, t
 import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
-import { canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
+import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
 import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
 
 /** A reason names only so many nodes, so that it fits into an error message. */
@@ -162,11 +162,13 @@ export class ClusterCapacity {
   #rankHost (vm: Declared, host: Host): RankedNode {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
-    const byNetwork = (one: Declared): readonly string[] =>
-      networkRefusals(one, host, this.#of(id).publishing, this.#networks)
-    const own = [...refusalsOf(vm, capacity), ...byNetwork(vm)]
+    const byResources = (one: Declared): readonly string[] => [
+      ...architectureRefusals(one, this.#images.get(one.image), host),
+      ...networkRefusals(one, host, this.#of(id).publishing, this.#networks)
+    ]
+    const own = [...refusalsOf(vm, capacity), ...byResources(vm)]
     const refusals =
-      own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts }, byNetwork)
+      own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts }, byResources)
     if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
     if (!canUseImage(this.#images.get(vm.image), host))
       return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }

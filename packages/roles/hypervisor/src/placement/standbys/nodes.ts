@@ -1,5 +1,5 @@
 /** Which node gets the standbys of a group: one that could run its containers, in another zone if possible. Pure. */
-import { wasEverPlaced } from '@hivemind/contracts'
+import { fitsArchitecture, wasEverPlaced } from '@hivemind/contracts'
 import { declared, isJob, isReplica, type Vm, withChange } from '../../shared/vm.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isService } from '../cluster/replicas.ts'
@@ -29,16 +29,23 @@ export function serviceRefusals (group: StandbyGroup, view: PlacementView): Read
   return refusalsIn(running.flatMap(vm => rankAlone({ ...vm, memoryMiB }, view)))
 }
 
-/** Whether a constraint keeps a container of the group from a node. Unlike a lack of room, that does not pass. */
-export const isForbidden = (host: Host, { guests }: StandbyGroup): boolean =>
-  guests.some(vm => !isJob(vm) && !matchesTags(declared(vm), host))
+/** The processor that a container of the group needs, if the node has another. */
+export const lackedArchitecture = (host: Host, { guests }: StandbyGroup, view: PlacementView): string | undefined =>
+  guests.filter(vm => !isJob(vm))
+    .map(vm => view.images.find(({ name }) => name === declared(vm).image)?.architecture)
+    .find(needed => !fitsArchitecture(needed, host.offer?.architecture))
+
+/** Whether its tags or its processor keep a container of the group from a node. Unlike a lack of room, that lasts. */
+export const isForbidden = (host: Host, group: StandbyGroup, view: PlacementView): boolean =>
+  lackedArchitecture(host, group, view) !== undefined ||
+  group.guests.some(vm => !isJob(vm) && !matchesTags(declared(vm), host))
 
 /**
  * Rates nodes: 0 could run the containers, 1 could not now, and 2 is forbidden, where a standby only saves the data.
  */
 export function unfitnessFor (group: StandbyGroup, view: PlacementView): (host: Host) => number {
   const refusals = serviceRefusals(group, view)
-  return host => isForbidden(host, group) ? 2 : Number(refusals.has(host.id))
+  return host => isForbidden(host, group, view) ? 2 : Number(refusals.has(host.id))
 }
 
 export interface Candidates {

@@ -6,7 +6,7 @@ import { hasNode, type Vm } from '../../shared/vm.ts'
 import { isReachable } from '../cluster/nodes.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { type StandbyGroup, standbyGroupOf } from './groups.ts'
-import { candidatesFor, isForbidden, unfitnessFor } from './nodes.ts'
+import { candidatesFor, isForbidden, lackedArchitecture, unfitnessFor } from './nodes.ts'
 import { promotionOf } from './promotion.ts'
 
 const promoteCommand = ({ volumes }: StandbyGroup): string => `hivemind volume promote ${volumes[0].volumeName}`
@@ -17,16 +17,20 @@ function fitNodeFor (group: StandbyGroup, view: PlacementView): Host | undefined
   return candidatesFor(group, view).hosts.find(host => unfitness(host) === 0)
 }
 
-const correctionOf = (host: Host, group: StandbyGroup): string => isForbidden(host, group)
-  ? `Give ${host.name} the tags that the containers ask for, or add a node that has them: hivemind node list`
-  : `Make room on ${host.name}, or add a node: hivemind vm nodes`
+function correctionOf (host: Host, group: StandbyGroup, view: PlacementView): string {
+  const lacked = lackedArchitecture(host, group, view)
+  if (lacked !== undefined) return `Add a node with an ${lacked} processor, or make room on one: hivemind vm nodes`
+  return isForbidden(host, group, view)
+    ? `Give ${host.name} the tags that the containers ask for, or add a node that has them: hivemind node list`
+    : `Make room on ${host.name}, or add a node: hivemind vm nodes`
+}
 
 /** For a standby on such a node, while the node of its volume works. */
 export function unfitStandbyRemedy (host: Host, group: StandbyGroup, view: PlacementView): string {
   const fit = group.sites.map(site => site.host)
     .find(one => one.id !== group.node && unfitnessFor(group, view)(one) === 0) ?? fitNodeFor(group, view)
   return fit === undefined
-    ? correctionOf(host, group)
+    ? correctionOf(host, group, view)
     : `Wait until the standby has moved to ${fit.name}: hivemind volume list`
 }
 
@@ -35,7 +39,7 @@ export function stepAfterForce (host: Host, group: StandbyGroup, view: Placement
   // The node that the volume leaves may get its next standby.
   const fit = fitNodeFor({ ...group, node: host.id }, view)
   return fit === undefined
-    ? `No other node can run the containers either. ${correctionOf(host, group)}`
+    ? `No other node can run the containers either. ${correctionOf(host, group, view)}`
     : `Once the next standby has a copy on ${fit.name}, bring the data there: ${promoteCommand(group)}`
 }
 

@@ -138,7 +138,7 @@ class UpkeepStep {
     const unfitness = unfitnessFor(group, this.#view)
     const elsewhere = sites.filter(({ host }) => host.id !== node)
     const usable = elsewhere.filter(({ host }) => !isDeparting(host) && !this.#isDead(host))
-    const [fit] = usable.filter(({ host }) => !isForbidden(host, group))
+    const [fit] = usable.filter(({ host }) => !isForbidden(host, group, this.#view))
       .filter(({ host }) => unfitness(host) === 0 || !this.#hasLasted('crowded', `${id} ${host.id}`))
     if (fit !== undefined || this.#hasPlaced) return fit
     const [best] = usable.toSorted((one, other) => unfitness(one.host) - unfitness(other.host))

@@ -194,3 +194,13 @@ t.test('standbys leave a drained node only when others are complete', async t =>
   t.ok(cluster.standbys.every(({ installed }) => installed))
   await cluster.until(() => cluster.sites === 'a,a')
 })
+t.test('a standby leaves a node with another processor, and the advice names the right one', async t => {
+  const sha256 = 'ab'.repeat(32)
+  const cluster = await running(t, { architecture: 'arm64', images: [sha256] })
+  cluster.set('a', { isDraining: true })
+  await cluster.role.ask('image-add', { name: 'db', sha256, bytes: 1, format: 'rootfs', architecture: 'amd64' })
+  await cluster.run('define', { name: 'db', image: 'db' })
+  await t.rejects(cluster.role.ask('volume-promote', { name: 'data' }), /processor is arm64.*node with an amd64 proc/s)
+  cluster.set('a', { isDraining: false })
+  await cluster.until(() => cluster.sites === 'a,a')
+})

@@ -2,6 +2,7 @@
  * Finds the configuration and the layers of an image: in the archives of Docker, Podman and Buildah, in an OCI layout,
  * or in a registry. Pure. See https://github.com/opencontainers/image-spec
  */
+import { goArchitecture } from '@hivemind/contracts'
 import * as z from 'zod'
 
 /** Names of files in an archive or a layout. */
@@ -29,17 +30,22 @@ const ociManifest = z.object({ config: descriptor, layers: z.array(descriptor).m
 const TAG = 'org.opencontainers.image.ref.name'
 const INDEXES_MAX = 3
 
-/** Images name architectures as Go does. @param architecture - as in `process.arch` */
-export const goArchitecture = (architecture: string): string =>
-  ({ x64: 'amd64', ia32: '386', ppc64: 'ppc64le' })[architecture] ?? architecture
-
 const platformOf = z.object({ os: text, architecture: text })
 
-/** @throws when the configuration of an image says that it is for other machines than this one */
-export function checkPlatform (config: unknown, architecture: string): void {
+/** Only these two exclude each other for certain: a 64-bit processor may run a 32-bit image. */
+export const architectureIn = (config: unknown): string | undefined =>
+  ['amd64', 'arm64'].find(name => name === platformOf.safeParse(config).data?.architecture)
+
+/**
+ * @param asked - the architecture that the client wants; by default that of this node
+ * @throws when the configuration of an image says that it is for other machines
+ */
+export function checkPlatform (config: unknown, asked: string | undefined): void {
+  const architecture = asked ?? process.arch
   const [found, wanted] = [platformOf.safeParse(config).data, `linux/${goArchitecture(architecture)}`]
   const platform = `${found?.os || 'linux'}/${found?.architecture || goArchitecture(architecture)}`
   if (platform === wanted) return
+  if (asked !== undefined) throw new Error(`the image is for ${platform.slice(0, 50)}, and not for ${wanted}`)
   throw new Error(`the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
     `build it with --platform ${wanted}, or choose another node with --on`)
 }

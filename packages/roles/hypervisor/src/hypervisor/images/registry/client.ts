@@ -21,24 +21,27 @@ export interface PullRequest {
   readonly reference: Reference
   readonly access: RegistryAccess
   readonly bytesMax: number
+  /** By default that of this node. */
+  readonly architecture?: string | undefined
 }
 
 const imageConfig = z.object({
   os: z.string(), architecture: z.string(), rootfs: z.object({ diff_ids: z.array(z.string()) })
 })
 
-export async function pullImage ({ reference, access, bytesMax }: PullRequest, tools: LayerTools): Promise<Imported> {
+export async function pullImage (request: PullRequest, tools: LayerTools): Promise<Imported> {
+  const { reference, access, bytesMax, architecture = process.arch } = request
   const client = new RegistryClient(reference, access, tools.signal)
   const read = async (kind: string, name: string): Promise<unknown> =>
     checkedJson(await client.read(`${kind}/${digestIn(name)}`), digestIn(name))
   tools.say(`asking ${reference.registry}`)
   const top = await client.read(`manifests/${reference.digest || reference.tag}`)
   const digest = reference.digest || digestOf(top, 'sha256')
-  const files = await followIndexes(checkedJson(top, digest), async name => await read('manifests', name), process.arch)
+  const files = await followIndexes(checkedJson(top, digest), async name => await read('manifests', name), architecture)
   const config = await read('blobs', files.config)
   if (!imageConfig.safeParse(config).success)
     throw new Error('this is no image for containers, but another thing that registries keep')
-  checkPlatform(config, process.arch)
+  checkPlatform(config, request.architecture)
   // `assemble` checks the layers against the hashes in the configuration.
   const layers = files.layers.map(name => () => client.stream(`blobs/${digestIn(name)}`))
   const { path, facts } = await assemble({ config, layers }, bytesMax, tools)

@@ -9,7 +9,7 @@ import { copyToFile } from '../../os/files.ts'
 import { compressionOf, decompress } from '../formats/examine.ts'
 import { readImageConfig } from '../formats/image-config.ts'
 import { type Layer, writeManifest } from '../formats/manifest.ts'
-import { JSON_BYTES_MAX } from '../formats/oci.ts'
+import { architectureIn, JSON_BYTES_MAX } from '../formats/oci.ts'
 import { counter, type Imported, type ImportTools } from './import.ts'
 
 export interface LayerTools extends ImportTools {
@@ -50,11 +50,14 @@ export async function assemble (parts: ImageParts, bytesMax: number, tools: Laye
   const [path, text] = [join(tools.work, 'manifest'), writeManifest({ config: { config }, layers })]
   if (Buffer.byteLength(text) > JSON_BYTES_MAX) throw new Error('the configuration of the image has more than 4 MiB')
   await writeFile(path, text)
+  // The manifest leaves it out, so that an image keeps the hash that earlier releases gave it.
+  const architecture = architectureIn(parts.config)
   return {
     path,
     facts: {
       sha256: createHash('sha256').update(text).digest('hex'), bytes: bytes + Buffer.byteLength(text),
-      format: 'rootfs', sizeMiB: 0, parameters: '', layers: layers.map(({ sha256 }) => layerId(sha256)), volumes
+      format: 'rootfs', sizeMiB: 0, parameters: '', layers: layers.map(({ sha256 }) => layerId(sha256)), volumes,
+      ...architecture && { architecture }
     }
   }
 }

@@ -18,6 +18,8 @@ export interface UploadRequest {
   readonly content: 'archive' | 'layout' | 'any'
   readonly tag: string
   readonly hasInitrd: boolean
+  /** By default that of this node. */
+  readonly architecture?: string | undefined
   /** Whether an image for another processor is accepted. */
   readonly anyPlatform: boolean
   readonly parameters: string
@@ -28,15 +30,15 @@ export interface UploadRequest {
 type Open = (name: string) => AsyncIterable<Buffer>
 
 export async function uploadImage (request: UploadRequest, read: ReadPart, tools: LayerTools): Promise<Imported> {
-  const { content, tag, bytesMax } = request
+  const { content, tag, bytesMax, architecture = process.arch } = request
   if (content === 'any' && tag !== '') throw new Error('--tag is for a tar archive or an OCI layout')
   if (content === 'any') return await uploadAny(request, read, tools)
   const open: Open | null = content === 'layout' ? name => chunksOf(read, `${FILE}/${name}`) : await openArchive(read)
-  const files = open === null ? null : await findImage(async name => await readJson(open, name), process.arch, tag)
+  const files = open === null ? null : await findImage(async name => await readJson(open, name), architecture, tag)
   if (open !== null && files !== null) {
     const layers = files.layers.map(name => () => open(name))
     const config = await readJson(open, files.config)
-    if (!request.anyPlatform) checkPlatform(config, process.arch)
+    if (!request.anyPlatform) checkPlatform(config, request.architecture)
     return await assemble({ config, layers }, bytesMax, tools)
   }
   if (content === 'layout')
