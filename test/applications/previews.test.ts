@@ -67,6 +67,14 @@ t.test('a deployer builds and deploys a preview beside the application of an adm
   t.match(await ci('app', 'logs', PREVIEW), { code: 0, stdout: `I am ${PREVIEW}` })
 })
 
+t.test('its image is for the processor of the node, and a build for another is refused before it begins', async t => {
+  const { items } = JSON.parse(expectOk(await ci('image', 'list', '-o', 'json')).stdout)
+  t.equal(items[0].architecture, process.arch === 'x64' ? 'amd64' : process.arch)
+  const foreign = join(project, 'foreign.yaml')
+  writeFileSync(foreign, 'services: { web: { platform: linux/s390x, volumes: ["./bank.Dockerfile:/file"] } }')
+  t.match(await apply(PREVIEW, '-f', foreign), { code: 6, stderr: /service web is for s390x, but its nodes have/ })
+})
+
 t.test('it neither sees nor changes the other application, even with its ids and hashes', async t => {
   for (const noun of ['app', 'image']) {
     const { stdout } = expectOk(await ci(noun, 'list', '-o', 'json'))

@@ -56,6 +56,7 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hivemind-backup warnings': null,
   'hivemind-deployer app-apply':
     { application: { ...OTHER, services: [{ name: 'web', spec: { image: '?' }, private: {} }] } },
+  'hivemind-deployer app-architectures': { ...OTHER, services: [] },
   'hivemind-deployer app-cancel': { ...OTHER, service: 'web', run: 1 },
   'hivemind-deployer app-jobs': OTHER,
   'hivemind-deployer app-list': null,

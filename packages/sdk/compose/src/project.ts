@@ -21,6 +21,8 @@ export interface ReadOptions {
 /** An image that the user's docker, podman or buildah makes. Paths are absolute. */
 export interface Build {
   readonly kind: 'build'
+  /** The file allows only these. It is built for one of them. */
+  readonly platforms?: readonly Platform[]
   /** A folder, or the URL of a Git repository. */
   readonly context: string
   /** The path of the Dockerfile, which is relative if the context is a URL. Absent with `dockerfileText`. */
@@ -34,8 +36,15 @@ export interface Build {
   readonly options: readonly string[]
 }
 
+export interface Platform {
+  /** As the file has it, such as `linux/arm64/v8`. */
+  readonly text: string
+  readonly architecture: string
+}
+
 export interface Pull {
   readonly kind: 'pull'
+  readonly platforms?: readonly Platform[]
   readonly reference: string
   /** Whether to ask the registry also for a tag that the application uses already. */
   readonly always?: boolean

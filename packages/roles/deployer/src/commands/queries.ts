@@ -6,6 +6,7 @@ import * as z from 'zod'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import type { OrderContext } from '../orders/order.ts'
+import { architecturesRequest, chooseArchitectures } from '../releases/architectures.ts'
 import { progressOf, type ServiceProgress, shadowStatusOf } from '../rollout/progress.ts'
 import { restoreOf } from '../rollout/resources/restores.ts'
 import { findBackupBefore, snapshotStatuses } from '../rollout/snapshots/status.ts'
@@ -85,6 +86,11 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
         .map(one => summary(one, context))
         .sort((one, other) => (one.app < other.app ? -1 : 1)),
     { fromLog: true, scoped: { app: null } }
+  ),
+  'app-architectures': defineAsk(
+    architecturesRequest,
+    ({ name, services }, { view }) => chooseArchitectures(name, services, new Snapshot(view)),
+    { reads: true, scoped }
   ),
   'app-show': defineAsk(
     appInput,

@@ -147,7 +147,8 @@ export class AppVolumes {
       ...backup && part && restoredFields(backup, part, salvage),
       ...copy !== undefined && { backup: undefined, standbySeconds: undefined },
       // The volume must get a node on which its replicas, which may not exist yet, can run.
-      nodeTags: specs.map(({ container }) => container.nodeTags).find(Boolean)
+      nodeTags: specs.map(({ container }) => container.nodeTags).find(Boolean),
+      architecture: specs.map(({ image }) => this.#cluster.imageArchitecture(image)).find(Boolean)
     }
     const app = copy ?? this.#app
     return {

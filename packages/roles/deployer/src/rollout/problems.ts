@@ -3,7 +3,7 @@
  */
 
 import {
-  type DataSources, GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice
+  type DataSources, fitsArchitecture, GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice
 } from '@hivemind/contracts'
 import type { MemberRow, Problem } from '@hivemind/role'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
@@ -171,12 +171,14 @@ function hasFormerCopy (volume: string, snapshot: RolloutState['snapshot']): boo
 }
 
 /** A replica runs only beside its volumes, so another node is of use only if a standby brings the data there. */
-function placingRemedy (app: string, sources: readonly DataSources[], eligible: readonly MemberRow[]): string {
+function placingRemedy (
+  app: string, sources: readonly DataSources[], eligible: readonly MemberRow[], correction: string
+): string {
   const show = `See what it waits for: hivemind app show ${app}`
   const volume = sources.find(({ disk }) => disk.state === 'intact')
   if (volume === undefined) return `Add a node that can run it, or make room on one. ${show}`
   const other = eligible.find(({ id, reachable }) => reachable && id === volume.standby?.node.id)
-  const remedy = `Its volumes are on ${volume.disk.node}. Give that node the room and the tags that it needs`
+  const remedy = `Its volumes are on ${volume.disk.node}. ${correction}`
   return other === undefined
     ? `${remedy}. ${show}`
     : `${remedy}, or bring them to ${other.name}, which loses nothing: hivemind volume promote ${volume.name}`
@@ -192,7 +194,12 @@ function remedyFor (
   const node = replica?.phase === 'unknown' && replica.isPinned ? replica.node?.name : undefined
   if (node !== undefined) return `Its volumes are on ${node}. ${advice?.remedy ?? 'Bring that node back.'}`
   if (advice !== undefined) return advice.remedy
+  const home = sources.find(({ disk }) => disk.state === 'intact')
+  const found = snapshot.nodeArchitecture(snapshot.view.members.find(one => one.name === home?.disk.node)?.id ?? '')
+  const correction = fitsArchitecture(snapshot.imageArchitecture(spec.image), found)
+    ? 'Give that node the room and the tags that it needs'
+    : `Apply it with "platform: linux/${found}" for the processor of that node`
   return replica?.phase === 'placing'
-    ? placingRemedy(app, sources, snapshot.eligibleNodes(spec))
+    ? placingRemedy(app, sources, snapshot.eligibleNodes(spec), correction)
     : `Read its output (hivemind app logs ${app} ${name}), then try: hivemind app restart ${app} ${name}`
 }

@@ -8,8 +8,10 @@ const tiesOf = ({ volumes, runtime }: ServiceSpec): readonly string[] => [
 ]
 
 /** Services that share volumes or a network namespace run on one node. */
-export function colocatedGroups (services: readonly ScaledService[]): ReadonlyArray<readonly ScaledService[]> {
-  let groups: ScaledService[][] = []
+export function colocatedGroups<Service extends Pick<ScaledService, 'spec'>> (
+  services: readonly Service[]
+): ReadonlyArray<readonly Service[]> {
+  let groups: Service[][] = []
   for (const service of services) {
     const ties = new Set(tiesOf(service.spec))
     const tied = groups.filter(group => group.some(({ spec }) => tiesOf(spec).some(tie => ties.has(tie))))

@@ -4,6 +4,7 @@
  */
 import {
   BACKUP_RECORD,
+  fitsArchitecture,
   GUEST_KINDS,
   GUEST_TOPICS,
   HYPERVISOR_OFFERS,
@@ -257,8 +258,21 @@ export class Snapshot {
 
   isOfPool ({ name }: MemberRow): boolean { return this.find(MACHINE.name, name) !== undefined }
 
+  nodeArchitecture (id: string): string | undefined {
+    return this.#offers.get(id)?.facts.node.architecture
+  }
+
+  imageArchitecture (name: string): string | undefined {
+    const { architecture } = this.find(GUEST_KINDS.image, name)?.definition ?? {}
+    return typeof architecture === 'string' ? architecture : undefined
+  }
+
+  #runsImage ({ id }: MemberRow, image: string): boolean {
+    return fitsArchitecture(this.imageArchitecture(image), this.nodeArchitecture(id))
+  }
+
   /**
-   * The nodes that have the tags for these services, and that much free memory. `placement` checks the rest.
+   * The nodes with the tags and the processor for these services, and that much free memory. `placement` checks more.
    *
    * @param leaving - guests whose memory counts as free
    */
@@ -268,6 +282,7 @@ export class Snapshot {
       (this.#offers.get(node)?.facts.node.memoryMiB ?? 0) - (this.#resources.usedMiB.get(node) ?? 0) +
       leaving.reduce((sum, row) => sum + (row.parent === node ? reservedMiBOf(row) : 0), 0)
     return this.view.members.filter(node => this.takesGuests(node) && !this.isLeaving(node) &&
+      specs.every(({ image }) => this.#runsImage(node, image)) &&
       freeMiBOf(node.id) >= neededMiB && selectors.every(selector => selects(selector, node.tags ?? {})))
   }
 
@@ -275,9 +290,9 @@ export class Snapshot {
    * The nodes on which a global service belongs, even if they are drained or unreachable at the moment. The machines of
    * pools are left out, because a guest would keep its pool from deleting them.
    */
-  eligibleNodes ({ container: { nodeTags } }: ServiceSpec): MemberRow[] {
+  eligibleNodes ({ image, container: { nodeTags } }: ServiceSpec): MemberRow[] {
     const selector = nodeTags ? parseSelector(nodeTags) : undefined
-    return this.view.members.filter(node => !this.isOfPool(node) &&
+    return this.view.members.filter(node => !this.isOfPool(node) && this.#runsImage(node, image) &&
       (this.#offers.has(node.id) || node.publishes?.includes(GUEST_TOPICS.guests) === true) &&
       (selector === undefined || selects(selector, node.tags ?? {})))
   }

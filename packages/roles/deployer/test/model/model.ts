@@ -109,7 +109,8 @@ export class Model {
         row(ROUTE_GROUPS.name, BALANCER.id, this.balancer.facts),
         row(SHADOW_TALLIES.name, BALANCER.id, this.shadows.facts),
         ...Object.entries(this.snapshots.facts).map(([node, facts]) => row(RELEASE_SNAPSHOTS, node, facts)),
-        ...this.nodes.flatMap(({ name, facts }) => [row('guests', name, facts), row('hypervisors', name, OFFER)])
+        ...this.nodes.flatMap(({ name, facts, architecture }) =>
+          [row('guests', name, facts), row('hypervisors', name, { node: { ...OFFER.node, architecture } })])
       ]
     }
   }

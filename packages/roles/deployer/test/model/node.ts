@@ -81,6 +81,7 @@ export interface NodeEvents {
 export class ModelNode {
   readonly name: string
   isDraining = false
+  architecture: string | undefined
   tags: Readonly<Record<string, string>> = {}
   /** Since when its agent has been away. Containers go on without it. */
   downSince: number | null = null

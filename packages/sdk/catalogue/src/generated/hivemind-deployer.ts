@@ -32,6 +32,7 @@ export const hivemindDeployer: ShippedRole = {
     {"name":"app-trigger","reads":false,"permission":{"needs":"operator","scoped":{}}},
     {"name":"app-cancel","reads":false,"permission":{"needs":"operator","scoped":{}}},
     {"name":"app-list","reads":true,"permission":{"needs":"viewer","scoped":{}}},
+    {"name":"app-architectures","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-show","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-restore-status","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-release-backup","reads":true,"permission":{"needs":"viewer","scoped":{}}},

@@ -1,9 +1,10 @@
 /** Where the image of a service comes from: a registry, or a build. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { architectureName, goArchitecture } from '@hivemind/contracts'
 import { isRemote } from '../loading/long-forms.ts'
 import { isFile } from '../loading/sources.ts'
-import type { Build, Pull } from '../project.ts'
+import type { Build, Platform, Pull } from '../project.ts'
 import type { ProjectContext } from './definitions.ts'
 import { variablesOf } from './private-part.ts'
 import { present, type Value } from './value.ts'
@@ -20,16 +21,33 @@ export function compileImage (service: Value, project: ProjectContext): Build | 
     image.reject(`"${reference.slice(0, 80)}" is no name of an image, such as nginx:1.27 or example.org/team/app`)
   const always = policy.text() === 'always' && !build.isGiven
   if (policy.isGiven && !always) policy.note('not used: what has a "build" is built, and a tag is pulled when it is new')
-  if (build.isGiven) return buildOf(build, reference, platform.text(), project)
-  if (platform.text() !== undefined) platform.note('not used: the image is pulled for the processor of the nodes')
-  if (reference !== undefined) return { kind: 'pull', reference, ...always && { always } }
+  const allowed = present({ platforms: platformsOf(platform, build) })
+  if (build.isGiven) return { ...buildOf(build, reference, project), ...allowed }
+  if (reference !== undefined) return { kind: 'pull', reference, ...always && { always }, ...allowed }
   project.sources.reject(service.place, 'expected an "image" or a "build"', service.key)
   return undefined
 }
 
-function buildOf (
-  build: Value, tag: string | undefined, platform: string | undefined, project: ProjectContext
-): Build {
+/** As under Docker, `platform` chooses one of `build.platforms`. @returns undefined if the file leaves it open */
+function platformsOf (platform: Value, build: Value): readonly Platform[] | undefined {
+  const [chosen, listed] = [platform.text(), build.get('platforms').texts()]
+  const [texts, value] = chosen ? [[chosen], platform] : [listed, build.get('platforms')]
+  if (texts.length === 0 || texts.includes('linux')) return undefined
+  const platforms = texts.flatMap(text => parsePlatform(text) ?? [])
+  const [first] = platforms
+  if (first === undefined) return value.reject('expected a platform of Linux, such as linux/amd64 or linux/arm64')
+  const isListed = listed.length === 0 || listed.some(text => parsePlatform(text)?.architecture === first.architecture)
+  return isListed ? platforms : value.reject(`expected one of build.platforms: ${listed.join(', ')}`)
+}
+
+/** @param text - `linux/ARCHITECTURE[/VARIANT]`, or only the architecture */
+function parsePlatform (text: string): Platform | undefined {
+  const [, long, short] = /^(?:linux\/([\w-]+)(?:\/[\w.]+)?|([\w-]+))$/.exec(text.toLowerCase()) ?? []
+  const architecture = architectureName.safeParse(goArchitecture(long ?? short ?? '')).data
+  return architecture === undefined ? undefined : { text, architecture }
+}
+
+function buildOf (build: Value, tag: string | undefined, project: ProjectContext): Build {
   const given = build.get('context').text() ?? '.'
   const context = isRemote(given) ? given : resolve(project.directory, given)
   const [name, dockerfileText] = [build.get('dockerfile').text(), build.get('dockerfile_inline').text()]
@@ -45,7 +63,7 @@ function buildOf (
   const target = build.get('target').text() || undefined
   return {
     kind: 'build', context, ...present({ dockerfile, dockerfileText, target, tag }),
-    args: variablesOf(build.get('args')), options: optionsOf(build, platform, project)
+    args: variablesOf(build.get('args')), options: optionsOf(build, project)
   }
 }
 
@@ -55,7 +73,7 @@ function findDockerfile (value: Value, context: string, { sources }: ProjectCont
   return paths.find(isFile) ?? value.reject(`there is no file ${sources.shown(paths[0] ?? '')}`)
 }
 
-function optionsOf (build: Value, platform: string | undefined, project: ProjectContext): readonly string[] {
+function optionsOf (build: Value, project: ProjectContext): readonly string[] {
   const option = (name: string, value: string | undefined): string[] =>
     value === undefined ? [] : [`--${name}=${value}`]
   const pairs = (key: string): string[] =>
@@ -65,13 +83,10 @@ function optionsOf (build: Value, platform: string | undefined, project: Project
           .get(key)
           .entries()
           .map(([name, value]) => `${name}=${value.text() ?? ''}`)
-  const [first, second] = build.get('platforms').texts()
-  if (second !== undefined) build.get('platforms').note('not used: it is built for "platform", or for this machine')
   const shmMiB = build.get('shm_size').mebibytes()
   return [
     ...build.get('no_cache').flag() === true ? ['--no-cache'] : [],
     ...build.get('pull').flag() === true ? ['--pull'] : [],
-    ...option('platform', platform ?? (second === undefined ? first : undefined)),
     ...option('network', build.get('network').text()),
     ...option('shm-size', shmMiB === undefined ? undefined : `${shmMiB}m`),
     ...pairs('labels').map(label => `--label=${label}`),

@@ -12,9 +12,9 @@ import type { Query, Rows, Source } from './log-sources.ts'
 import { askDeployer, rowsOf } from './requests.ts'
 
 /** `hivemind upgrade finish` gives the hypervisor this capability. A cluster without that role has nothing old. */
-async function isUpgraded (client: Client): Promise<boolean> {
+export async function isUpgraded (client: Client, capability: string = RUNTIME_OPTIONS): Promise<boolean> {
   const { items } = await client.call('role-list')
-  return items.find(({ name }) => name === 'hypervisor')?.performs.includes(RUNTIME_OPTIONS) ?? true
+  return items.find(({ name }) => name === 'hypervisor')?.performs.includes(capability) ?? true
 }
 
 /**

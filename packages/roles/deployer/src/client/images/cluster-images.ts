@@ -6,7 +6,7 @@ import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { crossChecked, lastValue, sendCommand, withRetries } from '@hivemind/command/roles'
 import type { OfferedFiles } from '@hivemind/command/uploads'
-import { imageNameOf } from '@hivemind/contracts'
+import { architectureName, imageNameOf } from '@hivemind/contracts'
 import type { TokenScope } from '@hivemind/role'
 import { NOT_ORDERED } from '../cluster/requests.ts'
 
@@ -15,33 +15,53 @@ const PULL_FAILURES = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE']
 /** What a hypervisor says about an image that it has received. */
 interface Received { readonly sha256: string }
 
-export interface NamedImage extends Received { readonly name: string }
+export interface NamedImage extends Received { readonly name: string, readonly architecture?: string | undefined }
 
-/** The SHA-256 of the images for containers, by name. */
-export async function listImages (context: Context): Promise<ReadonlyMap<string, string>> {
+/** The images for containers, by name. */
+export type PresentImages = ReadonlyMap<string, NamedImage>
+
+/** The imported image that a reference means, if there is one. */
+export function findImported (reference: string, present: PresentImages): NamedImage | undefined {
+  const [name = '', digest] = reference.split('@sha256:')
+  const image = present.get(name)
+  return digest === undefined || digest === image?.sha256 ? image : undefined
+}
+
+export async function listImages (context: Context): Promise<PresentImages> {
   const client = await context.client()
   if ((await client.call('access-show')).item.scope !== undefined) return await listOwnImages(context)
   const { items } = await client.call('resource-list', { query: { kind: 'image' } })
   return new Map(items.filter(({ definition }) => definition['format'] === 'rootfs')
-    .map(({ name, definition }) => [name, String(definition['sha256'])]))
+    .map(({ name, definition: { sha256, architecture } }) =>
+      [name, { name, sha256: String(sha256), architecture: architectureName.safeParse(architecture).data }]))
 }
 
 /** A token with the permission `deployer` cannot read resources, so `placement` lists the images that it may use. */
-async function listOwnImages (context: Context): Promise<ReadonlyMap<string, string>> {
+async function listOwnImages (context: Context): Promise<PresentImages> {
   const reply = await (await context.client()).askRole({ role: 'placement', ask: 'image-list', reads: true })
   const images = await lastValue(reply, 'placement', context) as ReadonlyArray<NamedImage & { readonly format: string }>
-  return new Map(images.filter(({ format }) => format === 'rootfs').map(({ name, sha256 }) => [name, sha256]))
+  return new Map(images.filter(({ format }) => format === 'rootfs').map(image => [image.name, image]))
 }
 
-export async function pullImage (context: Context, app: string, reference: string): Promise<NamedImage> {
+export async function pullImage (
+  context: Context, app: string, reference: string, architecture: string | undefined
+): Promise<NamedImage> {
   try {
-    return await receive(context, 'image-pull', { reference }, undefined, sha256 => imageNameOf(app, sha256))
+    const input = { reference, ...architecture && { architecture } }
+    return await receive(context, 'image-pull', input, undefined, sha256 => imageNameOf(app, sha256))
   } catch (error) {
     if (!(error instanceof HivemindError) || !PULL_FAILURES.includes(error.code)) throw error
     const { scope } = (await (await context.client()).call('access-show')).item
-    throw new HivemindError({ ...error.details, hint: grantHint(reference, scope) ?? error.hint })
+    throw new HivemindError({
+      ...error.details,
+      hint: platformHint(error) ?? grantHint(reference, scope) ?? error.hint
+    })
   }
 }
+
+const platformHint = ({ message }: Error): string | undefined => /the image is for |0 images for /.test(message)
+  ? 'Set "platform" of the service to a processor that both its image and a node have, such as linux/amd64.'
+  : undefined
 
 /** A token without the grant does not see imported images, so it looks for their names in a registry. */
 export function grantHint (reference: string, scope: Pick<TokenScope, 'grants'> | undefined): string | undefined {
@@ -51,8 +71,17 @@ export function grantHint (reference: string, scope: Pick<TokenScope, 'grants'> 
 }
 
 /** Only layers that the cluster lacks are sent. */
-export const uploadArchive = async (context: Context, app: string, file: string): Promise<NamedImage> =>
-  await receive(context, 'image-upload', { content: 'archive' }, { file }, sha256 => imageNameOf(app, sha256))
+export async function uploadArchive (
+  context: Context, app: string, file: string, architecture: string | undefined
+): Promise<NamedImage> {
+  try {
+    const input = { content: 'archive', ...architecture && { architecture } }
+    return await receive(context, 'image-upload', input, { file }, sha256 => imageNameOf(app, sha256))
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    throw new HivemindError({ ...error.details, hint: platformHint(error) ?? error.hint })
+  }
+}
 
 export const uploadLayout = async (context: Context, name: string, directory: string): Promise<NamedImage> =>
   await receive(context, 'image-upload', { content: 'layout' }, { file: directory }, () => name)

@@ -8,11 +8,16 @@ import { HivemindError } from '@hivemind/base'
 import { type Context, errorOf, temporaryDirectory } from '@hivemind/command'
 import { withRetries } from '@hivemind/command/roles'
 import type { Build, Project, ProjectService, Pull } from '@hivemind/compose'
-import { type AppStatus, type CompiledApplication, imageNameOf, needsAdmin, UNKNOWN_IMAGE } from '@hivemind/contracts'
+import {
+  type AppStatus, type CompiledApplication, fitsArchitecture, imageNameOf, needsAdmin, UNKNOWN_IMAGE
+} from '@hivemind/contracts'
 import { fitToCluster } from '../cluster/compat.ts'
 import { fetchStatus, NOT_ORDERED } from '../cluster/requests.ts'
+import { type Architectures, fetchArchitectures } from './architectures.ts'
 import { buildImage, chooseBuilder } from './builder.ts'
-import { listImages, type NamedImage, pullImage, uploadArchive, uploadLayout } from './cluster-images.ts'
+import {
+  findImported, listImages, type NamedImage, type PresentImages, pullImage, uploadArchive, uploadLayout
+} from './cluster-images.ts'
 import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
 
 export const pullOption = {
@@ -23,18 +28,17 @@ const sourceOf = (image: Build | Pull): string => image.kind === 'pull' ? image.
 const keyOf = (value: object): string => JSON.stringify(value)
 
 /**
- * The imported image that a reference means, if there is one.
+ * The imported image that a reference means, if the application may use it.
  *
  * @param privileged - a service of the application that needs an admin
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
 function importedOf (
-  reference: string, present: ReadonlyMap<string, string>, privileged: ProjectService | undefined
+  reference: string, present: PresentImages, privileged: ProjectService | undefined
 ): NamedImage | undefined {
-  const [name = '', digest] = reference.split('@sha256:')
-  const sha256 = present.get(name)
-  if (sha256 === undefined || (digest ?? sha256) !== sha256) return undefined
-  if (digest !== undefined || privileged === undefined) return { name, sha256 }
+  const image = findImported(reference, present)
+  if (image === undefined || reference.includes('@') || privileged === undefined) return image
+  const { name, sha256 } = image
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${privileged.name} gets rights on its node, and any ` +
     `operator may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if ` +
     'you trust it'))
@@ -42,31 +46,36 @@ function importedOf (
 
 export class ProjectImages {
   readonly #project: Project
+  readonly #architectures: Architectures
   /** The expected hash of each uploaded, pulled or imported image, by its name. */
   readonly #hashes = new Map<string, string>()
-  /** The name of the image in the cluster for each build or pull, by its `keyOf`. */
+  /** The name of the image in the cluster for each build or pull, by its `#keyOf`. */
   readonly #names = new Map<string, string>()
   /** The files that services mount from the project, by the `keyOf` their paths. */
   readonly #packed = new Map<string, PackedFiles>()
 
   /** @param running - the services of the application whose images stay */
-  constructor (project: Project, present: ReadonlyMap<string, string>, running: AppStatus['services']) {
+  constructor (project: Project, present: PresentImages, running: AppStatus['services'], architectures: Architectures) {
+    this.#architectures = architectures
     this.#project = project
     const secretFiles = [...project.files, ...project.privateFiles, join(project.directory, '.env')]
     // Services share volumes and passwords. So if one service has rights on its node, no service may get an image
     // that a mere operator could have chosen.
     const privileged = project.services.find(({ spec }) => needsAdmin(spec))
-    const inUse = new Map(privileged === undefined ? running.map(({ imageSource, image }) => [imageSource, image]) : [])
-    for (const { image, pack } of project.services) {
+    const inUse = privileged === undefined ? running : []
+    for (const { name, image, pack } of project.services) {
       if (pack.length > 0 && !this.#packed.has(keyOf(pack)))
         this.#packed.set(keyOf(pack), listFiles(pack, secretFiles))
       if (image.kind === 'build') continue
-      const kept = image.always === true ? undefined : inUse.get(image.reference)
+      const kept = image.always === true ? undefined : inUse.findLast(one => one.imageSource === image.reference &&
+        fitsArchitecture(present.get(one.image)?.architecture, architectures.get(name)))?.image
       const imported = importedOf(image.reference, present, privileged)
-      if (imported !== undefined) this.#names.set(keyOf(image), this.#expect(imported))
-      else if (kept !== undefined && present.has(kept)) this.#names.set(keyOf(image), kept)
+      if (imported !== undefined) this.#names.set(this.#keyOf(name, image), this.#expect(imported))
+      else if (kept !== undefined && present.has(kept)) this.#names.set(this.#keyOf(name, image), kept)
     }
   }
+
+  #keyOf (service: string, image: Build | Pull): string { return keyOf([image, this.#architectures.get(service)]) }
 
   /** Record the hash that the deployer must find under the name of an image. @returns that name */
   #expect ({ name, sha256 }: NamedImage): string {
@@ -83,7 +92,8 @@ export class ProjectImages {
       name: app,
       services: services.map(({ name, image, pack, spec, private: secret }) => {
         const files = this.#packed.get(keyOf(pack))
-        const images = { image: this.#names.get(keyOf(image)) ?? UNKNOWN_IMAGE, imageSource: sourceOf(image) }
+        const found = this.#names.get(this.#keyOf(name, image))
+        const images = { image: found ?? UNKNOWN_IMAGE, imageSource: sourceOf(image) }
         const filesImage = files === undefined ? {} : { filesImage: imageNameOf(app, files.sha256) }
         return { name, spec: { ...spec, ...images, ...filesImage }, private: secret }
       })
@@ -93,15 +103,20 @@ export class ProjectImages {
   get notes (): readonly string[] {
     const paths = [...this.#packed.values()].flatMap(({ leftOut }) => leftOut)
     const names = [...new Set(paths)].map(path => relative(this.#project.directory, path))
-    return names.length === 0 ? [] : [`left out of mounted folders: ${names.join(', ')}`]
+    const overruled = this.#project.services.filter(({ name, image }) => image.kind === 'pull' &&
+      image.platforms?.every(({ architecture }) => architecture !== this.#architectures.get(name)))
+    return [
+      ...names.length === 0 ? [] : [`left out of mounted folders: ${names.join(', ')}`],
+      ...overruled.map(({ name }) => `the "platform" of ${name} is not used: its image is for the processor of its nodes`)
+    ]
   }
 
   /** Build, pull and upload all that the cluster lacks. @param builder - by default the first that is installed */
   async provide (context: Context, builder: string | undefined): Promise<void> {
     const { name: app, services, directory } = this.#project
     for (const service of services) {
-      if (!this.#names.has(keyOf(service.image)))
-        this.#names.set(keyOf(service.image), await this.#provideImage(context, service, builder))
+      const key = this.#keyOf(service.name, service.image)
+      if (!this.#names.has(key)) this.#names.set(key, await this.#provideImage(context, service, builder))
     }
     for (const files of this.#packed.values()) {
       // Upload them even if the name exists, because an operator may have given that name to other files.
@@ -119,17 +134,18 @@ export class ProjectImages {
   ): Promise<string> {
     const { progress, io: { env } } = context
     const { name: app, directory } = this.#project
+    const architecture = this.#architectures.get(name)
     if (image.kind === 'pull') {
       progress.step(`pulling ${image.reference}`)
-      const pulled = await pullImage(context, app, image.reference)
+      const pulled = await pullImage(context, app, image.reference, architecture)
       progress.done(`pulled ${image.reference}`)
       return this.#expect(pulled)
     }
     return await inWorkDirectory(directory, async work => {
       progress.step(`building ${name}`)
-      const job = { build: image, tag: image.tag ?? `${app}-${name}`, work }
+      const job = { build: image, tag: image.tag ?? `${app}-${name}`, work, architecture }
       const archive = await buildImage(context, chooseBuilder(builder, env['PATH']), job)
-      const built = await uploadArchive(context, app, archive)
+      const built = await uploadArchive(context, app, archive, architecture)
       progress.done(`built ${name}`)
       return this.#expect(built)
     })
@@ -147,6 +163,9 @@ export async function findImages (context: Context, project: Project, pull: bool
     await Promise.all([
       fitToCluster(context, project), listImages(context), pull ? null : fetchStatus(context, project.name)
     ]))
+  const architectures =
+    await withRetries(context, NOT_ORDERED, async () => await fetchArchitectures(context, fitted, present))
   // The image of a first release that has failed may have been repaired under its tag.
-  return new ProjectImages(fitted, present, status === null || status.state === 'failed' ? [] : status.services)
+  const running = status === null || status.state === 'failed' ? [] : status.services
+  return new ProjectImages(fitted, present, running, architectures)
 }

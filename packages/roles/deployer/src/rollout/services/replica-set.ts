@@ -78,7 +78,9 @@ function planGlobalSet (
   const members = nodes.flatMap(({ id }) => byNode.get(id) ?? [])
   const vacancies = nodes.filter(({ id }) => !byNode.has(id))
   const missing = vacancies.length === 0 ? '' : missingPrerequisite(version, rollout)
-  const blockedBy = nodes.length === 0 ? 'no node is eligible for it' : missing
+  const architecture = snapshot.imageArchitecture(version.spec.image)
+  const need = architecture === undefined ? '' : ` (its image is for ${architecture})`
+  const blockedBy = nodes.length === 0 ? `no node is eligible for it${need}` : missing
   const names = freeNames(version, own)
   const operations = (blockedBy === '' ? vacancies : []).map(node => {
     const reason = `its service is global, and ${node.name} has none`

@@ -1,0 +1,38 @@
+/** Goal: a build is for the processor of the nodes. Method: the real buildah, with a store of its own. */
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import type { Context } from '@hivemind/command'
+import { goArchitecture } from '@hivemind/contracts'
+import { findProgram } from '@hivemind/system'
+import t from 'tap'
+import { argumentsOf, type BuildJob, buildImage } from '../../src/client/images/builder.ts'
+
+const OWN = goArchitecture(process.arch)
+const OTHER = OWN === 'amd64' ? 'arm64' : 'amd64'
+const skip =
+  (process.getuid?.() !== 0 || !findProgram('buildah', process.env['PATH'] ?? '')) && 'needs buildah and root'
+
+const jobOf = (work: string, architecture: string | undefined, more: Partial<BuildJob['build']> = {}): BuildJob =>
+  ({ build: { kind: 'build', context: work, args: {}, options: [], ...more }, tag: 'web', work, architecture })
+
+t.test('a build names a platform only if its file does, or if the nodes differ from this machine', async t => {
+  const platforms = [{ text: `linux/${OWN}`, architecture: OWN }]
+  const jobs = [jobOf('.', undefined), jobOf('.', OWN), jobOf('.', OWN, { platforms }), jobOf('.', OTHER)]
+  t.same(jobs.map(job => argumentsOf('docker', job).flat().filter(word => word.startsWith('--platform'))),
+    [[], [], [`--platform=linux/${OWN}`], [`--platform=linux/${OTHER}`]])
+})
+
+t.test('buildah builds for another processor, and a failure there names the emulator', { skip }, async t => {
+  const store = join(t.testdirName, 'store')
+  const directory = t.testdir({
+    work: { file: 'text' }, 'storage.conf': `[storage]\ndriver="vfs"\ngraphroot="${store}"\nrunroot="${store}"\n`
+  })
+  const env = { ...process.env, CONTAINERS_STORAGE_CONF: join(directory, 'storage.conf') }
+  const context = { io: { env, stop: new AbortController().signal }, progress: { hint () {} } } as unknown as Context
+  const build = async (dockerfileText: string): Promise<string> =>
+    await buildImage(context, 'buildah', jobOf(join(directory, 'work'), OTHER, { dockerfileText }))
+  const archive = await build('FROM scratch\nCOPY file /\n')
+  const read = (name: string) => JSON.parse(execFileSync('tar', ['-xOf', archive, name], { encoding: 'utf8' }))
+  t.equal(read(read('manifest.json')[0].Config).architecture, OTHER)
+  await t.rejects(build('FROM scratch\nCOPY absent /\n'), { code: 'HIVE_CLI_BUILD', hint: /qemu-user-static/ })
+})
