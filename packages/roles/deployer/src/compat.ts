@@ -4,9 +4,9 @@
  * A capability appears in the view once a role that performs it is enabled and `hivemind upgrade finish` has run. Until
  * then, nodes of release 0.1.2 may read the log, so nothing is written that they would misread.
  */
-import {formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES,
-  RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE,
-  RUNTIME_OPTIONS, readFacts, type ServiceSpec
+import {
+  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT,
+  REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, withoutAppArmor
 } from '@hivemind/contracts'
 import type { View } from './view.ts'
 
@@ -33,12 +33,20 @@ export const isLegacySpec = ({ runtime }: ServiceSpec): boolean => runtime === u
 
 /**
  * The runtime options in which two specs can be compared. A spec of release 0.1.2 does not tell whether its file had
- * the keys that this release ignored, so only the keys that it refused count as a change.
+ * the keys that this release ignored, so only the keys that it refused count as a change. The same holds for
+ * release 0.1.3 and `apparmor:unconfined`.
  */
-export const comparableRuntimes = ({ runtime: before }: ServiceSpec, { runtime: after }: ServiceSpec) =>
-  before === undefined || after === undefined
-    ? [formerlyRefused(before), formerlyRefused(after)] as const
+export function comparableRuntimes (known: ServiceSpec, wanted: ServiceSpec) {
+  const [before, after] = [known.runtime, (known.appArmor ? wanted : withoutAppArmor(wanted)).runtime]
+  const comparable = (one: ServiceSpec['runtime']) => ({ ...formerlyRefused(one), noAppArmor: one?.noAppArmor })
+  return before === undefined || after === undefined
+    ? [comparable(before), comparable(after)] as const
     : [before, after] as const
+}
+
+/** The spec for a new revision from a file. The client has no say, because only an admin may do without the profile. */
+export const withAppArmor = (spec: ServiceSpec, view: View): ServiceSpec =>
+  capability(APPARMOR)(view) ? { ...spec, appArmor: true } : withoutAppArmor(spec)
 
 /** Hypervisors of release 0.1.1 run no replicas. Networks created for them would be unencrypted, and stay so. */
 export function upgradeProblems ({ feeds }: View): readonly string[] {

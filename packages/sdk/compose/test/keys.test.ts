@@ -84,6 +84,7 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
   ['restart: on-failure', { runtime: { mayFinish: true } }],
   ['security_opt: ["no-new-privileges:true"]\npids_limit: 9', { runtime: { noNewPrivileges: true, pidsLimit: 9 } }],
   ['sysctls: [net.core.somaxconn=511]', { runtime: { sysctls: { 'net.core.somaxconn': '511' } } }],
+  ['security_opt: ["apparmor=unconfined"]', { runtime: { noAppArmor: true } }],
   ['extra_hosts: ["node:host-gateway"]\nsecurity_opt: ["seccomp=unconfined"]',
     { runtime: { gatewayHosts: ['node'], unconfined: true } }],
   ['tmpfs: /a:exec,size=1m,uid=7,dev\nvolumes: [{ type: tmpfs, target: /b, tmpfs: { mode: 0750 } }]',

@@ -1,4 +1,4 @@
-/** Tells which options of a service release 0.1.2 cannot run, for clusters whose upgrade is not finished. Pure. */
+/** Tells which options of a service older releases cannot run, for clusters whose upgrade is not finished. Pure. */
 import type { ServiceDraft } from './applications/application.ts'
 import type { RuntimeOptions } from './applications/runtime-options.ts'
 
@@ -22,4 +22,12 @@ export function formerlyRefused (given: RuntimeOptions = {}): RuntimeOptions {
     ...hasNewSysctl && { sysctls }
   }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
+}
+
+/** A service as release 0.1.3 has it, which accepted `apparmor:unconfined` and loaded no profile. */
+export function withoutAppArmor<Spec extends Pick<ServiceDraft, 'appArmor' | 'runtime'>> (spec: Spec): Spec {
+  const copy = structuredClone(spec)
+  delete copy.appArmor
+  delete copy.runtime?.noAppArmor
+  return copy
 }

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
-import { snapshotNotes } from '../compat.ts'
+import { snapshotNotes, withAppArmor } from '../compat.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import {
   exposureRefusals, fittedRelease, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals,
@@ -85,7 +85,8 @@ export async function orderRelease (
 
   // Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks.
   const present = presentServices(application)
-  const mounted = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
+  const confined = filed.map(one => ({ ...one, spec: withAppArmor(one.spec, view) }))
+  const mounted = head.origin === 'apply' ? confined.map(one => withImageVolumes(one, present, inventory)) : filed
   const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
   const isLimited = scope !== undefined || app?.limited === true
   const limited = isLimited ? withDefaultLimits(head.app, mounted, present, new Snapshot(view)) : mounted

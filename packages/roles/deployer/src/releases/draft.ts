@@ -130,11 +130,11 @@ const differing = (one: Readonly<Record<string, unknown>>, other: Readonly<Recor
     .filter(name => !isDeepStrictEqual(ownValue(one, name), ownValue(other, name)))
     .sort()
 
-/** The fields that are compared as they are: not images and runtime options, nor what does not affect a replica. */
+/** The fields that are compared as they are: not images and runtime options, nor what replaces no replica. */
 function comparedFields (spec: ServiceSpec): Readonly<Record<string, unknown>> {
   const {
     container, image: _image, filesImage: _files, imageSource: _source, replicas: _replicas, runtime: _runtime,
-    ...fields
+    appArmor: _appArmor, ...fields
   } = spec
   const volumes = spec.volumes.map(({ backup: _backup, standbySeconds: _seconds, ...volume }) => volume)
   return { ...fields, ...container, volumes }

@@ -98,8 +98,9 @@ function securityOptionsOf (list: Value): RuntimeOptions {
     const text = item.text()?.replace('=', ':') ?? ''
     if (/^no-new-privileges(:true|:false)?$/.test(text)) options.noNewPrivileges = !text.endsWith('false') || undefined
     else if (text === 'seccomp:unconfined') options.unconfined = true
-    else if (text === 'label:disable' || text === 'apparmor:unconfined') item.note('not needed: there is no profile')
-    else item.reject('no profiles are loaded; expected no-new-privileges or seccomp:unconfined')
+    else if (text === 'apparmor:unconfined') options.noAppArmor = true
+    else if (text === 'label:disable') item.note('not needed: containers get no SELinux label')
+    else item.reject('profiles cannot be chosen; expected no-new-privileges, seccomp:unconfined or apparmor:unconfined')
   }
   return options
 }

@@ -209,7 +209,9 @@ export const serviceDraft = z.strictObject({
   /** The pool of machines that follows its load. */
   pool: z.string().regex(NAMES.resource.pattern, `expected ${NAMES.resource.expected}`).optional(),
   rights: serviceRights.optional(),
-  runtime: runtimeOptions.optional()
+  runtime: runtimeOptions.optional(),
+  /** Set by the deployer. Revisions of release 0.1.3 lack it, and their replicas never get an AppArmor profile. */
+  appArmor: z.literal(true).optional()
 })
 export type ServiceDraft = z.output<typeof serviceDraft>
 

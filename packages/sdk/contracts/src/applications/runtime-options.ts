@@ -8,6 +8,9 @@ import * as z from 'zod'
 /** The capability of hypervisors that know these options. The log lists it once `upgrade finish` has run. */
 export const RUNTIME_OPTIONS = 'hypervisor.runtime-options/1'
 
+/** The capability of hypervisors that know `appArmor` of a service, and the option `noAppArmor`. */
+export const APPARMOR = 'hypervisor.apparmor/1'
+
 /** Processes and threads of a container without `pidsLimit`. */
 export const PIDS_DEFAULT = 16_384
 export const UNLIMITED = -1
@@ -57,6 +60,8 @@ export const runtimeOptions = z.strictObject({
   journald: z.strictObject({ tag: z.string().regex(JOURNAL_TAG).optional() }).optional(),
   /** Whether it runs without the filter of system calls. */
   unconfined: flag,
+  /** Whether its file says `apparmor:unconfined`. */
+  noAppArmor: flag,
   /** A limit that is no whole number of CPUs. The field `cpus` has it rounded up. */
   cpuLimit: z.number().min(0.01).max(1_024).optional(),
   ulimits: z.partialRecord(z.enum(ULIMITS), ulimit).optional(),
@@ -97,9 +102,10 @@ export type RuntimeOptions = z.output<typeof runtimeOptions>
 
 /** The options that only an admin may apply. Each text follows "the service has". */
 export const adminOptionsOf = (
-  { hostNetwork, unconfined, pidsLimit = 0, ulimits = {} }: RuntimeOptions = {}
+  { hostNetwork, unconfined, noAppArmor, pidsLimit = 0, ulimits = {} }: RuntimeOptions = {}
 ): string[] => [
   ...unconfined ? ['no filter of system calls'] : [],
+  ...noAppArmor ? ['no AppArmor profile'] : [],
   ...hostNetwork ? ['the network of its node'] : [],
   ...pidsLimit === UNLIMITED || pidsLimit > PIDS_DEFAULT ? [`more than ${PIDS_DEFAULT} processes`] : [],
   ...ADMIN_ULIMITS.filter(name => name in ulimits).map(name => `the ulimit ${name}`)

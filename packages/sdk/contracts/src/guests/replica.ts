@@ -61,6 +61,7 @@ export const replicaFields = z.object({
   ...containerSpec.pick({ readOnly: true, tmpfs: true, capDrop: true, hostname: true, extraHosts: true }).shape,
   rights: serviceRights.optional(),
   runtime: runtimeOptions.optional(),
+  appArmor: serviceDraft.shape.appArmor,
   /** Set if the replica has no memory limit, so that `memoryMiB` is only an estimate. */
   sharesMemory: z.literal(true).optional(),
   /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
@@ -97,7 +98,7 @@ export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
 /** The definition of a new, stopped replica. It gets a node and its images, but mounts no volume until it starts. */
 export function replicaDefinition (order: ReplicaOrder): Definition {
   const { application, service, revision, spec, images, secret, isClone, after, reservedNames } = order
-  const { job, files, secrets, rights, volumes, runtime } = spec
+  const { job, files, secrets, rights, volumes, runtime, appArmor } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
   const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
   const grows = (runtime !== undefined && diskMiB === undefined) || undefined
@@ -107,7 +108,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, sharesMemory, concurrent, after, reservedNames,
+    runtime, appArmor, sharesMemory, concurrent, after, reservedNames,
     ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({

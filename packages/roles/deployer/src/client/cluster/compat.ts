@@ -5,7 +5,8 @@ import { type Context, errorOf, usageError } from '@hivemind/command'
 import type { AskOptions } from '@hivemind/command/roles'
 import type { Project, ProjectService } from '@hivemind/compose'
 import {
-  type ApplyRequest, formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, type Plan, RUNTIME_OPTIONS
+  APPARMOR, type ApplyRequest, formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, type Plan,
+  RUNTIME_OPTIONS, withoutAppArmor
 } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import type { Query, Rows, Source } from './log-sources.ts'
@@ -24,8 +25,11 @@ export async function isUpgraded (client: Client, capability: string = RUNTIME_O
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
 export async function fitToCluster (context: Context, project: Project): Promise<Project> {
-  if (await isUpgraded(await context.client()))
-    return { ...project, services: project.services.map(one => ({ ...one, spec: { runtime: {}, ...one.spec } })) }
+  const client = await context.client()
+  const knowsAppArmor = await isUpgraded(client, APPARMOR)
+  const known = ({ spec }: ProjectService) => knowsAppArmor ? spec : withoutAppArmor(spec)
+  if (await isUpgraded(client))
+    return { ...project, services: project.services.map(one => ({ ...one, spec: { runtime: {}, ...known(one) } })) }
   context.progress.hint('note: until "hivemind upgrade finish", services get the behaviour and limits of release 0.1.2')
   return { ...project, services: project.services.map(withoutRuntime) }
 }
