@@ -6,18 +6,19 @@
  * mount, so the kernel knows whether a file is in use, also after this process has crashed.
  */
 
-import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, realpathSync, statfsSync, statSync } from 'node:fs'
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { findProgram, formatSize, run, syncDirectory } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { SIZE_MIN_MIB } from '../../shared/volume.ts'
+import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
 import { exists } from '../os/untrusted-paths.ts'
 import { makeExt4From } from './formats/ext4.ts'
 import type { Fill, Format } from './formats/format.ts'
 import { formatOf, formatOfMount } from './formats/recognize.ts'
-import { deviceOf, isMounted, mountPointOf, unmountAt } from './mounts.ts'
+import { backingFileOf, deviceOf, isMounted, mountPointOf, mounts, refuseDiscards, unmountAt } from './mounts.ts'
 
 /** What stays free on the disk of the node, which may be that of the agent. */
 const SPARE_BYTES = 512 * MIB
@@ -82,6 +83,21 @@ export async function reserve (file: string, bytes: number): Promise<void> {
     if (!/not supported/i.test(error.message)) throw error
     if (size < bytes) await truncate(file, bytes)
   })
+}
+
+/**
+ * Protect the file systems below a directory from `fstrim`, and take back the space that they have lost to it. They may
+ * have been mounted by release 0.1.3, or just before a crash.
+ */
+export async function keepReservations (directory: string): Promise<void> {
+  if (!existsSync(directory)) return
+  const below = `${realpathSync(directory)}/`
+  const own = mounts().filter(({ device, point }) => device.startsWith('/dev/loop') && point.startsWith(below))
+  await Promise.all([...new Set(own.map(({ device }) => device))].map(async device => {
+    const file = backingFileOf(device).trimEnd()
+    await refuseDiscards(device)
+    await withFileLock(file, async () => await reserve(file, (await stat(file)).size))
+  }))
 }
 
 /**

@@ -1,12 +1,19 @@
-/** Mounts and loop devices, as the kernel shows them. */
+/**
+ * Mounts and loop devices, as the kernel shows them.
+ *
+ * A loop device turns a discard into a hole in its file, so `fstrim` would give the reserved space back to the node.
+ * Our devices therefore refuse discards. See Documentation/ABI/stable/sysfs-block of Linux.
+ */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { run } from '@hivemind/system'
 
 export async function mount (type: string, options: string, file: string, point: string): Promise<void> {
   mkdirSync(point, { recursive: true, mode: 0o700 })
   await run('mount', ['-t', type, '-o', options, file, point])
+  await refuseDiscards(deviceOf(file))
 }
 
 /** Removing the directory also ends the copies of the mount in other mount namespaces. */
@@ -16,8 +23,19 @@ export async function unmountAt (point: string): Promise<void> {
   rmdirSync(point)
 }
 
+/** Newer kernels keep this setting for the next file of the device, and refuse every value that would undo it. */
+export async function refuseDiscards (device: string | null): Promise<void> {
+  if (device === null) return
+  const limit = join('/sys/block', basename(device), 'queue/discard_max_bytes')
+  if (readFileSync(limit, 'utf8') === '0\n') return
+  await writeFile(limit, '0').catch((error: NodeJS.ErrnoException) => {
+    const isInContainer = ['EROFS', 'EACCES', 'EPERM'].includes(error.code ?? '')
+    if (!isInContainer) throw error
+  })
+}
+
 /** It ends with a newline, and is empty for a device without a file. */
-function backingFileOf (device: string): string {
+export function backingFileOf (device: string): string {
   try { return readFileSync(join('/sys/block', basename(device), 'loop/backing_file'), 'utf8') } catch { return '' }
 }
 

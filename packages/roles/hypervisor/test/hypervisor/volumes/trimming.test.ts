@@ -1,0 +1,65 @@
+/** The real `fstrim` takes no reserved space from a mounted volume. */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { findProgram } from '@hivemind/system'
+import t, { type Test } from 'tap'
+import {
+  fileSystemProblem, keepReservations, makeFileSystem, mountFileSystem, reserve
+} from '../../../src/hypervisor/volumes/file-system.ts'
+import { BTRFS } from '../../../src/hypervisor/volumes/formats/btrfs.ts'
+import { EXT4 } from '../../../src/hypervisor/volumes/formats/ext4.ts'
+import type { Format } from '../../../src/hypervisor/volumes/formats/format.ts'
+import { unmountAt } from '../../../src/hypervisor/volumes/mounts.ts'
+import { holdMount } from '../../../src/hypervisor/volumes/protected/held-mounts.ts'
+
+const SIZE_MIB = 64
+
+/** The setting outlives a mount, so only a new device shows who has set it. */
+const DEVICE_NUMBER = 10_000 + process.pid % 10_000
+const DEVICE = `/dev/loop${DEVICE_NUMBER}`
+/** LOOP_CTL_REMOVE of loop(4). */
+const REMOVE_DEVICE = `open(C, "/dev/loop-control"); ioctl(C, 0x4C81, ${DEVICE_NUMBER})`
+
+async function createVolume (t: Test, format: Format) {
+  const directory = mkdtempSync('/var/tmp/hm-')
+  const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+  await makeFileSystem(file, { sizeMiB: SIZE_MIB, format }, point, async () => {})
+  execFileSync('losetup', [DEVICE, file])
+  t.teardown(async () => {
+    await unmountAt(point)
+    execFileSync('losetup', ['--detach', DEVICE])
+    execFileSync('perl', ['-e', REMOVE_DEVICE])
+    rmSync(directory, { recursive: true })
+  })
+  const survivesTrim = (path = point): boolean => {
+    t.error(spawnSync('fstrim', [path]).error)
+    return statSync(file).blocks * 512 >= statSync(file).size
+  }
+  return { directory, file, point, survivesTrim }
+}
+
+const skip = fileSystemProblem() ?? (findProgram('mkfs.btrfs') === undefined && 'needs btrfs-progs')
+
+for (const [name, format] of Object.entries({ ext4: EXT4, btrfs: BTRFS })) {
+  t.test(`a volume with ${name} keeps its space`, { skip }, async t => {
+    const { file, point, survivesTrim } = await createVolume(t, format)
+    await mountFileSystem(file, point, SIZE_MIB)
+    t.ok(survivesTrim())
+  })
+}
+
+t.test('a standby keeps its space', { skip }, async t => {
+  const volume = await createVolume(t, BTRFS)
+  await reserve(volume.file, statSync(volume.file).size)
+  await using held = await holdMount(volume)
+  t.ok(volume.survivesTrim(held.path))
+})
+
+t.test('a volume that release 0.1.3 has mounted gets its space back', { skip }, async t => {
+  const { directory, point, survivesTrim } = await createVolume(t, EXT4)
+  execFileSync('mount', ['-o', 'X-mount.mkdir,noinit_itable', DEVICE, point])
+  t.notOk(survivesTrim())
+  await keepReservations(directory)
+  t.ok(survivesTrim())
+})
