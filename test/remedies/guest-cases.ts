@@ -12,7 +12,7 @@ import {
 import {
   conversionProblem, deletedDiskProblem, driverProblems, forwardingProblem, fullStorageProblems, growthProblem,
   hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, refusedPortProblem, sharedMemoryProblem,
-  unconfirmedVolumeProblem, unusableRuncProblem
+  unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
@@ -75,7 +75,7 @@ const ON_NODES = casesOf('hypervisor', [
     // test/faults/host-damage.test.ts types the commands of the system that these remedies name.
     raises: [
       'tunnel-fails', 'network-split', 'firewall-drops', 'network-repaired', 'driver-fails', 'guest-impaired',
-      'disk-deleted'
+      'guest-unconfined', 'disk-deleted'
     ],
     async compute (site) {
       const box = await vmOf(site, 'box')
@@ -83,7 +83,7 @@ const ON_NODES = casesOf('hypervisor', [
         ...tunnelProblems('a', { peer: { id: 'b', name: 'b' }, isEncrypted: false, passingBytes: 0 }, ['lan']),
         firewallProblem('lan', 'a', 'inside'), repairProblem('a', ['the route of the network lan'], 0),
         ...driverProblems([box], { container: 'this node lacks runc' }, 'a'),
-        impairedGuestProblem(box, 'a', 'it is frozen'),
+        impairedGuestProblem(box, 'a', 'it is frozen'), unconfinedGuestProblem(box, 'a', 'apparmor_parser is missing'),
         deletedDiskProblem(box, 'a', { title: 'its disk', device: '/dev/loop0', file: '/srv/root.ext4' })
       ]
     }

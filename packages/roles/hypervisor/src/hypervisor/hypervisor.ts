@@ -8,6 +8,7 @@ import { isReplica, readVm, type Vm } from '../shared/vm.ts'
 import { DamageSightings } from './backups/sightings.ts'
 import type { Config } from './config.ts'
 import { Archives, type NodeAccess } from './controllers/archives.ts'
+import { Confinement } from './controllers/confinement.ts'
 import { ContainerWatch } from './controllers/container-watch.ts'
 import { FactPublisher } from './controllers/fact-publisher.ts'
 import { GuestNetworks } from './controllers/guest-networks.ts'
@@ -30,6 +31,7 @@ import { saveSettings } from './power/shut-down.ts'
 import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import type { View } from './view.ts'
+import { keepReservations } from './volumes/file-system.ts'
 import { Journal } from './volumes/standby-record.ts'
 
 export type HypervisorContext = Context<Config, View>
@@ -99,6 +101,7 @@ export class Hypervisor {
     vms: () => this.#vms, workers: () => this.#guests?.all ?? []
   })
   readonly #containerWatch = new ContainerWatch()
+  readonly #confinement = new Confinement(message => this.#context.log('warn', message))
   readonly #catchUp = new CatchUp()
   readonly confirmations = new VolumeConfirmations({
     view: () => this.#context.view, storages: () => this.#context.config.storages,
@@ -149,6 +152,13 @@ export class Hypervisor {
     signal.addEventListener('abort', () => this.#transfer.close(), { once: true })
     this.#networks.watch.begin(signal)
     void this.#catchUp.run(context)
+    this.#keepReservations()
+  }
+
+  /** Nothing waits for this, because a storage may hang. */
+  #keepReservations (): void {
+    keepReservations(this.#guestsDirectory)
+      .catch((error: Error) => this.#context.log('warn', `a mounted disk is not fully reserved: ${error.message}`))
   }
 
   /** Guests and volumes refer to each other, so the workers begin only when all parts exist. */
@@ -195,6 +205,11 @@ export class Hypervisor {
   async watchNetworks (): Promise<void> { if (this.#guests !== null) await this.#networks.watch.round() }
   async retryNetworks (): Promise<void> { await this.#networks.retry() }
   measure (): void { this.#guests?.measure() }
+
+  async confine (): Promise<void> {
+    if (this.#guests === null) return
+    await this.#confinement.restore(this.#networks.running, this.#guestsDirectory)
+  }
 
   metrics (): readonly Metric[] {
     const replicas = this.#networks.known.filter(({ vm }) => isReplica(vm))

@@ -1,6 +1,7 @@
 /** The role `hypervisor`: runs virtual machines and containers on this node. See docs/how-to/vms.md. */
 
 import {
+  APPARMOR,
   BACKUP_JOB,
   BACKUP_JOBS,
   BACKUP_ROLE,
@@ -31,6 +32,7 @@ import { imageAsks, imageCommands, uploadPartAsk } from './commands/images.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
 import { confirmAsk, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
+import { CONFINE_MS } from './controllers/confinement.ts'
 import { WATCH_MS } from './controllers/network-watch.ts'
 import { ADJUST_MS } from './controllers/shared-memory.ts'
 import { SYSTEM_PACKAGES } from './drivers/drivers.ts'
@@ -54,7 +56,8 @@ export const role = defineRole({
   endsChildren: true,
   stallMs: 600_000,
   performs: [
-    FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE, IMAGE_ARCHITECTURES
+    FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE, IMAGE_ARCHITECTURES,
+    APPARMOR
   ],
   watches: {
     members: true,
@@ -104,6 +107,7 @@ export const role = defineRole({
   every: {
     usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
     memory: { ms: ADJUST_MS, run: async () => await hypervisor.adjustMemory() },
+    confinement: { ms: CONFINE_MS, run: async () => await hypervisor.confine() },
     networks: { ms: WATCH_MS, run: async () => await hypervisor.watchNetworks() },
     repairs: { ms: WATCH_MS, run: async () => await hypervisor.retryNetworks() },
     logs: { ms: PRUNE_MS, run: async () => await hypervisor.pruneLogs() },

@@ -107,6 +107,12 @@ export const impairedGuestProblem = (vm: Vm, node: string, why: string): Problem
   remedy: `Restart it: ${restartCommand(vm)}`
 })
 
+export const unconfinedGuestProblem = (vm: Vm, node: string, why: string): Problem => ({
+  type: 'guest-unconfined', object: `vm/${vm.name}`, severity: 'warning', adminOnly: true,
+  cause: `${titleOf(vm)} on ${node} runs without its AppArmor profile: ${why}`,
+  remedy: `Make sure that the node has the package apparmor and may load profiles. Then run: ${restartCommand(vm)}`
+})
+
 export const deletedDiskProblem = (
   vm: Vm, node: string, { title, device, file }: Readonly<Record<'title' | 'device' | 'file', string>>
 ): Problem => ({

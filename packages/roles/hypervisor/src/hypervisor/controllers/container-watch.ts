@@ -1,6 +1,7 @@
 /**
  * Finds containers that have a process and still cannot work, because they are frozen or have lost a disk, their image
- * or a route. Of their disks it reads only what the kernel has in memory, so a storage that hangs does not block it.
+ * or a route, and those that have lost their limits or their profile. Of their disks it reads only what the kernel has
+ * in memory, so a storage that hangs does not block it.
  */
 import { lstatSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -13,9 +14,11 @@ import { damagedLower } from '../drivers/container/images/integrity.ts'
 import { mountsOf } from '../drivers/container/paths.ts'
 import { isPausedByRole } from '../drivers/container/pause.ts'
 import { isAlive, readRun } from '../drivers/container/run-record.ts'
+import { appArmor } from '../drivers/container/spec/apparmor.ts'
 import { routesOf } from '../networks/watch/routes.ts'
 import { isFrozen } from '../os/cgroups.ts'
-import { deletedDiskProblem, emptiedVolumeProblem, impairedGuestProblem } from '../problems.ts'
+import { lostControllers } from '../os/systemd-cgroups.ts'
+import { deletedDiskProblem, emptiedVolumeProblem, impairedGuestProblem, unconfinedGuestProblem } from '../problems.ts'
 import { contentOf } from '../volumes/driver.ts'
 import { deletedFileOf, type Mount, mounts } from '../volumes/mounts.ts'
 
@@ -38,7 +41,8 @@ export class ContainerWatch {
         .filter(({ device }) => device.startsWith('/dev/loop'))
       const directory = join(guests, vm.id)
       return diskProblem(vm, disks, node) ?? volumeProblem(vm, disks, here, node) ??
-        processProblem(vm, directory, node) ?? setupProblem(vm, directory, node) ?? []
+        processProblem(vm, directory, node) ?? setupProblem(vm, directory, node) ??
+        confinementProblem(vm, directory, node) ?? []
     })
     if (found.length === 0) this.#validUntilMs = performance.now() + VALID_MS
     return found
@@ -80,6 +84,16 @@ function setupProblem (vm: Vm, directory: string, node: string): Problem | undef
   const present = run.routes && routesOf(run.pid)
   const lost = run.routes?.filter(route => present?.every(({ text }) => text !== route)) ?? []
   return lost.length === 0 ? undefined : impairedGuestProblem(vm, node, `it has lost its route ${lost.join(' and ')}`)
+}
+
+function confinementProblem (vm: Vm, directory: string, node: string): Problem | undefined {
+  const run = readRun({ directory })
+  if (run === null || !isAlive(run)) return undefined
+  const lost = lostControllers(cgroupOf({ vm: declared(vm), directory }), run.pid)
+  if (lost.length > 0) return impairedGuestProblem(vm, node, `it was taken out of its limits for ${lost.join(' and ')}`)
+  return run.profileFailure !== undefined && appArmor.isUnconfined(run.pid)
+    ? unconfinedGuestProblem(vm, node, run.profileFailure || 'something has unloaded the profile')
+    : undefined
 }
 
 function processProblem (vm: Vm, directory: string, node: string): Problem | undefined {

@@ -7,9 +7,9 @@ import { writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Usage } from '../driver.ts'
 
-const CGROUPS = '/sys/fs/cgroup'
+export const CGROUPS = '/sys/fs/cgroup'
 
-const isVersion2 = (): boolean => existsSync(join(CGROUPS, 'cgroup.controllers'))
+export const isVersion2 = (): boolean => existsSync(join(CGROUPS, 'cgroup.controllers'))
 const directoryOf = (group: string): string => join(CGROUPS, isVersion2() ? '' : 'memory', group)
 
 /** A group may be removed at any time, and its files then count as empty. */
@@ -81,7 +81,7 @@ export const processesOf = (group: string): readonly number[] =>
   read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
 
 /** A guest may end at any time. */
-function readOrEmpty (path: string): string {
+export function readOrEmpty (path: string): string {
   try { return readFileSync(path, 'utf8') } catch { return '' }
 }
 

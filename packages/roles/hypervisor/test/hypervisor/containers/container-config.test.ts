@@ -35,6 +35,13 @@ t.test('limits are as ordered, and only root has capabilities', async t => {
   })
 })
 
+t.test('the program of a client has the profile of the first process', async t => {
+  const idle = { files: { source: '/idle', path: '/dev/idle', readOnly: true }, args: ['sleep'] }
+  const confined = { apparmorProfile: 'ours' }
+  t.has(runtimeConfig({ ...input, idle, profile: 'ours' }), { process: confined, clientProcess: confined })
+  t.notMatch(JSON.stringify(runtimeConfig(input)), /apparmor/)
+})
+
 t.test('a system may only shut itself down if it cannot load a kernel with that right', async t => {
   const system = { ...input, init: '/sbin/init' }
   t.match(JSON.stringify(runtimeConfig(system)), /"CAP_SYS_BOOT".*"kexec_file_load","kexec_load"/)

@@ -34,6 +34,8 @@ export const isAlive = (id: ProcessId): boolean => id.pid > 0 && isOfThisBoot(id
 
 /** How a container is supervised, as its definition and its image said when it was started. */
 export const supervision = z.object({
+  /** Why it could not get the AppArmor profile; empty if it got it, and absent if it is to have none. */
+  profileFailure: z.string().optional(),
   /** Whether the container runs an init system, which can shut itself down. */
   isSystem: z.boolean().default(false),
   /** If this is empty, the container gets SIGTERM, and an init system is stopped with its program `poweroff`. */

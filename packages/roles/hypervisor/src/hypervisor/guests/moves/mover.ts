@@ -4,6 +4,7 @@
  *
  * The other node may be compromised, so the disks and the definition that it sends are checked on arrival.
  */
+
 import { randomInt } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -12,6 +13,7 @@ import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
 import { type Declared, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
 import { DisksBusyError, MoveRefusedError, type ReportProgress } from '../../driver.ts'
+import { hasExtraRights } from '../../drivers/container/spec/rights.ts'
 import { usedBytes } from '../../os/files.ts'
 import { UnpackError } from '../../os/tar.ts'
 import { ChangedDiskError } from '../../os/untrusted-paths.ts'
@@ -296,6 +298,4 @@ function startedGuest (vm: Declared, driver: Driver, definition: Readonly<Record
  * A replica with rights on its node starts afresh from its image after a move. With the other node's files, it could
  * run that node's programs here with those rights. Its data is in its volumes, which do move.
  */
-const leavesFilesBehind = ({ replica }: Vm): boolean =>
-  replica?.runtime?.hostNetwork === true || replica?.runtime?.unconfined === true ||
-  Object.values(replica?.rights ?? {}).some(right => Array.isArray(right) ? right.length > 0 : right === true)
+const leavesFilesBehind = ({ replica }: Vm): boolean => replica !== undefined && hasExtraRights(replica)

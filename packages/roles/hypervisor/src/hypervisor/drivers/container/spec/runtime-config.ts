@@ -47,6 +47,8 @@ export interface ContainerInput {
   readonly filesMax: number
   /** The architecture for the seccomp filter, as in `process.arch`; null for no filter. */
   readonly seccomp: string | null
+  /** The name of a loaded AppArmor profile. */
+  readonly profile?: string | undefined
 }
 
 const PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
@@ -153,6 +155,7 @@ function processOf (input: ContainerInput): object {
     args: tini === undefined ? args : [DOCKER_INIT, '--', ...args],
     user: ids, cwd: vm.workdir ?? (image.directory || '/'), oomScoreAdj: 0,
     noNewPrivileges: runtime === undefined || runtime.noNewPrivileges === true,
+    ...input.profile !== undefined && { apparmorProfile: input.profile },
     env: mergeEnvironment([...defaults, ...system, ...image.environment], vm.environment),
     capabilities: { bounding: granted, permitted: effective, effective, inheritable: [], ambient: [] },
     rlimits: rlimitsOf(input)
