@@ -15,6 +15,7 @@ import { expectOk, until } from '../support/fleet.ts'
 import { createLan, enterOwnNetwork } from '../support/host-network.ts'
 import { prepareSshRoot, SshMachines } from '../support/ssh-machines.ts'
 import { checkSystemdGuest } from './systemd-guest.ts'
+import { checkLimits } from './systemd-limits.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const ADDRESS = '10.9.9.1'
@@ -210,3 +211,5 @@ t.test('removal stops the agent and its processes, and only an answer lets a pur
 })
 
 t.test('as a guest, Debian boots systemd with the rights of any container, and shuts down cleanly', checkSystemdGuest)
+
+t.test('a process stays in its control groups whatever systemd does', checkLimits)
