@@ -51,5 +51,7 @@ export function assemble (folder: string): void {
   cpSync(join(import.meta.dirname, 'monitoring'), join(folder, 'monitoring'), { recursive: true })
   const inConsole = Object.keys(readManifest(join(ROOT, 'packages', 'node', 'ui')).devDependencies ?? {})
   const all = new Set([...withDependencies(MODULES, [...bundled, ...inConsole]), ...beside])
-  writeFileSync(join(folder, 'LICENSES'), licensesOf([...all].filter(from => !isOurs(from))))
+  // The package with the native code for one platform has the license of its library.
+  const libraries = [...all].filter(from => !isOurs(from) && readManifest(from).os === undefined)
+  writeFileSync(join(folder, 'LICENSES'), licensesOf(libraries))
 }

@@ -1,21 +1,19 @@
 /**
  * The Debian package: hivemind with a Node of its own, since Debian's is older, a systemd unit, completion and manual
- * pages. Runs `dpkg-deb`; needs the npm package `node`.
+ * pages.
  */
-import { execFileSync, spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import {
-  chmodSync, cpSync, existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
-} from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { hash } from 'node:crypto'
+import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { completionScript, loadAll } from '@hivemind/cli'
 import { installedRedirects } from '../scripts/docs/redirects.ts'
 import { ROOT } from './assemble.ts'
+import { debianArchive, type Entry, type Tree } from './debian-archive.ts'
 import { readManifest } from './dependencies.ts'
 import { hivemindLitePage, hivemindPage } from './man-pages.ts'
+import { type Architecture, CPUS, readNode } from './native-code.ts'
 
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' }
 const DEPENDS = [
   'debconf (>= 0.5) | debconf-2.0', 'init-system-helpers (>= 1.54)', 'libc6 (>= 2.28)', 'libgcc-s1', 'libstdc++6 (>= 8)'
 ]
@@ -24,52 +22,63 @@ const UNITS = ['hivemind.service', 'hivemind-guests.service', 'hivemind-backup.s
 const DEBIAN = join(import.meta.dirname, 'debian')
 const DOC = 'usr/share/doc/hivemind'
 const LIB = 'usr/lib/hivemind'
+const PROGRAM = /\/bin\/(node|hivemind(-lite)?(\.c?js)?)$|^(postinst|prerm|postrm)$/
 
-/** @returns path of the package, or null without `dpkg-deb` */
-export async function buildDebianPackage (assembled: string, release: string): Promise<string | null> {
-  if (spawnSync('dpkg-deb', ['--version']).status !== 0) return null
-  const architecture = ARCHITECTURES[process.arch] ?? process.arch
+type Write = (path: string, content: string | Buffer) => void
+
+/** Programs are 0755, other files 0644, as in every Debian package. */
+const writerOf = (tree: Map<string, Entry>): Write => (path, content) => {
+  const mode = PROGRAM.test(path) ? 0o755 : 0o644
+  tree.set(path, { mode, content: typeof content === 'string' ? Buffer.from(content) : content })
+}
+
+/**
+ * @param assembled - a folder of `assemble` with the native packages of the architecture @returns path of the package
+ */
+export async function buildDebianPackage (
+  assembled: string, architecture: Architecture, release: string
+): Promise<string> {
   const { version } = readManifest(ROOT)
-  const tree = join(release, '.deb')
-  const write = (path: string, text: string | Buffer, mode = 0o644): void => {
-    mkdirSync(dirname(join(tree, path)), { recursive: true })
-    writeFileSync(join(tree, path), text, { mode })
-    chmodSync(join(tree, path), mode) // Whatever the umask is.
-  }
-  addPrograms(tree, assembled, write)
-  await addManuals(version, readFileSync(join(assembled, 'LICENSES'), 'utf8'), write)
+  const node = readNode(architecture)
+  const installed = new Map<string, Entry>([['var/lib/hivemind', { mode: 0o700 }]])
+  const write = writerOf(installed)
+  write(`${LIB}/bin/node`, node.program)
+  addPrograms(assembled, architecture, write)
+  await addManuals(version, write)
+  write(`${DOC}/copyright`, copyright(node.license, readFileSync(join(assembled, 'LICENSES'), 'utf8')))
   for (const unit of UNITS)
     write(`usr/lib/systemd/system/${unit}`, readFileSync(join(import.meta.dirname, unit)))
   write('etc/hivemind/environment', readFileSync(join(DEBIAN, 'environment')))
-  mkdirSync(join(tree, 'var/lib/hivemind'), { recursive: true })
-  normaliseModes(tree)
-  chmodSync(join(tree, 'var/lib/hivemind'), 0o700)
-  const files = filesUnder(tree)
-  const kibibytes = files.reduce((sum, path) => sum + Math.ceil(statSync(join(tree, path)).size / 1024), 0)
-  write('DEBIAN/control', control(version, architecture, kibibytes))
-  write('DEBIAN/conffiles', '/etc/hivemind/environment\n')
-  write('DEBIAN/md5sums', files.filter(path => !path.startsWith('etc/')).map(path => md5Line(tree, path)).join(''))
-  write('DEBIAN/templates', readFileSync(join(DEBIAN, 'templates')))
-  for (const name of ['postinst', 'prerm', 'postrm']) write(`DEBIAN/${name}`, readFileSync(join(DEBIAN, name)), 0o755)
+  write('etc/needrestart/conf.d/hivemind.conf', readFileSync(join(DEBIAN, 'needrestart.conf')))
   const path = join(release, `hivemind_${version}_${architecture}.deb`)
-  execFileSync('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', tree, path], { stdio: 'ignore' })
-  rmSync(tree, { recursive: true })
+  writeFileSync(path, debianArchive(controlTree(version, architecture, installed), installed, new Date()))
   return path
 }
 
-type Write = (path: string, text: string | Buffer, mode?: number) => void
-
-function addPrograms (tree: string, assembled: string, write: Write): void {
-  const prebuilt = new RegExp(`/prebuilds/(?!linux-${process.arch}$)[^/]+$|musl`)
-  cpSync(assembled, join(tree, LIB, 'package'), { recursive: true, filter: path => !prebuilt.test(path) })
-  rmSync(join(tree, LIB, 'package/LICENSES'))
-  cpSync(join(ROOT, 'bin'), join(tree, LIB, 'bin'), { recursive: true })
-  cpSync(join(ROOT, 'node_modules/node/bin/node'), join(tree, LIB, 'bin/node'))
-  for (const name of COMMANDS)
-    write(`usr/bin/${name}`, `#!/bin/sh\nexec /${LIB}/bin/node /${LIB}/bin/${name}.cjs "$@"\n`, 0o755)
+function controlTree (version: string, architecture: Architecture, installed: Tree): Tree {
+  const tree = new Map<string, Entry>()
+  const write = writerOf(tree)
+  const files = [...installed].flatMap(([path, { content }]) => content === undefined ? [] : [{ path, content }])
+  const { settings = [], others = [] } =
+    Object.groupBy(files, ({ path }) => path.startsWith('etc/') ? 'settings' : 'others')
+  const kibibytes = files.reduce((sum, { content }) => sum + Math.ceil(content.length / 1024), 0)
+  write('control', control(version, architecture, kibibytes))
+  write('conffiles', settings.map(({ path }) => `/${path}\n`).join(''))
+  write('md5sums', others.map(({ path, content }) => `${hash('md5', content)}  ${path}\n`).join(''))
+  for (const name of ['templates', 'postinst', 'prerm', 'postrm']) write(name, readFileSync(join(DEBIAN, name)))
+  return tree
 }
 
-async function addManuals (version: string, licenses: string, write: Write): Promise<void> {
+function addPrograms (assembled: string, architecture: Architecture, write: Write): void {
+  const unneeded = new RegExp(`/prebuilds/(?!linux-${CPUS[architecture]}/)|musl|^LICENSES$`)
+  for (const path of filesUnder(assembled).filter(path => !unneeded.test(path)))
+    write(`${LIB}/package/${path}`, readFileSync(join(assembled, path)))
+  for (const path of filesUnder(join(ROOT, 'bin'))) write(`${LIB}/bin/${path}`, readFileSync(join(ROOT, 'bin', path)))
+  for (const name of COMMANDS)
+    write(`usr/bin/${name}`, `#!/bin/sh\nexec /${LIB}/bin/node /${LIB}/bin/${name}.cjs "$@"\n`)
+}
+
+async function addManuals (version: string, write: Write): Promise<void> {
   write('usr/share/man/man1/hivemind.1.gz', gzip(await hivemindPage(version)))
   write('usr/share/man/man1/hivemind-lite.1.gz', gzip(hivemindLitePage(version)))
   const commands = await loadAll()
@@ -81,20 +90,17 @@ async function addManuals (version: string, licenses: string, write: Write): Pro
   const manual = globSync('docs/**/*.{md,png}', { cwd: ROOT })
   for (const name of ['README.md', 'CHANGELOG.md', ...manual]) write(`${DOC}/${name}`, readFileSync(join(ROOT, name)))
   for (const [name, text] of installedRedirects(manual)) write(`${DOC}/${name}`, text)
-  write(`${DOC}/copyright`, copyright(licenses))
 }
 
 const gzip = (text: string): Buffer => gzipSync(text, { level: 9 })
 
 /** Our license, that of Node with its libraries, and those of the libraries in our bundles. */
-function copyright (licenses: string): string {
-  const node = join(ROOT, 'node_modules/node/node_modules', `node-linux-${process.arch}`, 'LICENSE')
-  if (!existsSync(node)) throw new Error(`${node} is missing, because npm install removes it; run npm ci`)
+function copyright (ofNode: string, ofLibraries: string): string {
   const line = '='.repeat(80)
   return [
     'hivemind: Apache License 2.0, see /usr/share/common-licenses/Apache-2.0.',
-    `${line}\n/${LIB}/bin/node: Node.js\n${line}`, readFileSync(node, 'utf8').trim(),
-    `${line}\n/${LIB}/package: libraries\n${line}`, licenses
+    `${line}\n/${LIB}/bin/node: Node.js\n${line}`, ofNode.trim(),
+    `${line}\n/${LIB}/package: libraries\n${line}`, ofLibraries
   ].join('\n\n')
 }
 
@@ -125,15 +131,3 @@ const filesUnder = (folder: string): string[] =>
     .filter(entry => entry.isFile())
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)))
     .sort()
-
-const md5Line = (tree: string, path: string): string =>
-  `${createHash('md5').update(readFileSync(join(tree, path))).digest('hex')}  ${path}\n`
-
-/** Programs are 0755, other files 0644, as in every Debian package. */
-function normaliseModes (tree: string): void {
-  for (const entry of readdirSync(tree, { recursive: true, withFileTypes: true })) {
-    const path = join(entry.parentPath, entry.name)
-    const runs = entry.isDirectory() || /\/bin\/(node|hivemind(-lite)?(\.c?js)?)$/.test(path)
-    if (!entry.isSymbolicLink()) chmodSync(path, runs ? 0o755 : 0o644)
-  }
-}

@@ -7,6 +7,7 @@ export interface Manifest {
   readonly version: string
   readonly description?: string
   readonly license?: string
+  readonly os?: readonly string[]
   readonly bin?: Readonly<Record<string, string>>
   readonly files?: readonly string[]
   readonly dependencies?: Readonly<Record<string, string>>

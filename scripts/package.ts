@@ -1,39 +1,79 @@
 /**
- * `npm run package [-- --to DIR] [--only tarballs|deb]`: the packages of a release, in `release/`.
+ * `npm run package [-- --all | --architecture amd64|arm64] [--only tarballs|deb] [--to DIR]`: the packages of a release,
+ * in `release/`. By default they are for Linux on the processor of this computer. It needs only Node and npm.
  *
  * - `hivemind-VERSION.tgz`: both commands, the agent and the shipped roles, for `npm install`.
  * - `hivemind-api-VERSION.tgz`, `hivemind-role-VERSION.tgz`: the client and the SDK with their types.
  * - `hivemind_VERSION_ARCHITECTURE.deb`: the same with Node, a systemd unit, completion and manual pages.
+ * - `SHA256SUMS`: the hashes of these files.
  *
  * With `--prepare`, as the script `prepare`, it only fills the folder `package`, which is what `npm install` takes from
  * a git URL; and only if npm is about to pack the checkout.
  */
-import { mkdirSync, rmSync } from 'node:fs'
-import { isAbsolute, join, resolve } from 'node:path'
+import { hash } from 'node:crypto'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, isAbsolute, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { assemble, ROOT } from '../packaging/assemble.ts'
+import { type Architecture, CPUS, replaceNativePackages } from '../packaging/native-code.ts'
 import { packHivemind, packLibrary } from '../packaging/tarballs.ts'
 
 const { values } = parseArgs({
-  options: { prepare: { type: 'boolean', default: false }, to: { type: 'string' }, only: { type: 'string' } }
+  options: {
+    all: { type: 'boolean', default: false },
+    architecture: { type: 'string' },
+    only: { type: 'string' },
+    prepare: { type: 'boolean', default: false },
+    to: { type: 'string' }
+  }
 })
+
+function refuse (reason: string): never {
+  console.error(`error: ${reason}`)
+  process.exit(2)
+}
+
+function chooseArchitectures (): Architecture[] {
+  const all = Object.keys(CPUS) as Architecture[]
+  if (values.all) return values.architecture === undefined ? all : refuse('use either --all or --architecture')
+  const wanted = values.architecture ?? process.arch
+  return [all.find(one => one === wanted || CPUS[one] === wanted) ??
+    refuse(`there is no package for ${wanted}; expected --architecture ${all.join(' or ')}`)]
+}
+
+/** @returns paths of the packages */
+async function buildPackages (release: string, architectures: readonly Architecture[]): Promise<string[]> {
+  const assembled = join(release, '.package')
+  const paths: string[] = []
+  try {
+    assemble(assembled)
+    if (values.only !== 'deb') {
+      replaceNativePackages(assembled, architectures)
+      paths.push(packHivemind(assembled, release), packLibrary('api', release), packLibrary('role', release))
+    }
+    if (values.only === 'tarballs') return paths
+    const { buildDebianPackage } = await import('../packaging/debian-package.ts')
+    for (const architecture of architectures) {
+      replaceNativePackages(assembled, [architecture])
+      paths.push(await buildDebianPackage(assembled, architecture, release))
+    }
+    return paths
+  } finally { rmSync(assembled, { recursive: true, force: true }) }
+}
+
 if (values.prepare) {
   // For a git URL npm runs `prepare`, but not `prepack`. This variable has the path of a folder that it packs; it is
   // unset for `npm ci`, and no path for the link that `npx` makes to a checkout.
   if (isAbsolute(process.env['npm_package_resolved'] ?? '')) assemble(join(ROOT, 'package'))
 } else {
+  if (![undefined, 'tarballs', 'deb'].includes(values.only))
+    refuse(`--only is "${values.only}", expected tarballs or deb`)
+  const architectures = chooseArchitectures()
   const release = resolve(ROOT, values.to ?? 'release')
   if (values.to === undefined) rmSync(release, { recursive: true, force: true })
   mkdirSync(release, { recursive: true })
-  const assembled = join(release, '.package')
-  assemble(assembled)
-  if (values.only !== 'deb') {
-    console.log(packHivemind(assembled, release))
-    for (const name of ['api', 'role']) console.log(packLibrary(name, release))
-  }
-  if (values.only !== 'tarballs') {
-    const { buildDebianPackage } = await import('../packaging/debian-package.ts')
-    console.log(await buildDebianPackage(assembled, release) ?? 'no .deb: dpkg-deb is not installed')
-  }
-  rmSync(assembled, { recursive: true })
+  const paths = await buildPackages(release, architectures)
+  const sums = join(release, 'SHA256SUMS')
+  writeFileSync(sums, paths.map(path => `${hash('sha256', readFileSync(path))}  ${basename(path)}\n`).join(''))
+  console.log([...paths, sums].join('\n'))
 }
