@@ -3,9 +3,10 @@ import { createHash } from 'node:crypto'
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { findProgram, run } from '@hivemind/system'
+import { invariant } from '@hivemind/base'
+import { run } from '@hivemind/system'
 import { refusal } from './errors.ts'
-import type { Machine } from './machine/machine.ts'
+import type { Machine, Surveyed } from './machine/machine.ts'
 
 export interface PackageFacts {
   readonly version: string
@@ -17,12 +18,34 @@ export interface PackageFacts {
 /** A package is built or fetched only when the user has agreed, and a machine needs it. */
 export interface PackageSource extends PackageFacts { readonly load: () => Promise<Buffer> }
 
+export const ARCHITECTURES: readonly string[] = ['amd64', 'arm64']
+
+/** The first package for the processor of a machine. Without one it is the first of all, which a plan then refuses. */
+export const sourceFor = <Source extends PackageFacts>(
+  { survey }: Surveyed, sources: readonly Source[]
+): Source | null => sources.find(({ architecture }) => architecture === survey.architecture) ?? sources[0] ?? null
+
+/** Load each package that these machines need once. @returns the package of a machine among them */
+export async function loadPackages (
+  machines: readonly Surveyed[], sources: readonly PackageSource[]
+): Promise<(machine: Surveyed) => Buffer> {
+  const contents = new Map<string, Buffer>()
+  for (const source of new Set(machines.flatMap(machine => sourceFor(machine, sources) ?? [])))
+    contents.set(source.architecture, await source.load())
+  return ({ survey }) => {
+    const content = contents.get(survey.architecture)
+    invariant(content !== undefined, 'a plan has accepted a machine without a package')
+    return content
+  }
+}
+
 /** The control file is near the start of a package. */
 const HEAD_BYTES = 2 ** 20
 
 /**
  * Makes `repacked.deb` from the installed files, since dpkg keeps no package, and many nodes were installed by hand.
- * The node's environment file may have secrets, so only its comment is taken. Small images leave out manuals.
+ * The node's environment file may have secrets, so only its comment is taken. Small images leave out manuals, and
+ * an admin may have deleted a file in /etc.
  */
 export const REPACK: string = `(
   umask 022
@@ -30,7 +53,10 @@ export const REPACK: string = `(
   dpkg-query --listfiles hivemind | sed -n 's,^/,./,p' | grep -vx ./etc/hivemind/environment |
     tar -cC / --no-recursion --ignore-failed-read -T - 2> /dev/null | tar -xC tree
   sed -n '1{/^# Environment variables/p}' /etc/hivemind/environment > tree/etc/hivemind/environment || :
-  for file in conffiles md5sums templates postinst prerm postrm; do
+  while read -r file; do
+    [ ! -e "tree$file" ] || echo "$file"
+  done < /var/lib/dpkg/info/hivemind.conffiles > tree/DEBIAN/conffiles
+  for file in md5sums templates postinst prerm postrm; do
     cp /var/lib/dpkg/info/hivemind.$file tree/DEBIAN/$file
   done
   dpkg-query --status hivemind | grep -Ev '^(Status:|Config-Version:|Conffiles:| /etc/)' > tree/DEBIAN/control
@@ -44,8 +70,15 @@ echo '${createHash('sha256').update(content).digest('hex')}  hivemind.deb' | sha
 
 export const INSTALL_PACKAGE = 'install_hivemind --reinstall --allow-downgrades -o Dpkg::Options::=--force-confold'
 
+/** Of several files for one processor, the last one counts, as with other options. */
+export async function givenPackages (paths: readonly string[], reader: Machine): Promise<PackageSource[]> {
+  const sources: PackageSource[] = []
+  for (const path of paths) sources.push(await givenPackage(path, reader))
+  return [...new Map(sources.map(source => [source.architecture, source])).values()]
+}
+
 /** A machine reads the package's fields, because this computer may have no dpkg. */
-export async function givenPackage (path: string, reader: Machine): Promise<PackageSource> {
+async function givenPackage (path: string, reader: Machine): Promise<PackageSource> {
   const content = await readFile(path)
     .catch(({ message }: Error) => { throw refusal(`cannot read the package: ${message}`) })
   const script = `head=$(mktemp); cat > "$head"
@@ -65,18 +98,22 @@ export const installedPackage = (machine: Machine): PackageSource => ({
 
 export interface Checkout { readonly root: string, readonly version: string }
 
-/** @returns null where none can be built: the package contains this computer's Node and native libraries */
-export function checkoutPackage ({ root, version }: Checkout, signal: AbortSignal): PackageSource | null {
-  if (process.platform !== 'linux' || findProgram('dpkg-deb') === undefined) return null
-  const load = async (): Promise<Buffer> => {
-    const folder = await mkdtemp(join(tmpdir(), 'hivemind-package-'))
-    try {
-      await run(process.execPath, ['scripts/package.ts', '--to', folder, '--only', 'deb'], { cwd: root, signal })
-      return await readFile(join(folder, (await readdir(folder)).find(name => name.endsWith('.deb')) ?? ''))
-    } catch (error) {
-      const { stderr = '', message } = error as Error & { readonly stderr?: string }
-      throw refusal(`cannot build the package in ${root}: ${/^Error: (.*)/m.exec(stderr)?.[1] ?? message}`)
-    } finally { await rm(folder, { recursive: true, force: true }) }
-  }
-  return { version, architecture: process.arch === 'x64' ? 'amd64' : process.arch, origin: `built in ${root}`, load }
+export const checkoutPackages = (checkout: Checkout | null, signal: AbortSignal): PackageSource[] =>
+  checkout === null ? [] : ARCHITECTURES.map(architecture => ({
+    version: checkout.version,
+    architecture,
+    origin: `built in ${checkout.root}`,
+    load: async () => await buildPackage(checkout, architecture, signal)
+  }))
+
+async function buildPackage ({ root }: Checkout, architecture: string, signal: AbortSignal): Promise<Buffer> {
+  const folder = await mkdtemp(join(tmpdir(), 'hivemind-package-'))
+  try {
+    const words = ['scripts/package.ts', '--to', folder, '--only', 'deb', '--architecture', architecture]
+    await run(process.execPath, words, { cwd: root, signal })
+    return await readFile(join(folder, (await readdir(folder)).find(name => name.endsWith('.deb')) ?? ''))
+  } catch (error) {
+    const { stderr = '', message } = error as Error & { readonly stderr?: string }
+    throw refusal(`cannot build the package in ${root}: ${/\bError: (.*)/.exec(stderr)?.[1] ?? message}`)
+  } finally { await rm(folder, { recursive: true, force: true }) }
 }

@@ -8,6 +8,8 @@
 export const INSTALL_STEPS: string = String.raw`set -eu
 umask 077
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+# After apt, needrestart would restart services that have nothing to do with the installation.
+export NEEDRESTART_SUSPEND=1
 
 last_line() { tr '\r' '\n' < output | grep . | tail -n 1; }
 

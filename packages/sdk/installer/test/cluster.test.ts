@@ -34,6 +34,7 @@ function toolsFor (hosts: Hosts): Tools {
     if (host === undefined) throw new Error(`${name}: no route`)
     if (script === SURVEY_SCRIPT) return surveyOf(name, host)
     if (script.includes('dpkg-deb')) return 'hivemind 0.1.4 amd64'
+    if (script.includes('apt-get')) return ''
     options?.onLine?.('listening')
     if (script.includes('perl')) return '0 open\n1 open'
     if (host.lists === undefined) throw new Error(`${name}: no agent`)
@@ -43,18 +44,18 @@ function toolsFor (hosts: Hosts): Tools {
 }
 
 const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN, needsContext = false) => prepareSetup({
-  id: 'run', name: 'ours', destinations, known, packageFile: undefined, checkout: null, packages: [],
+  id: 'run', name: 'ours', destinations, known, packageFiles: [], checkout: null, packages: [],
   needsContext, ownsContext: true, tokenName: 'setup-run', silentGateway: undefined, owesKey: false
 }, toolsFor(hosts))
 
 const upgrade = (destinations: readonly string[], hosts: Hosts) => prepareUpgrade(
-  { destinations, known: KNOWN, packageFile: import.meta.filename, checkout: null, waitMs: 0 }, toolsFor(hosts))
+  { destinations, known: KNOWN, packageFiles: [import.meta.filename], checkout: null, waitMs: 0 }, toolsFor(hosts))
 
 t.test('the package and the join token come from a voter, also if a plain node says that it votes', async t => {
   const liar = { ...e, lists: MEMBERS.map(one => ({ ...one, wanted: 'voter' })) }
   for (const known of [KNOWN, { ...KNOWN, members: [] }]) {
-    const { inventory, gateway } = await setup(['e', 'fresh'], { a, e: liar, fresh }, known)
-    t.strictSame([inventory.source?.origin, gateway.destination], ['copied from a', 'a'])
+    const { plan, gateway } = await setup(['e', 'fresh'], { a, e: liar, fresh }, known)
+    t.strictSame([plan.nodes[1]?.source?.origin, gateway.destination], ['copied from a', 'a'])
   }
 })
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { isIPv4 } from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
-import { destinationWords, quoted } from '../src/machine/ssh.ts'
+import { destinationWords, explainExit, quoted } from '../src/machine/ssh.ts'
 import { parseSurvey } from '../src/machine/survey.ts'
 
 const SURVEY = `clock 100
@@ -43,4 +43,11 @@ t.test('a destination never becomes an option of ssh', async t => {
 t.test('quoted words pass a shell unchanged', async t => {
   const words = fc.sample(fc.string({ unit: fc.constantFrom(...'\'"\\$` \n*x') }), { seed: 1, numRuns: 500 })
   t.same(execFileSync('sh', ['-c', `printf '%s\\0' ${quoted(...words)}`]).toString().split('\0'), [...words, ''])
+})
+
+t.test('a refusal of sudo or sudo-rs says what the account needs', async t => {
+  for (const line of [
+    'sudo: a password is required', 'sh: 1: exec: sudo: not found', 'sudo: interactive authentication is required',
+    'sudo-rs: interactive authentication is required', "sudo-rs: I'm sorry ann. I'm afraid I can't do that"
+  ]) t.equal(explainExit(1, [line]), `the account must be root, or have sudo without a password (${line})`)
 })

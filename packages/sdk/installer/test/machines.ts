@@ -4,6 +4,7 @@ import type { Surveyed } from '../src/machine/machine.ts'
 import { parseSurvey, type Survey } from '../src/machine/survey.ts'
 
 export const SOURCE = { version: '0.1.3', architecture: 'amd64', origin: 'new.deb' }
+export const ARM_SOURCE = { ...SOURCE, architecture: 'arm64', origin: 'arm.deb' }
 
 const addressOf = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}`
 

@@ -2,9 +2,10 @@ import t from 'tap'
 import type { Link } from '../src/machine/reachability.ts'
 import type { Survey } from '../src/machine/survey.ts'
 import { type Inventory, linkRefusals, planSetup } from '../src/setup/plan.ts'
-import { empty, installed, member, SOURCE } from './machines.ts'
+import { ARM_SOURCE, empty, installed, member, SOURCE } from './machines.ts'
 
-const USUAL: Inventory = { named: [], cluster: null, links: [], source: SOURCE, packages: [], needsContext: true }
+const USUAL: Inventory =
+  { named: [], cluster: null, links: [], sources: [SOURCE], shortages: new Map(), packages: [], needsContext: true }
 const plan = (change: Partial<Inventory>) => planSetup({ ...USUAL, ...change })
 
 /** Capital letters are voters. */
@@ -37,7 +38,8 @@ t.test('the number of voters ends odd, wherever an earlier run has stopped', asy
 t.test('a machine that is not fit is named with its reason', async t => {
   const cases: ReadonlyArray<readonly [Partial<Survey>, RegExp]> = [
     [{ architecture: '', system: 'fedora 42' }, /^b: it runs fedora 42/],
-    [{ architecture: 'arm64' }, /^b: its processor is arm64/],
+    [{ architecture: 'arm64' }, /^b: its processor is arm64.*add --package hivemind_0.1.3_arm64.deb/],
+    [{ architecture: 'armhf' }, /^b: its processor is armhf, expected amd64 or arm64$/],
     [{ hasSystemd: false }, /systemd/],
     [{ memoryBytes: 2 ** 28 }, /256.* of memory/],
     [{ freeDiskBytes: 2 ** 28 }, /256.* free/],
@@ -71,8 +73,27 @@ t.test('the plan warns of what an agent can do without', async t => {
 
 t.test('a new node needs a package of the release that its cluster runs', async t => {
   const inventory = { named: [empty('b')], cluster: clusterOf('A') }
-  t.match(plan({ ...inventory, source: null }).refusals, [/add --package/])
-  t.match(plan({ ...inventory, source: { ...SOURCE, version: '0.1.4' } }).refusals, [/the cluster runs 0.1.3/])
+  t.match(plan({ ...inventory, sources: [] }).refusals, [/add --package/])
+  t.match(plan({ ...inventory, sources: [{ ...SOURCE, version: '0.1.4' }] }).refusals, [/the cluster runs 0.1.3/])
+})
+
+t.test('each machine gets the package for its processor, and all get one release', async t => {
+  const named = [empty('a', { architecture: 'arm64' }), empty('b')]
+  const { refusals, nodes } = plan({ named, sources: [SOURCE, ARM_SOURCE] })
+  t.strictSame([refusals, nodes.map(({ source }) => source)], [[], [ARM_SOURCE, SOURCE]])
+  t.match(plan({ named, sources: [SOURCE, { ...ARM_SOURCE, version: '0.1.4' }] }).refusals.join(), /expected the same/)
+})
+
+t.test('a system that lacks a package is refused with what would help', async t => {
+  for (const [system, fetchError, advice] of [
+    ['ubuntu 22.04', '', '; use debian 12 or debian 13, which have all that hivemind needs'],
+    ['debian 13', '', "; add Debian's component main to the sources in /etc/apt"],
+    ['debian 13', 'no route', ', and cannot update its lists: no route']
+  ] as const) {
+    const shortages = new Map([['a', { packages: ['libnginx-mod-http-lua'], fetchError }]])
+    t.strictSame(plan({ named: [empty('a', { system })], shortages }).refusals,
+      [`a: apt finds no libnginx-mod-http-lua for ${system}${advice}`])
+  }
 })
 
 t.test('hosts with the same name become nodes with different names', async t => {

@@ -3,9 +3,10 @@ import type { Member } from '../src/cluster.ts'
 import type { Survey } from '../src/machine/survey.ts'
 import { faultsOf, type Health, obstacleOf } from '../src/upgrade/health.ts'
 import { planUpgrade } from '../src/upgrade/plan.ts'
-import { installed, member, SOURCE } from './machines.ts'
+import { ARM_SOURCE, installed, member, SOURCE } from './machines.ts'
 
 const OLD = { version: '0.1.2' }
+const RELEASE = { version: SOURCE.version, sources: [SOURCE] }
 
 t.test('the state of a node decides whether and when it is upgraded', async t => {
   const cases: ReadonlyArray<readonly [Partial<Member>, Partial<Survey> | null, RegExp]> = [
@@ -23,9 +24,19 @@ t.test('the state of a node decides whether and when it is upgraded', async t =>
   ]
   for (const [state, survey, expected] of cases) {
     const machines = [installed('a', OLD), ...survey === null ? [] : [installed('b', survey)]]
-    const { refusals, nodes } = planUpgrade([member('a', OLD), member('b', state)], machines, SOURCE)
+    const { refusals, nodes } = planUpgrade([member('a', OLD), member('b', state)], machines, RELEASE)
     t.match(refusals.join() || nodes.map(node => node.member.name).join(), expected)
   }
+})
+
+t.test('a cluster with two kinds of processors needs two packages of one release', async t => {
+  const members = [member('a', OLD), member('b', OLD)]
+  const machines = [installed('a', OLD), installed('b', { ...OLD, architecture: 'arm64' })]
+  const refusalsWith = (version: string) =>
+    planUpgrade(members, machines, { ...RELEASE, sources: [SOURCE, { ...ARM_SOURCE, version }] }).refusals
+  t.strictSame(refusalsWith('0.1.3'), [])
+  t.strictSame(refusalsWith('0.1.4'),
+    ['the packages have the releases 0.1.3 (new.deb) and 0.1.4 (arm.deb), expected the same for all processors'])
 })
 
 function healthOf (change: Partial<Health['status']['item']>, more: Partial<Health> = {}): Health {

@@ -46,6 +46,10 @@ const DESTINATION = /^(?:ssh:\/\/)?(\w[\w.@-]*@)?(?:\[([\da-f:.]+)\]|(\w[\w.-]*)
 const OUTPUT_BYTES_MAX = 512 * 2 ** 20
 const COMPLAINTS_MAX = 40
 const EXIT_OF_SSH = 255
+/** The refusals of sudo and of sudo-rs, and that of a shell which finds neither. */
+const SUDO_REFUSAL = /sudo(-rs)?: ((a password|interactive authentication) is required|I'm sorry|not found)/
+/** The path of a socket may have 103 bytes on macOS. Our names take 23 of them, and ssh appends 17 at first. */
+const TMPDIR_BYTES_MAX = 63
 
 /** The arguments of ssh for `[user@]host[:port]`. @throws {HivemindError} HIVE_INSTALL_REFUSED */
 export function destinationWords (destination: string): string[] {
@@ -60,7 +64,7 @@ export function explainExit (code: number | null, lines: readonly string[]): str
   if (all.includes('REMOTE HOST IDENTIFICATION HAS CHANGED') && code === EXIT_OF_SSH)
     return 'its host key differs from the one in your known hosts; find out why before you remove that with ssh-keygen -R'
   if (all.includes('Host key verification failed')) return 'its host key is unknown; log in once with ssh to check it'
-  if (/sudo: (a password is required|not found)/.test(last))
+  if (SUDO_REFUSAL.test(last))
     return `the account must be root, or have sudo without a password (${last})`
   if (last.includes('must have a tty to run sudo'))
     return 'its sudo needs a terminal; add "Defaults:ACCOUNT !requiretty" with visudo, or log in as root'
@@ -70,7 +74,7 @@ export function explainExit (code: number | null, lines: readonly string[]): str
 
 export class Ssh {
   readonly signal: AbortSignal
-  readonly #sockets = mkdtempSync(join(tmpdir(), 'hm-'))
+  readonly #sockets = mkdtempSync(join(Buffer.byteLength(tmpdir()) > TMPDIR_BYTES_MAX ? '/tmp' : tmpdir(), 'hm-'))
   readonly #options: readonly string[]
 
   /** @param canAsk - whether ssh may ask for passwords, and about unknown host keys */
@@ -81,7 +85,7 @@ export class Ssh {
 
   /** @returns the script's stdout @throws {HivemindError} HIVE_INSTALL_FAILED */
   async run (destination: string, script: string, { input = '', onLine }: ScriptOptions = {}): Promise<Buffer> {
-    // The path of a socket may have only about 100 bytes, which is too few for the %C of ssh on macOS.
+    // The %C of ssh would make the path too long.
     const socket = join(this.#sockets, hash('sha256', destination).slice(0, 12))
     const words = ['-T', '-o', `ControlPath="${socket}"`, ...this.#options, ...destinationWords(destination), AS_ROOT]
     const child = spawn('ssh', words, { signal: this.signal })

@@ -2,7 +2,7 @@
 import { withPort } from '@hivemind/base'
 import * as z from 'zod'
 import { isUp, listMembers } from '../cluster.ts'
-import { INSTALL_PACKAGE, receivePackage } from '../debian-package.ts'
+import { INSTALL_PACKAGE, loadPackages, receivePackage } from '../debian-package.ts'
 import { failure } from '../errors.ts'
 import { type Machine, onEach, type Tools } from '../machine/machine.ts'
 import { AGENT_PORT, type Link } from '../machine/reachability.ts'
@@ -35,9 +35,10 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   const { request, inventory, plan: { nodes, promotions }, gateway } = setup
   const { reporter } = tools
   reporter.step('preparing the package')
-  const content = nodes.some(({ needsHivemind }) => needsHivemind) ? await inventory.source?.load() : undefined
+  const receivers = nodes.filter(({ needsHivemind }) => needsHivemind).map(({ machine }) => machine)
+  const packageOf = await loadPackages(receivers, inventory.sources)
   const links = await openFirewalls(setup, tools)
-  await installAll(nodes, content, tools)
+  await installAll(nodes, packageOf, tools)
   for (const node of nodes.filter(({ action }) => action === 'create')) {
     reporter.step(`${node.name}: creating the cluster`)
     const key = await createCluster(node, setup)
@@ -87,12 +88,12 @@ async function openFirewalls (
 }
 
 async function installAll (
-  nodes: ReadonlyArray<NodePlan<Machine>>, content: Buffer | undefined, { reporter }: Tools
+  nodes: ReadonlyArray<NodePlan<Machine>>, packageOf: (machine: Machine) => Buffer, { reporter }: Tools
 ): Promise<void> {
   const busy = new Set<string>()
   const showBusy = (): void => { if (busy.size > 0) reporter.step(`installing on ${[...busy].join(', ')}`) }
   await onEach(nodes, async ({ machine, name, packages, needsHivemind }) => {
-    const input = needsHivemind ? content : undefined
+    const input = needsHivemind ? packageOf(machine) : undefined
     const steps = [
       ...input === undefined ? [] : [receivePackage(input)],
       ...packages.length === 0 ? [] : [`install_role_packages "$retries" ${quoted(...packages)}`],

@@ -16,7 +16,7 @@ export function setupPlanText (setup: Setup): string {
   const spares = setup.spareGateways.map(({ destination }) => destination).join(', ')
   return [
     cluster === null ? `Create the cluster ${name}:` : `Set up the cluster ${name} (${cluster.id}):`,
-    ...plan.nodes.flatMap(node => ['', ...nodeLines(node, setup)]),
+    ...plan.nodes.flatMap(node => ['', ...nodeLines(node)]),
     '',
     ...plan.promotions.map(node => `Make ${node} a voter, so that the number of voters is odd.`),
     firewalls !== '' && `In ufw on ${firewalls}, open TCP ${MEMBER_PORTS.tcp} and UDP ${MEMBER_PORTS.udp} to members only.`,
@@ -31,8 +31,8 @@ export function setupPlanText (setup: Setup): string {
   ].filter(line => line !== false).join('\n')
 }
 
-function nodeLines (node: NodePlan, { inventory: { source } }: Setup): string[] {
-  const { machine: { destination, survey }, action, name, address, isVoter, needsHivemind, packages } = node
+function nodeLines (node: NodePlan): string[] {
+  const { machine: { destination, survey }, action, name, address, isVoter, source, needsHivemind, packages } = node
   const verb = { create: 'create the cluster as', join: 'join as', keep: 'stay' }[action]
   const steps = [
     packages.length > 0 && `install ${packages.join(' ')}`,

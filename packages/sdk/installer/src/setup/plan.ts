@@ -5,7 +5,8 @@
 import { isIP } from 'node:net'
 import { formatSize, isOlder } from '@hivemind/base'
 import { hostsOf, isUp, type Member, machineOf } from '../cluster.ts'
-import type { PackageFacts } from '../debian-package.ts'
+import { ARCHITECTURES, type PackageFacts, sourceFor } from '../debian-package.ts'
+import type { Shortage } from '../machine/apt.ts'
 import type { Surveyed } from '../machine/machine.ts'
 import { AGENT_PORT, type Link } from '../machine/reachability.ts'
 import { API_PORT, WEB_PORTS } from './firewall.ts'
@@ -37,7 +38,10 @@ export interface Inventory<One extends Surveyed = Surveyed> {
     readonly machines: readonly One[]
   } | null
   readonly links: readonly Link[]
-  readonly source: PackageFacts | null
+  /** Packages of hivemind, the preferred ones first. */
+  readonly sources: readonly PackageFacts[]
+  /** What apt cannot install, by the destination of the machine. */
+  readonly shortages: ReadonlyMap<string, Shortage>
   /** Packages of other roles than those of applications. */
   readonly packages: readonly string[]
   readonly needsContext: boolean
@@ -49,6 +53,7 @@ export interface NodePlan<One extends Surveyed = Surveyed> {
   readonly name: string
   readonly address: string
   readonly isVoter: boolean
+  readonly source: PackageFacts | null
   readonly needsHivemind: boolean
   readonly packages: readonly string[]
 }
@@ -66,25 +71,26 @@ export interface SetupPlan<One extends Surveyed = Surveyed> {
 }
 
 export function planSetup<One extends Surveyed> (inventory: Inventory<One>): SetupPlan<One> {
-  const { named, cluster, links, source } = inventory
+  const { named, cluster, links, sources } = inventory
   const members = cluster?.members ?? []
   const newcomers = named.filter(machine => memberOn(machine, inventory) === undefined)
   const seats = newcomers.length === 0 ? 0 : openSeats(members, newcomers.length)
   const names = new Set(members.map(({ name }) => name))
-  const packages = [...new Set([...APPLICATION_PACKAGES, ...inventory.packages])]
   const nodes = named.map((machine, index): NodePlan<One> => {
     const [member, { survey }] = [memberOn(machine, inventory), machine]
     const name = member?.name ?? freeName(survey.hostName, names)
     names.add(name)
+    const source = sourceFor(machine, sources)
     return {
       machine,
       name,
       action: member !== undefined ? 'keep' : cluster === null && index === 0 ? 'create' : 'join',
       address: (member === undefined ? chooseAddress(machine, links) : hostsOf(member)[0]) ?? '',
       isVoter: member === undefined ? newcomers.indexOf(machine) < seats : member.wanted === 'voter',
+      source,
       needsHivemind:
         member === undefined && (survey.version === '' || (source !== null && survey.version !== source.version)),
-      packages: packages.filter(one => !survey.packages.has(one))
+      packages: packagesToInstall(machine, inventory.packages)
     }
   })
   const promotions = members
@@ -97,7 +103,8 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
   const addresses = [...new Set([...members.flatMap(hostsOf), ...nodes.map(({ address }) => address)])].filter(isIP)
   return {
     refusals: [
-      ...nodes.flatMap(node => refusalsOf(node, inventory).map(reason => `${node.machine.destination}: ${reason}`)),
+      ...nodes.flatMap(node => [...refusalsOf(node, inventory), ...shortageRefusals(node, inventory)]
+        .map(reason => `${node.machine.destination}: ${reason}`)),
       ...linkRefusals(nodes, inventory, true),
       ...releaseRefusals(nodes, inventory)
     ],
@@ -109,6 +116,10 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
       .map(machine => ({ machine, peers: addresses.filter(address => !machine.survey.addresses.includes(address)) }))
   }
 }
+
+/** @param more - packages of other roles than those of applications */
+export const packagesToInstall = ({ survey }: Surveyed, more: readonly string[]): string[] =>
+  [...new Set([...APPLICATION_PACKAGES, ...more])].filter(one => !survey.packages.has(one))
 
 const memberOn = ({ survey }: Surveyed, { cluster }: Inventory): Member | undefined =>
   cluster?.members.find(({ id }) => id === survey.agent?.node)
@@ -210,7 +221,7 @@ function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
         `${commands.join(' and ')}. If your context leads there, hivemind setup with another member moves it`
     ]
   }
-  return [...machineRefusals(node, inventory), ...node.needsHivemind ? packageRefusals(machine, inventory.source) : []]
+  return [...machineRefusals(node, inventory), ...node.needsHivemind ? packageRefusals(machine, node.source) : []]
 }
 
 function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { needsContext }: Inventory): string[] {
@@ -225,6 +236,15 @@ function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { 
     address === '' && 'it has no IPv4 address, or lacks the package iproute2 that would show it',
     ...ports.map(port => listeners.has(port) && `port ${port} is in use by ${listeners.get(port)}`)
   ].filter(reason => reason !== false)
+}
+
+function shortageRefusals ({ machine: { destination, survey } }: NodePlan, { shortages }: Inventory): string[] {
+  const { packages = [], fetchError = '' } = shortages.get(destination) ?? {}
+  if (packages.length === 0) return []
+  const lack = `apt finds no ${packages.join(', ')} for ${survey.system}`
+  if (fetchError !== '') return [`${lack}, and cannot update its lists: ${fetchError}`]
+  if (SYSTEMS.includes(survey.system)) return [`${lack}; add Debian's component main to the sources in /etc/apt`]
+  return [`${lack}; use ${SYSTEMS.join(' or ')}, which have all that hivemind needs`]
 }
 
 /** Only the first machine is refused for this, because a context works without the ports of further voters. */
@@ -243,18 +263,32 @@ export function packageRefusals (
 ): string[] {
   if (architecture === '') return []
   if (!hasSystemd) return ['it has not booted with systemd, which the package needs']
-  if (source === null) return [`there is no package for it; add --package hivemind_VERSION_${architecture}.deb`]
-  if (source.architecture === architecture) return []
-  return [`its processor is ${architecture}, but the package ${source.origin} is for ${source.architecture}`]
+  if (source?.architecture === architecture) return []
+  if (!ARCHITECTURES.includes(architecture))
+    return [`its processor is ${architecture}, expected ${ARCHITECTURES.join(' or ')}`]
+  const advice = `add --package hivemind_${source?.version ?? 'VERSION'}_${architecture}.deb, ` +
+    'which npm run package -- --all builds in a checkout'
+  if (source === null) return [`there is no package for it; ${advice}`]
+  return [`its processor is ${architecture}, but the package ${source.origin} is for ${source.architecture}; ${advice}`]
 }
 
+export function mixedReleaseRefusals (sources: readonly PackageFacts[]): string[] {
+  if (new Set(sources.map(({ version }) => version)).size <= 1) return []
+  const found = sources.map(({ version, origin }) => `${version} (${origin})`).join(' and ')
+  return [`the packages have the releases ${found}, expected the same for all processors`]
+}
+
+export const runsReleaseOf = (members: readonly Member[], source: PackageFacts): boolean =>
+  members.some(({ version }) => !isOlder(version, source.version) && !isOlder(source.version, version))
+
 /** Adding a node must not begin an upgrade by accident. */
-function releaseRefusals (nodes: readonly NodePlan[], { cluster, source }: Inventory): string[] {
-  if (cluster === null || source === null || nodes.every(({ action }) => action === 'keep')) return []
-  const running = [...new Set(cluster.members.map(({ version }) => version))]
-  if (running.some(version => !isOlder(version, source.version) && !isOlder(source.version, version))) return []
-  return [`the package ${source.origin} has release ${source.version}, but the cluster runs ${running.join(' and ')}; ` +
-    'use a package of that release, or upgrade the cluster first']
+function releaseRefusals (nodes: readonly NodePlan[], { cluster }: Inventory): string[] {
+  const sources = [...new Set(nodes.filter(({ action }) => action !== 'keep').flatMap(({ source }) => source ?? []))]
+  if (cluster === null) return mixedReleaseRefusals(sources)
+  const running = [...new Set(cluster.members.map(({ version }) => version))].join(' and ')
+  return sources.filter(source => !runsReleaseOf(cluster.members, source)).map(({ origin, version, architecture }) =>
+    `the package ${origin} has release ${version}, but the cluster runs ${running}; ` +
+    `use a package of that release for ${architecture}, or upgrade the cluster first`)
 }
 
 const notesOf = ({

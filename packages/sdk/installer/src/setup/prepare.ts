@@ -2,15 +2,16 @@
 import { type Cluster, findCluster, isUp, isVoter, type KnownCluster, machineOf } from '../cluster.ts'
 import {
   type Checkout,
-  checkoutPackage,
-  givenPackage,
+  checkoutPackages,
+  givenPackages,
   installedPackage,
   type PackageSource
 } from '../debian-package.ts'
 import { refusal } from '../errors.ts'
-import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
+import { parseShortage, type Shortage, shortageScript } from '../machine/apt.ts'
+import { type Machine, onEach, surveyMachines, type Tools } from '../machine/machine.ts'
 import { type Link, probeLinks } from '../machine/reachability.ts'
-import { type Inventory, planSetup, type SetupPlan } from './plan.ts'
+import { type Inventory, packagesToInstall, planSetup, runsReleaseOf, type SetupPlan } from './plan.ts'
 
 export interface SetupRequest {
   /** Random, and the same for all runs on this computer. The first node keeps it, so a later run knows its cluster. */
@@ -20,7 +21,7 @@ export interface SetupRequest {
   readonly destinations: readonly string[]
   /** The cluster to which the machines are added; null for a new one. */
   readonly known: KnownCluster | null
-  readonly packageFile: string | undefined
+  readonly packageFiles: readonly string[]
   readonly checkout: Checkout | null
   /** Packages of other roles than those of applications. */
   readonly packages: readonly string[]
@@ -37,8 +38,8 @@ export interface SetupRequest {
 
 export interface Setup {
   readonly request: SetupRequest
-  readonly inventory: Omit<Inventory<Machine>, 'cluster' | 'source'> &
-    { readonly cluster: Cluster | null, readonly source: PackageSource | null }
+  readonly inventory: Omit<Inventory<Machine>, 'cluster' | 'sources'> &
+    { readonly cluster: Cluster | null, readonly sources: readonly PackageSource[] }
   readonly plan: SetupPlan<Machine>
   /** The machine to which the context leads. */
   readonly gateway: Machine
@@ -51,7 +52,7 @@ export interface Setup {
 
 /** @throws {HivemindError} HIVE_INSTALL_REFUSED with all reasons */
 export async function prepareSetup (request: SetupRequest, tools: Tools): Promise<Setup> {
-  const { destinations, packageFile, packages, silentGateway } = request
+  const { destinations, packageFiles, packages, silentGateway } = request
   const { machines: named, machines: [first], failures } = await surveyMachines(destinations, tools)
   if (first === undefined || failures.length > 0) throw refusal(...failures)
   const founded = named.find(({ survey }) => survey.foundedBy === request.id)?.survey.agent?.cluster
@@ -65,11 +66,14 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const renewsToken = request.needsContext && request.ownsContext && request.known !== null && !hasLostGateway
   const needsContext = hasLostGateway || (request.needsContext && !renewsToken)
   const gateway = cluster?.seed ?? first
-  const source = packageFile === undefined
-    ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))
-    : await givenPackage(packageFile, gateway)
+  const sources = packageFiles.length === 0
+    ? findPackages(named, cluster, checkoutPackages(request.checkout, tools.ssh.signal))
+    : await givenPackages(packageFiles, gateway)
+  tools.reporter.step('asking apt for the packages of the roles')
+  const shortages = await findShortages(named, packages)
   tools.reporter.step('testing whether the machines reach each other')
-  const inventory = { named, cluster, source, packages, needsContext, links: await probeCluster(named, cluster) }
+  const links = await probeCluster(named, cluster)
+  const inventory = { named, cluster, sources, shortages, packages, needsContext, links }
   const plan = planSetup<Machine>(inventory)
   if (plan.refusals.length > 0) throw refusal(...plan.refusals)
   const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
@@ -88,19 +92,28 @@ export async function probeCluster (named: readonly Machine[], cluster: Cluster 
   return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isUp) ?? [])
 }
 
+async function findShortages (named: readonly Machine[], more: readonly string[]): Promise<Map<string, Shortage>> {
+  const lacking = named.filter(machine => packagesToInstall(machine, more).length > 0)
+  return new Map(await onEach(lacking, async machine => {
+    const output = await machine.run(shortageScript(packagesToInstall(machine, more)))
+    return [machine.destination, parseShortage(output.toString())] as const
+  }))
+}
+
 /**
  * A voter's package, or else the checkout's, or else one that a new machine has already. The files of a plain node are
- * never copied: an attacker on it would become root on the new machines.
+ * never copied: an attacker on it would become root on the new machines. Other releases than the cluster's come last.
  */
-function findPackage (
+function findPackages (
   named: readonly Machine[],
   cluster: Cluster | null,
-  built: PackageSource | null
-): PackageSource | null {
+  built: readonly PackageSource[]
+): PackageSource[] {
   const installedOn = (machines: readonly Machine[]): PackageSource[] =>
     machines.filter(({ survey }) => survey.packages.has('hivemind') && !survey.isUpgrading).map(installedPackage)
   const empty = named.filter(({ survey }) => survey.agent === null)
   const voters = cluster?.members.filter(isVoter).flatMap(voter => machineOf(voter, cluster.machines) ?? []) ?? []
-  const sources = [...installedOn(voters), ...built === null ? [] : [built], ...installedOn(empty)]
-  return sources.find(({ architecture }) => architecture === empty[0]?.survey.architecture) ?? sources[0] ?? null
+  const sources = [...installedOn(voters), ...built, ...installedOn(empty)]
+  const rank = (source: PackageSource): number => runsReleaseOf(cluster?.members ?? [], source) ? 0 : 1
+  return sources.sort((one, other) => rank(one) - rank(other))
 }

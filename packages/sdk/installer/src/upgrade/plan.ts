@@ -1,11 +1,17 @@
 /** Which nodes `upgrade run` upgrades, and when it refuses to begin. Pure. */
 import { areCompatible, isOlder } from '@hivemind/base'
 import { isOfPool, isUp, type Member, machineOf } from '../cluster.ts'
-import type { PackageFacts } from '../debian-package.ts'
+import { type PackageFacts, sourceFor } from '../debian-package.ts'
 import type { Surveyed } from '../machine/machine.ts'
-import { DISK_BYTES_MIN, lacksDisk, packageRefusals } from '../setup/plan.ts'
+import { DISK_BYTES_MIN, lacksDisk, mixedReleaseRefusals, packageRefusals } from '../setup/plan.ts'
 
 export const BACKUP_DIR = '/var/backups/hivemind'
+
+/** The release to install, with a package for each processor. */
+export interface Release<Source extends PackageFacts = PackageFacts> {
+  readonly version: string
+  readonly sources: readonly Source[]
+}
 
 export interface UpgradeNode<One extends Surveyed = Surveyed> { readonly member: Member, readonly machine: One }
 
@@ -19,9 +25,9 @@ export interface UpgradePlan<One extends Surveyed = Surveyed> {
 
 /** @param members - in the order of `upgrade status` */
 export function planUpgrade<One extends Surveyed> (
-  members: readonly Member[], machines: readonly One[], source: PackageFacts
+  members: readonly Member[], machines: readonly One[], release: Release
 ): UpgradePlan<One> {
-  const isBehind = ({ version }: Member): boolean => isOlder(version, source.version)
+  const isBehind = ({ version }: Member): boolean => isOlder(version, release.version)
   const unreached = members.filter(member => isBehind(member) && machineOf(member, machines) === undefined)
   const reached = members.flatMap(member => {
     const machine = machineOf(member, machines)
@@ -29,16 +35,17 @@ export function planUpgrade<One extends Surveyed> (
   })
   // The node at which a run has stopped goes first, so that a bad package never reaches a second one.
   const interrupted = reached.filter(({ machine }) => machine.survey.isUpgrading)
-  const due = reached.filter(({ member, machine }) => isBehind(member) || machine.survey.version !== source.version)
+  const due = reached.filter(({ member, machine }) => isBehind(member) || machine.survey.version !== release.version)
   const nodes = [...new Set([...interrupted, ...due])]
   const down = members.filter(member => !isUp(member) && (member.wanted === 'voter' || !isOfPool(member)) &&
     member !== interrupted[0]?.member)
   return {
     refusals: [
+      ...mixedReleaseRefusals(release.sources),
       ...unreached.filter(member => !isOfPool(member))
         .map(({ name }) => `node ${name} was not reached over ssh; name it as [user@]host[:port]`),
       ...nodes.length === 0 ? [] : down.map(({ name }) => `node ${name} is down; start or remove it first`),
-      ...nodes.flatMap(node => refusalsOf(node, source).map(reason => `node ${node.member.name}: ${reason}`))
+      ...nodes.flatMap(node => refusalsOf(node, release).map(reason => `node ${node.member.name}: ${reason}`))
     ],
     nodes,
     leftToPools: unreached.filter(isOfPool).map(({ name }) => name),
@@ -46,16 +53,22 @@ export function planUpgrade<One extends Surveyed> (
   }
 }
 
-function refusalsOf ({ member: { version }, machine }: UpgradeNode, source: PackageFacts): string[] {
+function refusalsOf ({ member: { version }, machine }: UpgradeNode, release: Release): string[] {
   const { packages, isUpgrading, freeDiskBytes } = machine.survey
   if (!packages.has('hivemind') && !isUpgrading) return ['it does not have the Debian package, so upgrade it by hand']
-  if (isOlder(source.version, version)) return [`it runs ${version}, which is newer than the package, ${source.version}`]
-  if (!areCompatible(source.version, version)) return [`it runs ${version}, which cannot work beside ${source.version}`]
+  if (isOlder(release.version, version))
+    return [`it runs ${version}, which is newer than the package, ${release.version}`]
+  if (!areCompatible(release.version, version))
+    return [`it runs ${version}, which cannot work beside ${release.version}`]
+  const source = sourceFor(machine, release.sources)
   return [...packageRefusals(machine, source), ...freeDiskBytes < DISK_BYTES_MIN ? [lacksDisk(freeDiskBytes)] : []]
 }
 
-export const upgradePlanText = ({ nodes, voters }: UpgradePlan, { version, origin }: PackageFacts): string => [
-  `Save a backup in ${BACKUP_DIR} on a node, and then install hivemind ${version} (${origin}) in this order:`,
+const originsOf = ({ sources }: Release): string => [...new Set(sources.map(({ origin }) => origin))].join(', ')
+
+export const upgradePlanText = ({ nodes, voters }: UpgradePlan, release: Release): string => [
+  `Save a backup in ${BACKUP_DIR} on a node, and then install hivemind ${release.version} ` +
+    `(${originsOf(release)}) in this order:`,
   ...nodes.map(({ member, machine: { destination, survey } }) =>
     `  ${member.name} (${destination}), ${survey.isUpgrading ? 'where an earlier run has stopped' : `from ${survey.version}`}`),
   'Each agent restarts, while its guests and load balancer keep running.',

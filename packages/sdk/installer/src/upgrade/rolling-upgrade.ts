@@ -4,21 +4,22 @@ import { HivemindError } from '@hivemind/base'
 import * as z from 'zod'
 import { type Cluster, findCluster, type KnownCluster } from '../cluster.ts'
 import {
-  type Checkout, checkoutPackage, givenPackage, INSTALL_PACKAGE, type PackageSource, REPACK, receivePackage
+  type Checkout, checkoutPackages, givenPackages, INSTALL_PACKAGE, loadPackages, type PackageSource, REPACK,
+  receivePackage
 } from '../debian-package.ts'
 import { errorOf, failure, refusal } from '../errors.ts'
 import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
 import { quoted } from '../machine/ssh.ts'
 import { STATE_DIR } from '../machine/survey.ts'
 import { faultsOf, obstacleOf, readHealth } from './health.ts'
-import { BACKUP_DIR, planUpgrade, type UpgradeNode, type UpgradePlan } from './plan.ts'
+import { BACKUP_DIR, planUpgrade, type Release, type UpgradeNode, type UpgradePlan } from './plan.ts'
 
 export interface UpgradeRequest {
   /** Nodes that ssh reaches in another way than this computer remembers. */
   readonly destinations: readonly string[]
   /** Null for the cluster of these destinations. */
   readonly known: KnownCluster | null
-  readonly packageFile: string | undefined
+  readonly packageFiles: readonly string[]
   readonly checkout: Checkout | null
   /** How long the cluster may take to be healthy after each node. */
   readonly waitMs: number
@@ -26,7 +27,7 @@ export interface UpgradeRequest {
 
 export interface Upgrade {
   readonly cluster: Cluster
-  readonly source: PackageSource
+  readonly release: Release<PackageSource>
   readonly plan: UpgradePlan<Machine>
   readonly waitMs: number
 }
@@ -46,7 +47,7 @@ const POLL_MS = 3_000
 
 /** Changes nothing. @throws {HivemindError} HIVE_INSTALL_REFUSED with all reasons */
 export async function prepareUpgrade (request: UpgradeRequest, tools: Tools): Promise<Upgrade> {
-  const { packageFile, checkout, waitMs } = request
+  const { packageFiles, checkout, waitMs } = request
   const { machines: named, failures } = await surveyMachines(request.destinations, tools)
   if (failures.length > 0) throw refusal(...failures)
   const id = request.known?.id ?? named[0]?.survey.agent?.cluster
@@ -55,39 +56,41 @@ export async function prepareUpgrade (request: UpgradeRequest, tools: Tools): Pr
   if (strangers.length > 0)
     throw refusal(...strangers.map(({ destination }) => `${destination}: it is no node of the cluster ${id}`))
   const cluster = await findCluster(request.known ?? { id, destinations: {}, members: [] }, named, tools)
-  const source = packageFile === undefined
-    ? checkout && checkoutPackage(checkout, tools.ssh.signal)
-    : await givenPackage(packageFile, cluster.seed)
-  if (source === null) throw refusal('there is no package to install; add --package FILE')
+  const sources = packageFiles.length === 0
+    ? checkoutPackages(checkout, tools.ssh.signal)
+    : await givenPackages(packageFiles, cluster.seed)
+  if (sources[0] === undefined) throw refusal('there is no package to install; add --package FILE')
+  const release = { version: sources[0].version, sources }
   const { item: { remaining } } = await cluster.seed.ask(['upgrade', 'status', '--to', FUTURE_RELEASE], order)
   const members = cluster.members.toSorted((one, other) => remaining.indexOf(one.name) - remaining.indexOf(other.name))
-  const plan = planUpgrade(members, cluster.machines, source)
+  const plan = planUpgrade(members, cluster.machines, release)
   if (plan.refusals.length > 0) throw refusal(...cluster.failures, ...plan.refusals)
-  return { cluster, source, plan, waitMs }
+  return { cluster, release, plan, waitMs }
 }
 
 /** @throws {HivemindError} HIVE_INSTALL_UPGRADE_STOPPED with the way back, or HIVE_INSTALL_FAILED if none is needed */
 export async function performUpgrade (upgrade: Upgrade, tools: Tools): Promise<void> {
-  const { cluster: { seed }, source, plan } = upgrade
+  const { cluster: { seed }, release, plan } = upgrade
   const { reporter } = tools
   reporter.step('preparing the package')
-  const content = await source.load()
+  const packageOf = await loadPackages(plan.nodes.map(({ machine }) => machine), release.sources)
   reporter.step('saving a backup')
   const backup = `${BACKUP_DIR}/before-upgrade-${new Date().toISOString().replaceAll(':', '')}.hivebak`
   await seed.change([`mkdir -p ${BACKUP_DIR}`, `hivemind backup save ${backup}`])
   reporter.done(`saved the backup ${backup} on ${seed.destination}`)
   for (const node of plan.nodes) {
     const { member: { name }, machine } = node
+    const content = packageOf(machine)
     reporter.step(`${name}: keeping a copy of its package`)
     const excused = await beginUpgrade(node)
     try {
-      reporter.step(`${name}: installing ${source.version}`)
+      reporter.step(`${name}: installing ${release.version}`)
       // The package does not restart an agent that has failed for good, as it may have after a bad package.
       await machine.change([receivePackage(content), INSTALL_PACKAGE, 'systemctl start --no-block hivemind'], content)
       await awaitHealth(node, excused, upgrade, tools)
     } catch (error) { throw stoppedAt(node, error as Error) }
     await machine.change([`rm -f ${UPGRADING}`])
-    reporter.done(`${name}: runs ${source.version}, and the cluster is healthy`)
+    reporter.done(`${name}: runs ${release.version}, and the cluster is healthy`)
   }
 }
 
@@ -107,7 +110,7 @@ async function beginUpgrade ({ member, machine }: UpgradeNode<Machine>): Promise
 
 /** Wait until one process of the agent has seen a healthy cluster for a while. */
 async function awaitHealth (
-  { member, machine }: UpgradeNode<Machine>, excused: readonly string[], { source, waitMs }: Upgrade,
+  { member, machine }: UpgradeNode<Machine>, excused: readonly string[], { release, waitMs }: Upgrade,
   { reporter, ssh: { signal } }: Tools
 ): Promise<void> {
   const endMs = performance.now() + waitMs
@@ -117,7 +120,7 @@ async function awaitHealth (
       const health = await readHealth(machine)
       const { pid } = health.status.item.agent
       steady ??= { pid, sinceMs: performance.now() }
-      const obstacle = pid === steady.pid ? obstacleOf(health, source.version, excused) : 'its agent has restarted'
+      const obstacle = pid === steady.pid ? obstacleOf(health, release.version, excused) : 'its agent has restarted'
       if (obstacle !== null) throw new Error(obstacle)
       if (performance.now() - steady.sinceMs >= STEADY_MS) return
       reporter.step(`${member.name}: watching whether the cluster stays healthy`)

@@ -38,8 +38,9 @@ export const setup = defineCommand({
         'else "hivemind". The ID of the cluster of a machine adds a context for it.'
     },
     package: {
-      kind: 'text', value: 'FILE',
-      about: 'The Debian package. The default is that of the cluster, or else one that is built in this checkout.'
+      kind: 'text', value: 'FILE', repeats: true,
+      about: 'The Debian package, once for each kind of processor. The default is that of the cluster, or else ' +
+        'one that is built in this checkout.'
     },
     roles: {
       kind: 'text', value: 'ROLES', repeats: ',',
@@ -49,7 +50,7 @@ export const setup = defineCommand({
     yes: yesOption
   },
   async run ({ operands: destinations, options }, context) {
-    const { cluster: given, package: packageFile } = options
+    const { cluster: given, package: packageFiles = [] } = options
     const packages = (options.roles?.split(',') ?? []).flatMap(packagesOf)
     const target = await findTarget(
       context,
@@ -62,7 +63,7 @@ export const setup = defineCommand({
       name,
       destinations,
       known,
-      packageFile,
+      packageFiles,
       checkout,
       packages,
       needsContext,

@@ -82,7 +82,10 @@ export const upgradeRun = defineCommand({
       'reached as in hivemind setup, or else as root at their address.'
   }],
   options: {
-    package: { kind: 'text', value: 'FILE', about: 'The Debian package. The default is one that is built in this checkout.' },
+    package: {
+      kind: 'text', value: 'FILE', repeats: true,
+      about: 'The Debian package, once for each kind of processor. The default is one that is built in this checkout.'
+    },
     wait: { kind: 'duration', value: 'TIME', default: '3m', about: 'Maximum time to wait for health after each node.' },
     'dry-run': checkOption,
     yes: yesOption
@@ -94,15 +97,15 @@ export const upgradeRun = defineCommand({
     const request = {
       destinations,
       known,
-      packageFile: options.package,
+      packageFiles: options.package ?? [],
       checkout: findCheckout(),
       waitMs: options.wait
     }
     return await overSsh(context, async tools => {
       const upgrade = await prepareUpgrade(request, tools)
-      const { plan, plan: { leftToPools }, source, source: { version } } = upgrade
+      const { plan, plan: { leftToPools }, release, release: { version } } = upgrade
       const [nodes, dryRun] = [plan.nodes.map(({ member }) => member.name), options['dry-run']]
-      if (nodes.length > 0 && await confirmPlan(context, upgradePlanText(plan, source), options))
+      if (nodes.length > 0 && await confirmPlan(context, upgradePlanText(plan, release), options))
         await performUpgrade(upgrade, tools)
       const done = dryRun ? 'dry run: nothing was changed' : `upgraded ${nodes.join(', ')} to ${version}`
       context.output.show({
