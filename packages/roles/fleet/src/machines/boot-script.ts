@@ -37,6 +37,14 @@ download() {
   return 1
 }
 
+# apt would only say that dependencies are missing.
+check_processor() {
+  set -- "$(dpkg --print-architecture)" "$(dpkg --field hivemind.deb Architecture)"
+  case $2 in "$1" | all) return ;; esac
+  echo "this machine is $1, but the package is for $2"
+  return 1
+}
+
 # Until the interface of the private network is up, the route leads through the public one.
 find_address() {
   address=$(ip -4 -o route get "$1" | sed -n 's/.* src \([0-9.]*\).*/\1/p')
@@ -60,6 +68,7 @@ command -v curl > /dev/null || step 'install curl' 120 apt_install curl ca-certi
 # An image may have these programs from elsewhere. If not, the roles say what they lack.
 [ -z "$packages" ] || install_role_packages 30 $packages || report 'goes on without the packages of the roles'
 step 'download hivemind' 120 download
+step 'check the processor' 1 check_processor
 install_hivemind
 if command -v ufw > /dev/null; then
   for port in {{ports}}; do open_port "$port"; done

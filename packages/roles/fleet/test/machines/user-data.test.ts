@@ -66,6 +66,7 @@ const PROGRAMS = {
   'uninstalled-curl': `case "$*" in *'Bearer the-key'*) python3;; *) printf package > hivemind.deb;; esac`,
   'python3': 'echo "$(cat)" >> "$HOME/reports"',
   'chage': 'case $1 in --list) echo "password must be changed";; *) echo "chage $2" >> "$HOME/calls";; esac',
+  'dpkg': 'case $1 in --field) echo amd64;; --print-architecture) echo "$PROCESSOR";; esac',
   'date': 'echo today',
   'ip': '[ -e "$HOME/up" ] && echo "$5 dev eth1 src 10.0.0.9 uid 0" || echo "$5 src 203.0.113.9"; : > "$HOME/up"',
   'systemctl': 'echo "systemctl $*" >> "$HOME/calls"',
@@ -79,13 +80,14 @@ const PROGRAMS = {
 interface Boot {
   readonly locked?: number
   readonly network?: string
+  readonly processor?: string
   readonly isSlow?: boolean
   /** A package that apt does not have. */
   readonly unknown?: string
 }
 
 /** Run the default script with only those programs and some harmless ones. */
-async function boot (t: Test, { locked = 0, network, isSlow = false, unknown = 'none' }: Boot) {
+async function boot (t: Test, { locked = 0, network, processor = 'amd64', isSlow = false, unknown = 'none' }: Boot) {
   const home = t.testdir({ calls: '', reports: '' })
   for (const [name, text] of Object.entries(PROGRAMS))
     writeFileSync(join(home, name), `#!/bin/sh\n${text}`, { mode: 0o755 })
@@ -95,7 +97,8 @@ async function boot (t: Test, { locked = 0, network, isSlow = false, unknown = '
   const { context } = contextOf(null, { package: { ...PACKAGE, sha256 } })
   Object.assign(context.view.pools[0] ?? {}, { network })
   const env = {
-    PATH: home, HOME: home, TMPDIR: home, LOCKED: String(locked), UNKNOWN: unknown, PAUSE: isSlow ? '0.05' : '3'
+    PATH: home, HOME: home, TMPDIR: home, LOCKED: String(locked), UNKNOWN: unknown, PAUSE: isSlow ? '0.05' : '3',
+    PROCESSOR: processor
   }
   const { status } = spawnSync('/bin/sh', { input: await scriptOf(machineOf(), context), env })
   const read = (name: string): readonly string[] => readFileSync(join(home, name), 'utf8').trim().split('\n')
@@ -124,6 +127,12 @@ t.test('the default script reports the step that it gives up', async t => {
   const { status, reports } = await boot(t, { locked: 1_000 })
   t.equal(status, 1)
   t.ok(reports.includes('install curl: attempt 120 of 120 has failed: E: Could not get lock'))
+})
+
+t.test('a machine with another processor than that of the package says so, and gives up', async t => {
+  const { status, reports } = await boot(t, { processor: 'arm64' })
+  t.strictSame([status, reports.at(-1)],
+    [1, 'check the processor: attempt 1 of 1 has failed: this machine is arm64, but the package is for amd64'])
 })
 
 t.test('a machine joins although a package of its roles cannot be installed', async t => {
