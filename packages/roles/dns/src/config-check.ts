@@ -45,10 +45,12 @@ async function checkAddress ({ host, port }: { readonly host: string, readonly p
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
     if (code === 'EADDRINUSE' && isOurs) return
-    throw new Error(`cannot listen on ${host}:${port}: ${REASONS[code] ?? message}`)
+    const advice = code === 'EADDRINUSE' && port === 53 ? RESOLVED_ADVICE : ''
+    throw new Error(`cannot listen on ${host}:${port}: ${REASONS[code] ?? message}${advice}`)
   } finally { server.close() }
 }
 
+const RESOLVED_ADVICE = '; if that is systemd-resolved, see docs/how-to/dns.md#free-port-53'
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another program uses the port',
   EADDRNOTAVAIL: 'this node does not have the address',
