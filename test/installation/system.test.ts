@@ -85,7 +85,7 @@ t.test('setup makes a cluster of a machine with only sshd, and a second run chan
 
 t.test('upgrade run saves a backup, keeps changed settings, and leaves a package that leads back', async t => {
   const version = (): string => container.run('dpkg-query --show hivemind')
-  container.run('echo PASSWORD=private >> /etc/hivemind/environment')
+  container.run('echo PASSWORD=private >> /etc/hivemind/environment && rm /etc/needrestart/conf.d/hivemind.conf')
   expectOk(await machines.hivemind(['upgrade', 'run', '--package', next, '--yes']))
   t.match(version(), /\+next$/)
   container.run('hivemind backup verify /var/backups/hivemind/before-upgrade-* && rm -r /var/backups/hivemind')

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import { buildPackages } from '../../scripts/testing/build.ts'
 import { runSystem, unavailable } from '../support/cleanup.ts'
 import { application } from './application/scenario.ts'
+import { checkArm64 } from './arm64/check.ts'
 import { prepareImage } from './harness/images.ts'
 import { Machine } from './harness/machine.ts'
 import type { Given, Scenario } from './harness/scenario.ts'
@@ -13,9 +14,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = { application }
 
 const ROOT = join(import.meta.dirname, '../..')
 const FOLDER = join(ROOT, 'tmp/machine')
+/** This part needs no machine, and always builds its own package. */
+const ARM64 = 'arm64'
 const PARTS = Object.entries(SCENARIOS).flatMap(([name, { parts }]) =>
   Object.keys(parts).map(part => `${name}/${part}`)
-)
+).concat(ARM64)
 const USAGE = `usage: npm run test:machine -- [SCENARIO | SCENARIO/PART]... [--keep] [--package FILE] [--seed N]
        npm run test:machine -- --remove
   --keep      leave the machines running, for later parts or for a look inside
@@ -42,20 +45,33 @@ function readArguments (): { parts: string[], keeps: boolean, removes: boolean, 
   let path = values.package && resolve(values.package)
   if (path !== undefined && !existsSync(path)) refuse(`there is no file ${path}`)
   const debianPackage = (): string => {
-    path ??= buildDebianPackage()
+    path ??= buildDebianPackage('amd64')
     return path
   }
   const given = { debianPackage, seed }
   return { parts: parts.length > 0 ? parts : PARTS, keeps: values.keep, removes: values.remove, given }
 }
 
-function buildDebianPackage (): string {
+function buildDebianPackage (architecture: string): string {
   const words = [join(ROOT, 'scripts/package.ts'), '--to', join(FOLDER, 'release'), '--only', 'deb']
-  return /^\/.*\.deb$/m.exec(runSystem(process.execPath, ...words))?.[0] ?? ''
+  return /^\/.*\.deb$/m.exec(runSystem(process.execPath, ...words, '--architecture', architecture))?.[0] ?? ''
 }
 
 const machineOf = (name: string, { suite, emulator }: Scenario): Machine =>
   new Machine(join(FOLDER, name), prepareImage(suite), emulator)
+
+/** Run a part, and print and count its result. */
+async function passes (part: string, run: () => Promise<void>): Promise<boolean> {
+  const startMs = performance.now()
+  try { await run() } catch (error) {
+    console.error(`not ok ${part}\n`, error)
+    counts.failed++
+    return false
+  }
+  console.log(`ok ${part} (${Math.round((performance.now() - startMs) / 1_000)} s)`)
+  counts.passed++
+  return true
+}
 
 /** It ends at the first part that fails, since the later ones build on it. Only a whole success deletes the disk. */
 async function runScenario (name: string, scenario: Scenario): Promise<void> {
@@ -67,17 +83,13 @@ async function runScenario (name: string, scenario: Scenario): Promise<void> {
   else if (!machine.exists) refuse(`there is no machine yet; begin with ${name}/${all[0]?.[0]}`)
   turnOff = async () => { if (!options.keeps) await machine.cutPower() }
   for (const [part, run] of chosen) {
-    const startMs = performance.now()
-    try {
+    const hasPassed = await passes(`${name}/${part}`, async () => {
       if (!machine.isOn) await machine.boot()
       await run(machine, options.given)
-    } catch (error) {
-      console.error(`not ok ${name}/${part}; the machine is in ${machine.folder}\n`, error)
-      counts.failed++
-      return await turnOff()
-    }
-    console.log(`ok ${name}/${part} (${Math.round((performance.now() - startMs) / 1_000)} s)`)
-    counts.passed++
+    })
+    if (hasPassed) continue
+    console.error(`the machine is in ${machine.folder}`)
+    return await turnOff()
   }
   await (chosen.length === all.length && !options.keeps ? machine.remove() : turnOff())
 }
@@ -98,6 +110,7 @@ if (options.removes) {
 } else {
   buildPackages(ROOT)
   for (const [name, scenario] of Object.entries(SCENARIOS)) await runScenario(name, scenario)
+  if (options.parts.includes(ARM64)) await passes(ARM64, async () => await checkArm64(buildDebianPackage(ARM64)))
   console.log(`${counts.passed} passed, ${counts.failed} failed`)
   process.exitCode = counts.failed === 0 ? 0 : 1
 }
