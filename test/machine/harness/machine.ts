@@ -17,9 +17,12 @@ import { ADDRESS, type Image } from './images.ts'
 export const PATIENCE_MS = 1_200_000
 
 const PROGRAM = join(import.meta.dirname, '../../../packages/node/cli/bin/hivemind.js')
-/** The shell stays the first process of the namespace, whose end takes all processes of user-mode Linux with it. */
-const POWER_ON = `ip tuntap add tap0 mode tap; ip address add ${GATEWAY}/24 dev tap0; ip link set tap0 up
-  ip link set lo up; : > connected; "$@"; exit`
+/**
+ * The shell stays the first process of the namespace, whose end takes all processes of user-mode Linux with it. That
+ * kernel drops frames with several segments, which would make an upload take hours.
+ */
+const POWER_ON = `ip tuntap add tap0 mode tap; ip address add ${GATEWAY}/24 dev tap0
+  ip link set tap0 gso_max_segs 1 up; ip link set lo up; : > connected; "$@"; exit`
 const SSH_OPTIONS = [
   'BatchMode=yes', 'LogLevel=error', 'StrictHostKeyChecking=accept-new', 'UserKnownHostsFile=known_hosts',
   'ControlPath=ssh.sock', 'StreamLocalBindUnlink=yes', 'KexAlgorithms=curve25519-sha256'
@@ -32,6 +35,8 @@ export class Machine {
   readonly folder: string
   readonly #image: Image
   readonly #emulator: Emulator
+  /** Ends the commands that are under way, which would otherwise go on after the next boot. */
+  #power = new AbortController()
 
   constructor (folder: string, image: Image, emulator: Emulator) {
     this.folder = folder
@@ -49,7 +54,10 @@ export class Machine {
   /** Replace whatever is there by a new machine that is turned off. */
   async create (): Promise<void> {
     await this.remove()
-    mkdirSync(this.folder, { recursive: true })
+    mkdirSync(this.#path('bin'), { recursive: true })
+    // The ssh that hivemind starts takes no configuration from HOME.
+    const ssh = `#!/bin/sh\nexec /usr/bin/ssh -F none -i '${this.#image.key}' ${SSH_OPTIONS.join(' ')} "$@"\n`
+    writeFileSync(this.#path('bin/ssh'), ssh, { mode: 0o755 })
     runSystem('cp', '--sparse=always', this.#image.disk, this.#path('disk.img'))
   }
 
@@ -87,11 +95,13 @@ export class Machine {
   /** Run a program on the admin's computer, which reaches the machine at `ADDRESS`. */
   async outside (words: readonly string[], input: Input = ''): Promise<CommandResult> {
     if (!this.isOn) return { code: null, stdout: '', stderr: 'the machine is turned off' }
-    const env = { HOME: this.folder, PATH: process.env['PATH'], HIVEMIND_ADDR: `unix://${this.socket}` }
+    const PATH = `${this.#path('bin')}:${process.env['PATH']}`
+    const env = { HOME: this.folder, PATH, HIVEMIND_ADDR: `unix://${this.socket}` }
     const options = { env, cwd: this.folder, timeout: PATIENCE_MS, maxBuffer: 2 ** 26 }
+    const { signal } = this.#power
     const network = ['--net', `--target=${this.#pid}`]
     return await new Promise(resolve => {
-      const child = execFile('nsenter', [...network, ...words], options,
+      const child = execFile('nsenter', [...network, ...words], { ...options, signal },
         (_error, stdout, stderr) => resolve({ code: child.exitCode, stdout, stderr }))
       child.stdin?.on('error', () => {}).end(input) // A program may end before it has read all.
     })
@@ -122,6 +132,8 @@ export class Machine {
       sendSignal(Number.parseInt(children, 10) || this.#pid, 'SIGKILL')
       await until('the end of the emulator', () => !this.isOn)
     }
+    this.#power.abort()
+    this.#power = new AbortController()
     if (existsSync(this.#path('ssh.sock')))
       await new Promise(resolve => execFile('env', this.#ssh(['-O', 'exit']), { cwd: this.folder }, resolve))
   }
