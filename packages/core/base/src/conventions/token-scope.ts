@@ -1,7 +1,7 @@
 /** The scope of an access token with the permission `deployer`: its applications, hosts, grants and quota. Pure. */
 
 /** What such a token may use only if an admin has granted it. */
-export const SCOPE_GRANTS = ['ports', 'pools', 'shadows', 'restores', 'registries', 'images', 'run'] as const
+export const SCOPE_GRANTS = ['ports', 'pools', 'shadows', 'restores', 'registries', 'images', 'run', 'exec'] as const
 export type ScopeGrant = (typeof SCOPE_GRANTS)[number]
 
 export interface TokenScope {

@@ -80,7 +80,7 @@ function locateLogs (
 export const programAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   'app-replicas': defineAsk(appInput.extend({ services: z.array(applicationName).max(256).default([]) }),
     ({ name, services }, { view }: OrderContext) => replicasOf(name, services, view), { reads: true, scoped }),
-  'app-exec': defineAsk(execInput, locateReplica, { reads: true })
+  'app-exec': defineAsk(execInput, locateReplica, { reads: true, scoped: { ...scoped, grant: 'exec' } })
 }
 
 export const logsAsk: Ask<unknown, RoleState> = defineAsk(logsInput, locateLogs, { fromLog: true, scoped })

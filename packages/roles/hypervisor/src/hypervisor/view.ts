@@ -272,6 +272,8 @@ class TrackedLog {
     }
   }
 
+  networks (): readonly ResourceRow[] { return [...this.#byId.values()].filter(({ kind }) => kind === NETWORK_KIND) }
+
   /** The image and the networks of a guest, as far as the log has them. */
   needsOf (vm: Vm): readonly ResourceRow[] { return neededNames(vm).flatMap(name => this.#byName.get(name) ?? []) }
 

@@ -83,15 +83,19 @@ export const incomplete = (message: string): HivemindError =>
   new HivemindError(errorOf('HIVE_ROLE_INCOMPLETE', message))
 
 /**
- * End an ask if the scope of its caller does not cover an application. The error does not name the application, which
- * the caller may not know.
+ * End an ask if the scope of its caller does not cover an application. That error does not name the application, which
+ * the caller may not know. With `isAdminOnly`, a caller with a scope is refused in its own application too.
  *
  * @param app - undefined for something that belongs to no application
  * @throws {HivemindError} HIVE_ROLE_FORBIDDEN
  */
-export function requireApp ({ scope }: Pick<Caller, 'scope'>, app: string | undefined): void {
-  if (scope === undefined || coversApp(scope, app)) return
-  const message = `this token is only for the applications ${scope.apps.join(', ')}`
+export function requireApp (
+  { scope }: Pick<Caller, 'scope'>, app: string | undefined, { isAdminOnly = false } = {}
+): void {
+  if (scope === undefined || (coversApp(scope, app) && !isAdminOnly)) return
+  const message = coversApp(scope, app)
+    ? `only an admin may do this in ${app}, whatever a token was granted`
+    : `this token is only for the applications ${scope.apps.join(', ')}`
   throw new HivemindError(errorOf('HIVE_ROLE_FORBIDDEN', message))
 }
 

@@ -9,6 +9,7 @@ import { argument } from '../../shared/run-options.ts'
 import type { Program, ProgramRequest } from '../driver.ts'
 import type { View } from '../view.ts'
 import { SHELL, terminalSize } from './console.ts'
+import { ENTERS, requireEntry } from './entry.ts'
 
 /** How long a request with more input waits for the program to read its earlier input. */
 const ROOM_MS = 1_000
@@ -27,14 +28,15 @@ const input = z.strictObject({
 /** @param find - throws when the guest does not run here, or runs no programs */
 export function execAsks (
   find: (vm: string) => (request: ProgramRequest) => Program
-): Readonly<Record<string, Ask>> {
+): Readonly<Record<string, Ask<unknown, View>>> {
   const programs = new Programs()
   return {
-    exec: defineAsk(request, ({ vm, ...rest }, { signal }) => {
+    exec: defineAsk(request, ({ vm, ...rest }, context: AskContext<unknown, View>) => {
+      requireEntry(vm, context)
       const execute = find(vm)
-      return programs.run(() => execute(rest), signal)
-    }, { ...SHELL, audit: ({ vm, command: [program] }) => `${vm} ${program}` }), // Arguments may be secret.
-    'exec-input': defineAsk(input, async given => await programs.write(given), { ...SHELL, audit: false })
+      return programs.run(() => execute(rest), context.signal)
+    }, { ...ENTERS, audit: ({ vm, command: [program] }) => `${vm} ${program}` }), // Arguments may be secret.
+    'exec-input': defineAsk(input, async given => await programs.write(given), { ...ENTERS, audit: false })
   }
 }
 
