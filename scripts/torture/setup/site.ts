@@ -32,9 +32,9 @@ export class Site extends SshMachines {
     this.#trusted = trusted
   }
 
-  async start (suites: Readonly<Record<string, Suite>>): Promise<void> {
+  async start (suites: Readonly<Record<string, Suite>>, rootOf = siteRoot): Promise<void> {
     for (const [name, suite] of Object.entries(suites)) {
-      const machine = this.add(name, siteRoot(suite), ['--system-call-filter=@keyring bpf'])
+      const machine = this.add(name, rootOf(suite), ['--system-call-filter=@keyring bpf'])
       machine.write('/etc/resolv.conf', `nameserver ${GATEWAY}\n`)
       machine.write('/etc/hub.pem', this.#trusted)
       machine.write(
