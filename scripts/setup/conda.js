@@ -13,9 +13,13 @@ const prefixOf = name => fileURLToPath(new URL(`../../node_modules/.cache/${name
 export const WEED = join(prefixOf('seaweedfs'), 'bin/weed')
 /** Debian 12 has restic 0.14, and Debian 13 has 0.18, which fails in other ways. */
 export const NEW_RESTIC = join(prefixOf('restic'), 'bin/restic')
+/** Checks the workflows for GitHub Actions. */
+export const ACTIONLINT = join(prefixOf('actionlint'), 'bin/actionlint')
 
 const PACKAGES = [
-  { name: 'seaweedfs', version: '4.18', program: WEED }, { name: 'restic', version: '0.18.1', program: NEW_RESTIC }
+  { name: 'seaweedfs', version: '4.18', program: WEED },
+  { name: 'restic', version: '0.18.1', program: NEW_RESTIC },
+  { name: 'actionlint', version: '1.7.12', program: ACTIONLINT }
 ]
 
 /** @returns {Promise<void>} */

@@ -30,7 +30,8 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
     hypervisor/qemu/machines hypervisor/qemu/migration hypervisor/containers/journald hypervisor/networks/network-site
     hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer
     hypervisor/volumes/volume-copies`),
-  ...inPackage('role-nginx', 'proxying/grpc')
+  ...inPackage('role-nginx', 'proxying/grpc'),
+  'scripts/test/runner/workflows.test.ts'
 ]
 
 /** Sweeps, simulations, random inputs and large inputs, which compute for several seconds. */
