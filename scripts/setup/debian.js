@@ -15,12 +15,12 @@ const words = text => text.trim().split(/\s+/)
  *
  * - Run by roles: nginx with its modules and lua-cjson, openssh, runc, conmon, dnsmasq-base, wireguard, iproute2,
  *   nftables, mount, e2fsprogs and btrfs-progs (volumes), restic (backups), bzip2 (layers of images), openssl,
- *   tini (`init: true`).
+ *   tini (`init: true`), apparmor (the profile of containers).
  * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl.
  */
 export const QUICK_PACKAGES = words(`
   nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
-  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 openssl tini
+  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 openssl tini apparmor
   pebble busybox-static buildah curl
 `)
 

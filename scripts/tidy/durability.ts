@@ -29,7 +29,8 @@ const MADE_ANEW: readonly string[] = [
   ...agent('roles/code/archive-store roles/requests/role-requests'),
   ...roles('backup/src/store nginx/src/nginx/config-test nginx/src/nginx/launcher nginx/src/program/handover'),
   ...hypervisor(`archives/archive-file archives/containers drivers/qemu/capabilities drivers/qemu/driver
-    drivers/qemu/migration/connection images/demo-guest networks/links os/cgroups volumes/freeze`),
+    drivers/qemu/migration/connection images/demo-guest networks/links os/cgroups os/systemd-cgroups volumes/freeze
+    volumes/mounts`),
   ...container('bundle exec/idle-process network/etc-files pause runtime spec/systemd')
 ]
 

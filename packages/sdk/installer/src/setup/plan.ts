@@ -13,7 +13,7 @@ import { API_PORT, WEB_PORTS } from './firewall.ts'
 
 /** What containers, their networks and volumes, backups and load balancers need. */
 export const APPLICATION_PACKAGES: readonly string[] = [
-  'runc', 'conmon', 'tini', 'e2fsprogs', 'btrfs-progs', 'restic', 'iproute2', 'nftables', 'dnsmasq-base',
+  'runc', 'conmon', 'tini', 'apparmor', 'e2fsprogs', 'btrfs-progs', 'restic', 'iproute2', 'nftables', 'dnsmasq-base',
   'wireguard-tools', 'wireguard-go', 'nginx', 'libnginx-mod-http-lua', 'libnginx-mod-stream', 'lua-cjson', 'openssl',
   'ca-certificates', 'curl'
 ]
