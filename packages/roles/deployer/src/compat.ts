@@ -8,6 +8,7 @@ import {
   APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT,
   REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, withoutAppArmor
 } from '@hivemind/contracts'
+import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
 
 const capability = (name: string) => ({ capabilities }: Pick<View, 'capabilities'>): boolean =>
@@ -44,9 +45,24 @@ export function comparableRuntimes (known: ServiceSpec, wanted: ServiceSpec) {
     : [before, after] as const
 }
 
-/** The spec for a new revision from a file. The client has no say, because only an admin may do without the profile. */
-export const withAppArmor = (spec: ServiceSpec, view: View): ServiceSpec =>
-  capability(APPARMOR)(view) ? { ...spec, appArmor: true } : withoutAppArmor(spec)
+/**
+ * The services of a file, as new revisions have them. Only an admin may turn the AppArmor profile off. Release 0.1.3
+ * let everybody say `apparmor:unconfined`, without effect, so for others that option is ignored and not refused.
+ */
+export function withAppArmor<Wanted extends NamedSpec> (
+  filed: readonly Wanted[], present: readonly NamedSpec[], isAdmin: boolean, view: View
+): { readonly services: readonly Wanted[], readonly warnings: readonly string[] } {
+  if (!capability(APPARMOR)(view))
+    return { services: filed.map(one => ({ ...one, spec: withoutAppArmor(one.spec) })), warnings: [] }
+  const isOff = ({ spec }: NamedSpec): boolean => spec.runtime?.noAppArmor === true
+  const ignored = isAdmin || present.some(isOff) ? [] : filed.filter(isOff)
+  return {
+    services: filed.map(one =>
+      ({ ...one, spec: { ...ignored.includes(one) ? withoutAppArmor(one.spec) : one.spec, appArmor: true } })),
+    warnings: ignored.map(({ name }) => `service ${name}: apparmor:unconfined is ignored unless an admin applies the ` +
+      'file, so the service has the AppArmor profile from its next change on')
+  }
+}
 
 /** Hypervisors of release 0.1.1 run no replicas. Networks created for them would be unencrypted, and stay so. */
 export function upgradeProblems ({ feeds }: View): readonly string[] {

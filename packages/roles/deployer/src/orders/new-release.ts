@@ -85,8 +85,8 @@ export async function orderRelease (
 
   // Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks.
   const present = presentServices(application)
-  const confined = filed.map(one => ({ ...one, spec: withAppArmor(one.spec, view) }))
-  const mounted = head.origin === 'apply' ? confined.map(one => withImageVolumes(one, present, inventory)) : filed
+  const confined = head.origin === 'apply' ? withAppArmor(filed, present, isAdmin, view) : undefined
+  const mounted = confined?.services.map(one => withImageVolumes(one, present, inventory)) ?? filed
   const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
   const isLimited = scope !== undefined || app?.limited === true
   const limited = isLimited ? withDefaultLimits(head.app, mounted, present, new Snapshot(view)) : mounted
@@ -125,7 +125,7 @@ export async function orderRelease (
   const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
   const warnings = [
     ...draft.changed ? volumes.warnings(services, safeguards?.empty) : findings.refusals, ...findings.warnings,
-    ...endedBackupWarnings(services, schedules, presentSchedules(application))
+    ...endedBackupWarnings(services, schedules, presentSchedules(application)), ...confined?.warnings ?? []
   ].slice(0, REFUSALS_MAX)
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
