@@ -44,7 +44,7 @@ type Answers = Readonly<Record<string, 'none' | 'forbidden' | 'allowed'>>
 /** Written out, so that opening another route to deployers takes a decision here too. */
 const FOR_DEPLOYERS: readonly RouteName[] = [
   'access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask', 'convergence-wait',
-  'https-list'
+  'https-list', 'why', 'problem-list', 'problem-history', 'change-follow'
 ]
 
 /** What the contract promises a caller for each route. */

@@ -58,11 +58,14 @@ export class DependencyGraph {
   readonly #members: ReadonlyMap<string, Member>
   readonly #problems: ReadonlyMap<string, readonly ClusterProblem[]>
   readonly #stated: ReadonlyMap<string, ReadonlyArray<Dependency | Halt>>
+  readonly #isVisible: (object: string) => boolean
 
-  constructor (control: Applied, seen: Observations) {
+  /** @param isVisible - the graph mentions no other object, and leads to none */
+  constructor (control: Applied, seen: Observations, isVisible: (object: string) => boolean = () => true) {
     const resources = [...control.resources.values()]
     this.#control = control
     this.#seen = seen
+    this.#isVisible = isVisible
     this.#resources = new Map(resources.map(one => [objectOf(one), one]))
     this.#members = new Map([...control.members.values()].map(one => [`node/${one.name}`, one]))
     this.#problems = Map.groupBy(seen.problems, ({ object }) => object)
@@ -80,7 +83,7 @@ export class DependencyGraph {
   mentioned (): readonly string[] {
     const wanted = [...this.#stated.values()].flat()
       .flatMap(one => 'on' in one && /^(service|secret)\//.test(one.on) ? one.on : [])
-    return [...this.#problems.keys(), ...this.#stated.keys(), ...wanted]
+    return [...this.#problems.keys(), ...this.#stated.keys(), ...wanted].filter(this.#isVisible)
   }
 
   /** The key under which the object index has the entries about an object. */
@@ -95,7 +98,7 @@ export class DependencyGraph {
       ...implied.map(on => link(object, on)),
       // Much goes on without a quorum, but nothing is repaired.
       ...isAsked && this.#seen.silent !== null ? [{ object, on: 'cluster', type: 'related' } as const] : []
-    ]
+    ].filter(({ on }) => this.#isVisible(on))
   }
 
   /** A muted problem has its real severity, since it breaks as much as before. */

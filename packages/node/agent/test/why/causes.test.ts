@@ -1,6 +1,7 @@
 /** What `why` says is wrong now, and in which order. Uses a real log with the resources of an application. */
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
+import { ScopedView } from '../../src/http/auth/scoped-view.ts'
 import type { Test } from '../fixtures/disk.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 import { claimOf, LoggedCluster, NOON } from './logged-cluster.ts'
@@ -169,4 +170,65 @@ t.test('the ended problems are those of the object and of what it depends on', a
   const cluster = await shop(t)
   cluster.ended = ['vm/other', 'vm/db'].map(object => ({ ...critical(object), severity: 'critical', endedAt: NOON }))
   t.same((await cluster.explain('shop.test'))[0]?.ended?.map(({ object }) => object), ['vm/db'])
+})
+
+const SCOPE = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
+
+/** A change of the application `bank` has caused one of `shop`. The caller is a deployer of `shop`. */
+async function shopBesideBank (t: Test): Promise<LoggedCluster> {
+  const cluster = await shop(t)
+  const tags = { 'hivemind-app': 'bank' }
+  const cause = cluster.create('hivemind-app/bank', {}, { reason: 'the bank opens' })
+  for (const name of ['vault', 'gone']) cluster.create(`vm/${name}`, { tags })
+  cluster.remove('vm/gone')
+  cluster.change('vm/web', { tags: { 'hivemind-app': 'shop' } }, { actor: 'role:placement@a', cause })
+  cluster.registrations = [{ service: 'bank-web', node: 'a' }]
+  cluster.scope = SCOPE
+  return cluster
+}
+
+t.test('a deployer gets the same answer, whatever is wrong outside its applications', async t => {
+  const cluster = await shopBesideBank(t)
+  cluster.problems = [ROUTE, critical('vm/web', { dependsOn: ['vm/vault'] })]
+  const explain = async () => [await cluster.explain('shop.test'), await cluster.explain('vm/web')]
+  const before = await explain()
+  t.equal(await causesOf(cluster, 'shop.test'), 'vm/web route/shop.test')
+  const foreign = ['node/a', 'role/nginx', 'vm/vault', 'app/bank'].map(object => critical(object))
+  cluster.problems = [...cluster.problems, ...foreign]
+  cluster.ended = foreign.map(one => ({ ...one, severity: 'critical', endedAt: NOON + HOUR_MS }))
+  t.strictSame(await explain(), before)
+  t.notMatch(JSON.stringify(before), /bank|vault/)
+  cluster.scope = undefined
+  t.match((await cluster.why('vm/web')).join(), /the bank opens/)
+})
+
+t.test('a deployer cannot tell what exists outside its applications', async t => {
+  const cluster = await shopBesideBank(t)
+  const ids = [...cluster.control.resources.values()].filter(({ name }) => name === 'vault').map(({ id }) => id)
+  for (const name of [
+    'bank',
+    'banc',
+    'route/bank',
+    'vault',
+    'gone',
+    'bank-web',
+    'node/a',
+    'nginx',
+    'nothing',
+    ...ids
+  ]) {
+    const message = await cluster.explain(name).catch((error: Error) => error.message)
+    t.equal(message, `there is no "${name}" in the applications of this token: shop`)
+  }
+})
+
+t.test('a deployer sees its problems without their foreign causes, and without the errors of backups', async t => {
+  const { control } = await shopBesideBank(t)
+  const causedBy = { role: '', type: 'unreachable', object: 'node/bank' }
+  const visible = new ScopedView(SCOPE, control).problems([
+    critical('app/bank'), critical('app/shopping'), warning('app/shop', { role: 'hivemind-backup', cause: 's3:bank' }),
+    critical('vm/web', { causedBy, dependsOn: ['node/bank'], muted: { by: 'cause', reason: 'the bank moves' } })
+  ])
+  t.strictSame(visible.map(({ object }) => object), ['app/shop', 'vm/web'])
+  t.notMatch(JSON.stringify(visible), /bank/)
 })

@@ -1,6 +1,6 @@
 /** A real state, log and database, into which a test writes entries by hand, and of which it asks why. */
 import type { Explanation } from '@hivemind/api'
-import { clusterId, index, nodeId, term, wallMs } from '@hivemind/base'
+import { clusterId, index, nodeId, type TokenScope, term, wallMs } from '@hivemind/base'
 import { type EntryBodies, type EntryType, type Envelope, type RoleWrite, start, step } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { AppliedRow } from '@hivemind/kernel'
@@ -38,6 +38,8 @@ export class LoggedCluster {
   problems: readonly ClusterProblem[] = []
   registrations: readonly Registration[] = []
   ended: readonly EndedEpisode[] = []
+  /** That of the caller. */
+  scope: TokenScope | undefined
   readonly #indexes: LogIndexes
   /** Without, it is a log that an older release wrote. */
   readonly #isIndexing: boolean
@@ -135,7 +137,8 @@ export class LoggedCluster {
     }
     // The index may take as long as it needs.
     await node.objects.catchUp(control.appliedIndex, 600_000)
-    const answer = await handlers.why({ node, tickMs: 20, deadlineMs: 600_000, query: { object, zone } } as never)
+    const call = { node, caller: { scope: this.scope }, tickMs: 20, deadlineMs: 600_000, query: { object, zone } }
+    const answer = await handlers.why(call as never)
     return (answer as { readonly items: readonly Explanation[] }).items
   }
 

@@ -135,5 +135,9 @@ export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([
   'access-show',
   'logout',
   'https-list',
+  'why',
+  'change-follow',
+  'problem-list',
+  'problem-history',
   'convergence-wait',
 ])

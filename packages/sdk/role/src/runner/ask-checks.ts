@@ -30,7 +30,8 @@ export function checkAsk (
   if (passedOn === true && ask.local === true)
     throw roleError('HIVE_ROLE_ELSEWHERE', `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`)
   const demand = (needs: AskRight | undefined, when = ''): void => {
-    const missing = needs === undefined || asker === undefined ? null : missingRight({ ...ask, needs }, asker)
+    const ownNode = ask.ownNode === true && asker?.scope === undefined // A deployer is not advised to become root.
+    const missing = needs === undefined || asker === undefined ? null : missingRight({ ownNode, needs }, asker)
     if (missing !== null) throw roleError('HIVE_ROLE_FORBIDDEN', `"${name}" of role ${role}${when} needs ${missing}`)
   }
   const { permission, scope } = asker ?? {}

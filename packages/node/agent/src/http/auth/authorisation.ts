@@ -20,7 +20,8 @@ declare module 'fastify' {
 /** The values of `Sec-Fetch-Site` for a request from another origin (Fetch Metadata Request Headers, 2.3). */
 const OTHER_SITES: ReadonlySet<string> = new Set(['cross-site', 'same-site'])
 export const CUT_OFF = 'without a quorum, a token only reads what a viewer may'
-const DEPLOYER_HINT = 'A deployer can use plan, apply and most app commands. Its scope: hivemind auth whoami.'
+const DEPLOYER_HINT =
+  'A deployer can use plan, apply, why, problems and most app commands. Its scope: hivemind auth whoami.'
 const OTHER_SITE_HINT = 'Open the console at the address of the agent.'
 
 export function authorise (app: FastifyInstance): void {

@@ -253,10 +253,10 @@ const answerAsks = (
  */
 const explained = (denial: ErrorDetails, role: string, node: string, { scope }: Asker): ErrorDetails => ({
   ...denial, message: `${denial.message}; ${node} answered`,
-  ...scope !== undefined && denial.code === 'HIVE_ROLE_FORBIDDEN' && {
-    hint: 'Check the command, or use another token. hivemind auth whoami shows what this one covers.'
+  ...scope !== undefined && {
+    hint: 'hivemind auth whoami shows what this token covers. For more, ask an admin of the cluster.'
   },
-  ...demandsRoot(denial.message) && {
+  ...scope === undefined && demandsRoot(denial.message) && {
     hint: 'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
       `so. To give a node the role: hivemind node add NODE --role ${role}`
   }

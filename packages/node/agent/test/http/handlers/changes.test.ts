@@ -79,3 +79,20 @@ t.test('listeners share one poll, which stops without them and ignores the age o
   for (const stop of stops) stop()
   t.equal(stopped().length, 1)
 })
+
+t.test('a deployer hears only of the resources of its applications', async t => {
+  const node = new FakeNode()
+  const looking = t.capture(globalThis, 'setInterval', () => ({ unref: () => 1 }))
+  const heard: string[] = []
+  new ChangeWatcher(node).within({ apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 })
+    .listen(topics => { heard.push(...topics) })
+  const poll = looking()[0]!.args[0] as () => void
+  const resources = node.control().resources as Map<string, Resource>
+  node.requests.push(joinRequest('j1'))
+  for (const [app, topics] of [['bank', []], ['shop', ['log', 'resources/vm']]] as const) {
+    resources.set('R1', { ...resources.get('R1') as Resource, tags: { 'hivemind-app': app }, changedIndex: index(9) })
+    node.event('tick', 1)
+    poll()
+    t.strictSame(heard, topics, app)
+  }
+})

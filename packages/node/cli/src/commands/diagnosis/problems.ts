@@ -32,23 +32,32 @@ export const problems = defineCommand({
     return await showOrWatch(
       context,
       async () => {
-        const [reply, status] = await Promise.all([
-          client.call('problem-list').catch(explainOldAgent('0.1.2', 'knows no problems')), client.call('status')
-        ])
+        const reply = await client.call('problem-list').catch(explainOldAgent('0.1.2', 'knows no problems'))
+        const { items, apps } = reply
+        const status = apps === undefined ? await client.call('status') : undefined // It is closed to deployers.
         const past = since === null ? null : await client.call('problem-history', { query: { since } })
           .catch(explainOldAgent('0.1.3', 'keeps no history of problems'))
-        const { items } = reply
         const complete = reply.complete && past?.complete !== false
         exit = complete ? EXIT.ok : EXIT.degraded
-        const verdict = verdictOf(status.item, status.meta)
-        const unlisted = verdict.reasons.filter(({ rule, listed }) => !listed && rule !== 'incomplete')
-        const presentText = (style: Style): string => [
-          problemsText(items, style), ...unlisted.map(reason => reasonText(reason, style)), complete ? '' : INCOMPLETE
-        ].filter(text => text !== '').join('\n') || 'no problems'
-        const shown = resultOf(reply, style => since === null || past?.complete !== true
-          ? presentText(style)
-          : `${endedText(past.items, since, style)}\n\nNow:\n${presentText(style)}`)
-        return { ...shown, more: { complete, verdict, ...past !== null && { ended: past.items } } }
+        const verdict = status && verdictOf(status.item, status.meta)
+        const unlisted = verdict?.reasons.filter(({ rule, listed }) => !listed && rule !== 'incomplete') ?? []
+        const presentText = (style: Style): string =>
+          [
+            problemsText(items, style),
+            ...unlisted.map(reason => reasonText(reason, style)),
+            complete ? '' : INCOMPLETE
+          ]
+            .filter(text => text !== '')
+            .join('\n') || `no problems${apps ? ` in ${apps.join(', ')}` : ''}`
+        const shown = resultOf(reply, style =>
+          since === null || past?.complete !== true
+            ? presentText(style)
+            : `${endedText(past.items, since, style)}\n\nNow:\n${presentText(style)}`
+        )
+        return {
+          ...shown,
+          more: { complete, ...(apps ? { apps } : { verdict }), ...(past !== null && { ended: past.items }) }
+        }
       },
       () => exit
     )

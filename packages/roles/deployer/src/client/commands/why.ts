@@ -47,12 +47,16 @@ type Selection = Pick<Query, 'app' | 'services' | 'since' | 'former'>
 /** Logs are read only if the cluster knows nothing deeper than that a replica, a job or requests fail. */
 async function select (context: Context, [first, ...others]: readonly Cause[]): Promise<Selection | undefined> {
   if (first === undefined) return undefined
-  const { type, object, since } = first
+  const { type, object, since, path } = first
+  // A deployer may read no resource, so the path is tried first.
+  const [, owner, part] = /^app\/([^/]+)(?:\/(.+))?$/.exec(path.at(-2) ?? '') ?? []
   const before = (ms: number): string => logTime(new Date(new Date(since ?? Date.now()).getTime() - ms).toISOString())
   const resource = async (): Promise<Resource> =>
     (await (await context.client()).call('resource-show', { params: { name: object } })).item
   if (type === 'guest-fails') {
-    const replica = (await resource()).definition['replica'] as ReplicaFields | undefined
+    const replica = owner !== undefined && part !== undefined
+      ? { application: owner, service: part }
+      : (await resource()).definition['replica'] as ReplicaFields | undefined
     return replica && { app: replica.application, services: [replica.service], since: before(LEAD_MS), former: false }
   }
   if (others.some(other => other.severity === 'critical' && other.type !== type)) return undefined
@@ -60,7 +64,7 @@ async function select (context: Context, [first, ...others]: readonly Cause[]): 
     const [, app = '', service = ''] = object.split('/')
     return { app, services: [service], since: before(JOB_LEAD_MS), former: true }
   }
-  const app = type === 'server-errors' ? (await resource()).tags[APPLICATION_TAG] : undefined
+  const app = type === 'server-errors' ? owner ?? (await resource()).tags[APPLICATION_TAG] : undefined
   return app === undefined ? undefined : { app, services: [], since: before(LEAD_MS), former: false }
 }
 

@@ -16,7 +16,7 @@ export const routes = {
   'change-follow': {
     about: 'Stream what to read again. An event comes at once, after changes, and at least every five seconds.',
     method: 'GET', path: '/v1/changes',
-    permission: 'viewer',
+    permission: 'viewer', openToDeployers: true,
     response: changes,
     stream: { media: 'text/event-stream', row: changes, when: 'always' },
     errors: []

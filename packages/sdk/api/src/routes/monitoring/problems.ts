@@ -36,7 +36,13 @@ export const clusterProblem = z
 export type ClusterProblem = z.output<typeof clusterProblem>
 
 const complete = z.boolean().meta({ description: 'False if no voter answered, so that other nodes\' are missing.' })
-const problemList = list('ProblemList', clusterProblem).extend({ complete })
+const problemList = list('ProblemList', clusterProblem).extend({
+  complete,
+  apps: z
+    .array(z.string())
+    .optional()
+    .meta({ description: 'For a deployer: the list is only about these applications.' })
+})
 
 const problemGroup = z.object({ problem: clusterProblem, effects: z.array(clusterProblem) })
 /** A problem, and those that follow from it. */
@@ -62,7 +68,7 @@ export const routes = {
   'problem-list': {
     about: 'List the problems of the cluster, worst first.',
     method: 'GET', path: '/v1/problems',
-    permission: 'viewer',
+    permission: 'viewer', openToDeployers: true,
     response: problemList,
     errors: []
   },
@@ -91,7 +97,7 @@ export const routes = {
   'problem-history': {
     about: 'List the problems that have ended within 30 days, the latest first.',
     method: 'GET', path: '/v1/problems/history',
-    permission: 'viewer',
+    permission: 'viewer', openToDeployers: true,
     query: z.strictObject({
       since: z.iso.datetime({ offset: true }).optional()
         .meta({ description: 'Only those that ended after it. RFC 3339.' })

@@ -45,7 +45,7 @@ export const routes = {
   'why': {
     about: 'Tell what is wrong with each object of a name, and how it came to its state, even if it was removed.',
     method: 'GET', path: '/v1/why',
-    permission: 'viewer',
+    permission: 'viewer', openToDeployers: true,
     query: z.strictObject({
       object: z.string().min(1).max(256).meta({ description: 'NAME, KIND/NAME, node/NAME, or an ID.' }),
       zone: z.string().max(64).optional().meta({ description: 'IANA time zone of the sentences. The default is UTC.' })

@@ -3,6 +3,7 @@ import {
   type CallerAccess, errorOf, PATHS, permissionOf, type RouteName, readAccessToken, readLogin
 } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {
   adminsPartOf, type Control, checkVoterOnly, checkWriter, endOfToken, fenceOf, findLogin, readToken, TOKEN_KIND
 } from '@hivemind/control'
@@ -91,6 +92,7 @@ function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): Non
   const { caller: { actor, token, isCutOff }, node, query: { role = '', ownNode } } = call
   const [control, { self, name }] = [node.control(), node.view()]
   const { permission, isVoter, isLocal: isRoot = false } = askerOf(call)
+  if (permission === 'deployer') return decideScopedAsk(actor, role, needs)
   const isLocal = isRoot && fenceOf(control, role, self) !== null
   const declared = { needs, ownNode: ownNode === 'true' }
   const missing = missingRight(declared, { permission, isLocal, isVoter })
@@ -102,6 +104,14 @@ function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): Non
   if (missing !== null) return { allowed: false, reason: `${who}, and this needs ${missing}${advice}` }
   const isByPermission = missingRight(declared, { permission }) === null
   return { allowed: true, reason: isByPermission ? who : `${actor} may on this node, ${name}` }
+}
+
+/** The query names no ask, so this tells whether the role opens any with that permission to all deployers. */
+function decideScopedAsk (actor: string, role: string, needs: string): NonNullable<CallerAccess['decision']> {
+  const allowed = SHIPPED_ROLES.some(({ name, asks }) => name === role && asks.some(({ permission }) =>
+    permission?.needs === needs && permission.scoped !== undefined && permission.scoped.grant === undefined))
+  const limit = allowed ? 'which holds for its own applications' : `and this needs ${needs}`
+  return { allowed, reason: `${actor} has the permission deployer, ${limit}` }
 }
 
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */

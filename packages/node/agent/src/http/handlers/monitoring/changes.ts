@@ -4,7 +4,7 @@
  */
 import { API_TIMES, type Changes } from '@hivemind/api'
 import { metaOf } from '../../../status/status.ts'
-import type { HandlersOf, Service } from '../../call/call.ts'
+import type { Call, HandlersOf } from '../../call/call.ts'
 import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'
 
 export const handlers: HandlersOf<'changes'> = {
@@ -13,10 +13,10 @@ export const handlers: HandlersOf<'changes'> = {
   }
 }
 
-async function * events (service: Service, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
+async function * events (call: Call<'change-follow'>, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
   const changed = new AutoResetEvent()
   const waiting = new Set<string>()
-  const stopListening = service.changes.listen(topics => {
+  const stopListening = call.changes.within(call.caller.scope).listen(topics => {
     for (const topic of topics) waiting.add(topic)
     changed.set()
   })
@@ -25,7 +25,7 @@ async function * events (service: Service, disconnected: AbortSignal): AsyncGene
     while (!disconnected.aborted) {
       const topics = [...waiting]
       waiting.clear()
-      yield eventText('changes', { topics, meta: metaOf(service) } satisfies Changes)
+      yield eventText('changes', { topics, meta: metaOf(call) } satisfies Changes)
       await changed.wait(API_TIMES.heartbeatMs)
     }
   } finally {

@@ -10,6 +10,7 @@ import type { EndedEpisode } from '../../../monitoring/problem-history.ts'
 import { timeText } from '../../../os/time.ts'
 import { shownProblem } from '../../../status/status.ts'
 import { requirePermission } from '../../auth/authorisation.ts'
+import { scopedViewOf } from '../../auth/scoped-view.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -18,8 +19,10 @@ type MuteCall = Call<'problem-mute'> | Call<'problem-unmute'>
 
 export const handlers: HandlersOf<'problems'> = {
   async 'problem-list' (call) {
-    const { problems, complete } = await call.node.monitor.problems(call.deadlineMs)
-    return { ...list(call, 'ProblemList', problems.map(shownProblem)), complete }
+    const { node, caller: { scope }, deadlineMs } = call
+    const { problems, complete } = await node.monitor.problems(deadlineMs)
+    const visible = scopedViewOf(scope, node.control())?.problems(problems) ?? problems
+    return { ...list(call, 'ProblemList', visible.map(shownProblem)), complete, ...scope && { apps: [...scope.apps] } }
   },
 
   async 'problem-mute' (call) {
@@ -56,7 +59,8 @@ export const handlers: HandlersOf<'problems'> = {
     const { node, query: { since }, deadlineMs } = call
     const sinceMs = since === undefined ? 0 : Date.parse(since)
     const { ended, complete } = await node.monitor.records.ended(sinceMs, deadlineMs)
-    return { ...list(call, 'EndedProblemList', ended.map(shownEnded)), complete }
+    const visible = scopedViewOf(call.caller.scope, node.control())?.ended(ended) ?? ended
+    return { ...list(call, 'EndedProblemList', visible.map(shownEnded)), complete }
   }
 }
 

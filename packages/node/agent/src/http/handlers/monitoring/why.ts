@@ -1,6 +1,6 @@
 /** The handler for `hivemind why`, which explains what is wrong with an object and how the object reached its state. */
 import { errorOf } from '@hivemind/api'
-import { didYouMean, HivemindError } from '@hivemind/base'
+import { didYouMean, HivemindError, type TokenScope } from '@hivemind/base'
 import { History } from '../../../history/history.ts'
 import { timeText } from '../../../os/time.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
@@ -8,6 +8,7 @@ import { explain } from '../../../why/explanation.ts'
 import { DependencyGraph } from '../../../why/graph.ts'
 import type { Clock } from '../../../why/stories.ts'
 import { findSubjects, type Subject } from '../../../why/subjects.ts'
+import { scopedViewOf } from '../../auth/scoped-view.ts'
 import { type HandlersOf, list } from '../../call/call.ts'
 import { waitForApplied } from '../../call/write-commands.ts'
 import { shownEnded } from './problems.ts'
@@ -18,25 +19,32 @@ const NAMES_MAX = 200
 const ENDED_MS = 86_400_000
 const NO_VOTER = 'No voter answers, so the problems of other nodes are missing.'
 const INDEXING = 'This agent is still reading its log, so changes may be missing.'
+const SCOPED = 'This token sees only its own applications. For causes in nodes and roles, ask an operator.'
+/** The kinds of subjects that belong to no application. */
+const OF_CLUSTER: ReadonlySet<string> = new Set(['node', 'role', 'secret'])
 
 export const handlers: HandlersOf<'why'> = {
   async 'why' (call) {
-    const { node, deadlineMs, query: { object, zone = 'UTC' } } = call
+    const { node, deadlineMs, caller: { scope }, query: { object, zone = 'UTC' } } = call
     const clock = clockIn(zone, node.now())
     await waitForApplied(call, node.clusterStatus().appliedIndex) // The state may be ahead of the disk.
-    const history = new History(node)
+    const own = scopedViewOf(scope, node.control())
+    const history = own?.history(node) ?? new History(node)
     const [isIndexed, { problems, complete }, registrations, past] = await Promise.all([
       node.objects.catchUp(history.end, Math.min(INDEX_WAIT_MS, deadlineMs / 2)), node.monitor.problems(deadlineMs),
       node.monitor.records.registrations(deadlineMs), node.monitor.records.ended(node.now() - ENDED_MS, deadlineMs)
     ])
-    const graph = new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
-    const ended = past.ended.map(shownEnded)
+    const graph = own === undefined
+      ? new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
+      : new DependencyGraph(own.control, { problems: own.problems(problems), registrations, silent: null }, own.has)
+    const ended = (own?.ended(past.ended) ?? past.ended).map(shownEnded)
     const mentioned = [...graph.mentioned(), ...ended.map(one => one.object)]
     const find: Find = async text => await findSubjects(text, history, graph, mentioned)
-    const subjects = await find(object)
+    const subjects = (await find(object)).filter(({ kind }) => scope === undefined || !OF_CLUSTER.has(kind))
+    if (subjects.length === 0 && scope !== undefined) throw outsideScope(object, scope)
     if (subjects.length === 0) throw isIndexed ? await unknownObject(object, history, find) : stillIndexing(object)
     const items = await Promise.all(subjects.map(async one => await explain(one, { history, graph, ended, clock })))
-    const gaps = [...isIndexed ? [] : [INDEXING], ...complete ? [] : [NO_VOTER]]
+    const gaps = [...isIndexed ? [] : [INDEXING], ...complete ? [] : [NO_VOTER], ...scope ? [SCOPED] : []]
     return list(call, 'ExplanationList', items.map(one => ({ ...one, notes: [...one.notes, ...gaps] })))
   }
 }
@@ -71,6 +79,11 @@ function clockIn (timeZone: string, now: number): Clock {
 const stillIndexing = (object: string): HivemindError => new HivemindError(errorOf(
   'HIVE_API_NOT_KNOWN', `there is no "${object}" now, and this agent is still reading its log for one that was removed`,
   { hint: 'Try again in a minute.' }))
+
+/** The error is the same whether or not the object exists elsewhere. */
+const outsideScope = (object: string, { apps }: TokenScope): HivemindError => new HivemindError(errorOf(
+  'HIVE_NOT_FOUND', `there is no "${object}" in the applications of this token: ${apps.join(', ')}`,
+  { hint: 'List them: hivemind app list.' }))
 
 async function unknownObject (object: string, history: History, find: Find): Promise<HivemindError> {
   const name = object.slice(object.indexOf('/') + 1)

@@ -1,0 +1,85 @@
+/**
+ * The cluster as a deployer's token sees it: only its own applications. Handlers compute their answers from this view,
+ * and do not filter finished ones, so that no count, order or suggestion tells of anything else.
+ */
+import { coversApp, type TokenScope } from '@hivemind/base'
+import { applicationOf, SHIPPED_ROLES } from '@hivemind/catalogue'
+import { dependenciesOf } from '@hivemind/catalogue/dependencies'
+import type { Resource } from '@hivemind/control'
+import type { ClusterProblem } from '@hivemind/role/protocol'
+import { type Entry, History, type HistorySource, resourceOf } from '../../history/history.ts'
+import type { EndedEpisode } from '../../monitoring/problem-history.ts'
+import type { Applied } from '../../status/local-node.ts'
+import { objectOf } from '../../why/graph.ts'
+
+/** The errors of backups have the address of the repository. */
+const WITHHELD = { cause: 'its details are not shown to this token', remedy: 'Ask an admin to run: hivemind problems' }
+const isWithheld = (role: string): boolean =>
+  SHIPPED_ROLES.some(({ name, monitoring }) => name === role && monitoring?.adminOnly === true)
+
+export class ScopedView {
+  /** The state with only the resources of these applications, and without secrets. */
+  readonly control: Applied
+  readonly #scope: TokenScope
+  readonly #resources: ReadonlyMap<string, Resource>
+  /** The objects that are no resources, such as the service behind a route. */
+  readonly #parts: ReadonlySet<string>
+
+  constructor (scope: TokenScope, control: Applied) {
+    const own = [...control.resources.values()].filter(one => coversApp(scope, applicationOf(one)))
+    this.control = { ...control, resources: new Map(own.map(one => [one.id, one])), secrets: new Map() }
+    this.#scope = scope
+    this.#resources = new Map(own.map(one => [objectOf(one), one]))
+    this.#parts = new Set(own
+      .flatMap(one => dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, name => this.#resources.get(name)))
+      .map(({ object }) => object))
+  }
+
+  /** @param object - as problems name it, such as `app/shop/web` */
+  readonly has = (object: string): boolean => this.#resources.has(object) || this.#parts.has(object) ||
+    coversApp(this.#scope, /^app\/([^/]+)/.exec(object)?.[1])
+
+  problems (all: readonly ClusterProblem[]): readonly ClusterProblem[] {
+    return all.filter(({ object }) => this.has(object)).map(({ dependsOn, causedBy, muted, ...problem }) => ({
+      ...problem, ...isWithheld(problem.role) && WITHHELD, ...dependsOn && { dependsOn: dependsOn.filter(this.has) },
+      ...causedBy && this.has(causedBy.object) && { causedBy },
+      ...muted && { muted: muted.by === 'order' ? muted : { ...muted, reason: 'its cause is known' } }
+    }))
+  }
+
+  /** A route may have belonged to another application before, so what ended before its creation is left out. */
+  ended (all: readonly EndedEpisode[]): readonly EndedEpisode[] {
+    return all
+      .filter(({ object, endedAt }) => this.has(object) && endedAt >= (this.#resources.get(object)?.createdAt ?? 0))
+      .map(one => isWithheld(one.role) ? { ...one, cause: WITHHELD.cause } : one)
+  }
+
+  history (node: HistorySource): History { return new ScopedHistory(node, this.#scope, this.control) }
+}
+
+/** @returns undefined for a caller who sees the whole cluster */
+export const scopedViewOf = (scope: TokenScope | undefined, control: Applied): ScopedView | undefined =>
+  scope && new ScopedView(scope, control)
+
+/** A log that has only the writes of these applications' resources, so a chain of causes ends where it leaves them. */
+class ScopedHistory extends History {
+  readonly #whole: History
+  readonly #scope: TokenScope
+
+  constructor (node: HistorySource, scope: TokenScope, control: Applied) {
+    super({
+      control: () => control, view: () => node.view(), readLog: async (from, limit) => await node.readLog(from, limit),
+      firstIndex: () => node.firstIndex(), readableIndex: () => node.readableIndex(), objects: node.objects
+    })
+    this.#whole = new History(node)
+    this.#scope = scope
+  }
+
+  override async entry (index: number): Promise<Entry | null> {
+    const entry = await this.#whole.entry(index)
+    const written = entry?.type === 'resource-removed' ? await this.#whole.before(entry) : entry
+    if (written?.type !== 'resource-created' && written?.type !== 'resource-changed') return null
+    const { kind } = await this.#whole.resource(resourceOf(written))
+    return coversApp(this.#scope, applicationOf({ ...written.body, kind })) ? entry : null
+  }
+}
