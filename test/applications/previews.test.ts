@@ -76,7 +76,7 @@ t.test('its image is for the processor of the node, and a build for another is r
 })
 
 t.test('it neither sees nor changes the other application, even with its ids and hashes', async t => {
-  for (const noun of ['app', 'image']) {
+  for (const noun of ['app', 'image', 'route', 'volume']) {
     const { stdout } = expectOk(await ci(noun, 'list', '-o', 'json'))
     t.same([stdout.includes(PREVIEW), stdout.includes('bank')], [true, false], `${noun} list`)
   }

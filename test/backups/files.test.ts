@@ -114,6 +114,20 @@ t.test('an operator and bad input get an error, and no file', async t => {
   t.strictSame(readdirSync(to), [])
 })
 
+t.test('a deployer with the grant exec fetches a file of its application, unless that is admin-only', async t => {
+  const file = inFleet('shop', 'blog.yaml')
+  writeFileSync(file, COMPOSE.replace(', "plain:/plain"', '').replace('trap', 'echo post > /uploads/1; sync; trap'))
+  expectOk(await cluster.apply(file, ['-p', 'blog', '--yes']))
+  await type('app backup blog')
+  const token = (await type('access-token create dev --permission deployer --apps shop,blog --grant exec')).trim()
+  const to = t.testdir()
+  t.match(await fetchTo(to, 'invoices', [], token), { code: 4, stderr: /only an admin may do this in shop/ })
+  expectOk(await laptop(['app', 'restore', 'blog', '--volume', 'uploads', '--path', '1', '--to', to], token))
+  t.equal(readFileSync(join(to, '1'), 'utf8'), 'post\n')
+  const { items } = JSON.parse(expectOk(await laptop(['backup', 'list', '-o', 'json'], token)).stdout)
+  t.strictSame([...new Set(items.map(({ subject }: { subject: string }) => subject))].sort(), ['app/blog', 'app/shop'])
+})
+
 const damageProblem = async (subject: string): Promise<unknown> => await until(`the damage of ${subject}`, async () => {
   const { items } = JSON.parse((await cluster.run(['problems', '-o', 'json'])).stdout)
   return items.some(({ type, object }: Record<string, string>) => type === 'backup-damaged' && object === subject)

@@ -53,6 +53,8 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hivemind-deployer app-release-backup': { ...OTHER, release: 1 },
   ...Object.fromEntries(['history', 'promote', 'remove', 'replicas', 'restart', 'restore', 'rollback', 'show']
     .map(verb => [`hivemind-deployer app-${verb}`, OTHER])),
+  'hivemind-backup app-files': { ...OTHER, volume: 'data', path: '', record: '' },
+  'hivemind-backup backup-list': null,
   'hivemind-backup warnings': null,
   'hivemind-deployer app-apply':
     { application: { ...OTHER, services: [{ name: 'web', spec: { image: '?' }, private: {} }] } },
@@ -62,6 +64,7 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hivemind-deployer app-jobs': OTHER,
   'hivemind-deployer app-list': null,
   'hivemind-deployer app-logs': OTHER,
+  'hivemind-deployer app-restore-source': OTHER,
   'hivemind-deployer app-restore-status': OTHER,
   'hivemind-deployer app-run': { ...OTHER, service: 'web' },
   'hivemind-deployer app-runs': OTHER,
@@ -76,9 +79,11 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hypervisor image-upload': null,
   'hypervisor logs': { vm: 'other' },
   'hypervisor upload-part': null,
+  'nginx route-list': null,
   'placement image-add': { name: `app-other.${'a'.repeat(16)}`, sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs' },
   'placement image-list': null,
-  'placement vm-logs': OTHER
+  'placement vm-logs': OTHER,
+  'placement volume-list': null
 }
 
 /** What docs/reference/security.md promises. */

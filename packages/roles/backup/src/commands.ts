@@ -1,7 +1,7 @@
 /** The asks behind the commands `backup` and `app backup`, and the warnings of `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { applicationName, type BackupEntry, type BackupProgress, newestBackupFirst } from '@hivemind/contracts'
-import { type Ask, type AskContext, defineAsk, incomplete, notFound } from '@hivemind/role'
+import { type Ask, type AskContext, coversApp, defineAsk, incomplete, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import type { Config } from './config.ts'
@@ -44,9 +44,11 @@ function entryOf ({ name, subject, at, parts, beforeRelease, isAdminOnly }: Back
   }
 }
 
-function list (view: BackupView, name: string | undefined): BackupEntry[] {
+function list ({ view, caller }: Asked, name: string | undefined): BackupEntry[] {
   const subjects = name === undefined ? Object.values(view.subjects) : [subjectNamed(view, name)]
-  return subjects.flatMap(subject => subject?.backups ?? []).sort(newestBackupFirst).map(entryOf)
+  return subjects.flatMap(subject => subject?.backups ?? [])
+    .filter(({ subject }) => coversApp(caller.scope, /^app\/(.+)/.exec(subject)?.[1]))
+    .sort(newestBackupFirst).map(entryOf)
 }
 
 /** Wait for the worker of a subject. After a new holder or a new subject, that takes up to a second. */
@@ -193,7 +195,8 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
   ),
 
   'backup-list': defineAsk(
-    z.strictObject({ name: name.optional() }), ({ name }, { view }: Asked) => list(view, name), { fromLog: true }
+    z.strictObject({ name: name.optional() }), ({ name }, context: Asked) => list(context, name),
+    { fromLog: true, scoped: { app: null } }
   ),
 
   // The answer names no application and no repository, so the token of a deployer may have it too.
@@ -210,10 +213,13 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
     { needs: 'operator', audit: ({ name }) => name, scoped: { app: ({ name }) => name, grant: 'restores' } }
   ),
 
-  // Like `app exec`, it reads any file of any application. With `reads` it would not be in the audit log.
+  // Like `app exec`, it reads any file of an application. With `reads` it would not be in the audit log.
   'app-files': defineAsk(
     filesInput, (input, context: Asked) => sendFiles(input, holder, context),
-    { needs: 'admin', audit: ({ name, volume, path }) => `${name} ${volume} /${path}` }
+    {
+      needs: 'admin', scoped: { app: ({ name }) => name, grant: 'exec' },
+      audit: ({ name, volume, path }) => `${name} ${volume} /${path}`
+    }
   ),
 
   'app-backup': defineAsk(

@@ -46,7 +46,7 @@ function matches (pattern: string, name: string): boolean {
  * @param scope - undefined for a caller who is not limited by one
  * @param app - undefined for something that belongs to no application. A clone, `APP.shadow-3`, counts as `APP`.
  */
-export const coversApp = (scope: TokenScope | undefined, app: string | undefined): boolean =>
+export const coversApp = (scope: Pick<TokenScope, 'apps'> | undefined, app: string | undefined): boolean =>
   scope === undefined || (!!app && scope.apps.some(pattern => matches(pattern, app.replace(/\.shadow-\d+$/, ''))))
 
 export const coversHost = ({ hosts }: TokenScope, host: string): boolean =>

@@ -100,7 +100,7 @@ export function findLogin (
 export const includesPermission = (one: TokenPermission, other: TokenPermission): boolean =>
   one === 'deployer' || other === 'deployer' ? one === other : PERMISSIONS.indexOf(one) >= PERMISSIONS.indexOf(other)
 
-/** A deployer is a program: its grants could give a person more than that person may do. */
+/** A deployer has no owner: its grants could give a person more than that person may do. */
 function rightsIn (definition: Resource['definition']): Pick<AccessToken, 'permission' | 'scope'> | null {
   const { permission, owner } = definition
   if (isPermission(permission)) return { permission }

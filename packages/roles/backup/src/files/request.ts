@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import {
   applicationName, type FilesMessage, namesInPath, partIn, repositoryAccess
 } from '@hivemind/contracts'
-import { type AskContext, notFound } from '@hivemind/role'
-import { isDamaged } from '@hivemind/system/restic'
+import { type AskContext, notFound, requireApp } from '@hivemind/role'
+import { isDamaged, ResticError } from '@hivemind/system/restic'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import { presentSecret } from '../health/generations.ts'
@@ -33,11 +33,15 @@ export async function * sendFiles (input: Request, holder: Holder, context: Aske
   const { snapshot } = partIn(backup, `${input.name}_${input.volume}`) ?? {}
   if (backup === undefined || snapshot === undefined)
     throw notFound(`there is no backup ${input.record} of ${input.volume}`)
+  // A volume has a subject of its own while no release mounts it, and nothing tells with which rights it was written.
+  const isAdminOnly = backup.isAdminOnly || backup.subject !== `app/${input.name}` ||
+    context.view.subjects[backup.subject]?.isAdminOnly !== false
+  requireApp(context.caller, input.name, { isAdminOnly })
   const access = repositoryAccess.parse(JSON.parse(await context.secret(backup.secret)))
   const onDamage = (): void => {
     const worker = holder.workers.get(backup.subject)
     if (worker !== undefined && presentSecret(worker.subject) === backup.secret)
-      worker.reader.suspicion = 'a file that an admin has asked for is unreadable'
+      worker.reader.suspicion = 'a file that somebody has asked for is unreadable'
   }
   // A shared cache could hide damage.
   const cacheDir = await mkdtemp(join(tmpdir(), 'hivemind-files-'))
@@ -45,6 +49,9 @@ export async function * sendFiles (input: Request, holder: Holder, context: Aske
     const options = { signal: context.signal, cacheDir, onDamage }
     yield * archiveOf({ access, snapshot, options }, namesInPath(input.path))
   } catch (error) {
+    // The errors of restic have the address of the repository, which the token of a deployer must not learn.
+    if (error instanceof ResticError && !isDamaged(error) && context.caller.scope !== undefined)
+      throw new Error('the backup cannot be read; an admin who repeats this command sees why')
     if (!isDamaged(error)) throw error
     throw new Error('the backup is damaged. Try another one with --at, or restore all that is still readable into a ' +
       `copy: hivemind app restore ${input.name} --at ${backup.name} --salvage --as NAME`)

@@ -21,7 +21,7 @@ export const client: RoleClient = {
   extends: {
     'why': async () => (await import('./commands/why.ts')).why,
     'backup verify --app': async () => (await import('./commands/restore.ts')).verifyApplication,
-    'access-token create --apps': async () => (await import('./cluster/compat.ts')).requireScopedTokens
+    'access-token create --apps': async () => (await import('./cluster/token-warnings.ts')).checkScope
   },
   generatedSecrets: /^hivemind-deployer\./
 }

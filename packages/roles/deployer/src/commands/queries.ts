@@ -1,12 +1,15 @@
 /** `hivemind app list`, `show` and `history`: what the log wants, beside what the nodes report. */
 
-import { type AppStatus, applicationName, exposuresOf } from '@hivemind/contracts'
+import { type AppStatus, applicationName, exposuresOf, restoreRequest } from '@hivemind/contracts'
 import { type Ask, type CommandInput, coversApp, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
+import { presentServices } from '../orders/new-release.ts'
 import type { OrderContext } from '../orders/order.ts'
+import { restoreSource } from '../orders/restore.ts'
 import { architecturesRequest, chooseArchitectures } from '../releases/architectures.ts'
+import { unlimitedParts } from '../releases/scope/quota.ts'
 import { progressOf, type ServiceProgress, shadowStatusOf } from '../rollout/progress.ts'
 import { restoreOf } from '../rollout/resources/restores.ts'
 import { findBackupBefore, snapshotStatuses } from '../rollout/snapshots/status.ts'
@@ -103,6 +106,22 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
     appInput,
     ({ name }, { view }: OrderContext) => ({ restore: restoreOf(name, new Snapshot(view)) }),
     { fromLog: true, scoped }
+  ),
+  'app-restore-source': defineAsk(
+    restoreRequest,
+    async (request, context: OrderContext) => {
+      await context.refresh() // The backup may have ended a moment ago.
+      return restoreSource(request, context, Date.now())
+    },
+    { reads: true, needs: 'operator', scoped: { ...scoped, grant: 'exec' } }
+  ),
+  'app-unlimited': defineAsk(
+    z.strictObject({ apps: z.array(z.string().max(64)).max(64) }),
+    (scope, { view }: OrderContext) => [...readApplications(view.resources)]
+      .filter(([app]) => coversApp(scope, app))
+      .map(([app, one]) => ({ app, unlimited: unlimitedParts(app, presentServices(one), new Snapshot(view)) }))
+      .filter(({ unlimited }) => unlimited.length > 0),
+    { fromLog: true }
   ),
   'app-release-backup': defineAsk(
     appInput.extend({ release: z.int().min(1) }),

@@ -38,12 +38,27 @@ export async function restore (request: Request, context: OrderContext, now: num
   checkRestore(request, context.view.capabilities)
   const inventory = inventoryOf(context.view)
   const snapshot = new Snapshot(context.view)
-  const isRemoved =
-    snapshot.find(APP.name, request.name) === undefined && recordedVolumes(request.name, snapshot).length > 0
-  const application = isRemoved ? undefined : findApplication(request.name, inventory.applications)
+  const application = findRestorable(request.name, inventory, snapshot)
   const order = { request, application, inventory, snapshot, context, now, set: randomBytes(6).toString('hex') }
   if (request.cancel) return await cancel(order)
   return request.as === undefined ? await restoreInPlace(order) : await restoreCopy(request.as, order)
+}
+
+/** @returns undefined for an application that was removed, and has left volumes or backups */
+function findRestorable (name: string, inventory: Inventory, snapshot: Snapshot): Application | undefined {
+  const isRemoved = snapshot.find(APP.name, name) === undefined && recordedVolumes(name, snapshot).length > 0
+  return isRemoved ? undefined : findApplication(name, inventory.applications)
+}
+
+/** Without a serving release, the one that was tried last tells which volumes there are, and where they may go. */
+const restoredServices = (application: Application | undefined): readonly ServiceVersion[] =>
+  application === undefined ? [] : servicesOf(application, application.app.serving || application.app.wanted)
+
+/** The backup that a restore would choose. `app restore --path` takes its files from there. */
+export function restoreSource (request: Request, { view }: OrderContext, now: number): RestorePlan['restore'] {
+  const snapshot = new Snapshot(view)
+  const services = restoredServices(findRestorable(request.name, inventoryOf(view), snapshot))
+  return describeRestore(new AppVolumes(request.name, services, snapshot).fromBackup(request, now), '')
 }
 
 function basePlan ({ request: { name }, application, inventory }: Order): Plan {
@@ -62,13 +77,18 @@ function basePlan ({ request: { name }, application, inventory }: Order): Plan {
   }
 }
 
-function answer (
-  plan: Plan, { backup, volumes }: Selection, id: string, more: Partial<RestorePlan['restore']> = {}
-): RestorePlan {
+const answer = (
+  plan: Plan,
+  selection: Selection,
+  id: string,
+  more: Partial<RestorePlan['restore']> = {}
+): RestorePlan => ({ ...plan, restore: { ...describeRestore(selection, id), ...more } })
+
+function describeRestore ({ backup, volumes }: Selection, id: string): RestorePlan['restore'] {
   const source = backup && { record: backup.name, at: new Date(backup.at).toISOString() }
   const shown = volumes.map(({ shown, backup: own }) =>
     own === undefined || own === backup ? shown : { ...shown, at: new Date(own.at).toISOString() })
-  return { ...plan, restore: { id, ...source, volumes: shown, stranded: [], ...more } }
+  return { id, ...source, volumes: shown, stranded: [] }
 }
 
 function backupAdminReasons ({ volumes }: Selection): readonly string[] {
@@ -98,11 +118,10 @@ async function cancel (order: Order): Promise<RestorePlan> {
 const usersOf = (volumes: readonly string[], services: readonly ServiceVersion[]): string[] =>
   services.filter(one => ownVolumes(one).some(volume => volumes.includes(volume))).map(one => one.name)
 
-/** Without a serving release, the one that was tried last tells which volumes there are, and where they may go. */
 async function restoreInPlace (order: Order): Promise<RestorePlan> {
   const { request, request: { name }, application, snapshot, context, set, now } = order
-  const { serving = 0, wanted = 0 } = application?.app ?? {}
-  const services = application === undefined ? [] : servicesOf(application, serving || wanted)
+  const { serving = 0 } = application?.app ?? {}
+  const services = restoredServices(application)
   const volumes = new AppVolumes(name, services, snapshot)
   const selection = request.undo
     ? volumes.fromKeptDisks(request, { set, isAdmin: context.caller.isAdmin })

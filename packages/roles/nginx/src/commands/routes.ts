@@ -1,7 +1,7 @@
 /** `hivemind route`: commands that read and change routes, and purge their caches. */
 import { isDeepStrictEqual } from 'node:util'
 import { isStream, isUdp, type Purge, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS } from '@hivemind/contracts'
-import { type AskContext, type CommandInput, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
+import { type AskContext, type CommandInput, coversApp, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { readKeys } from '../clusters/marks.ts'
 import { formatProblem, supportsAdminTargets } from '../compat.ts'
@@ -122,15 +122,18 @@ function testsOf (name: string, proxy: WebProxy, { view, isHolder }: RouteContex
   return { baseline: proxy.tests.baselineOf(route, candidates), tests: proxy.tests.resultsOf(route, candidates) }
 }
 
-function listRoutes (proxy: WebProxy, { view, isHolder }: RouteContext) {
+function listRoutes (proxy: WebProxy, { view, isHolder, caller }: RouteContext) {
   const { routes, invalid } = proxy.status(view)
-  const served = routes.map(status => ({
+  const isVisible = ({ id }: { readonly id: string }): boolean =>
+    coversApp(caller.scope, view.applications[id]?.application)
+  const served = routes.filter(({ route }) => isVisible(route)).map(status => ({
     name: status.route.name,
     ...definitionText({ ...status.route }),
     instances: isHolder ? status.instances.length : null,
     problem: isHolder ? (routeProblem(status)?.cause ?? '') : ''
   }))
-  const others = invalid.map(({ name, match, to, reason }) => ({ name, match, to, instances: 0, problem: reason }))
+  const others = invalid.filter(isVisible)
+    .map(({ name, match, to, reason }) => ({ name, match, to, instances: 0, problem: reason }))
   return [...served, ...others].sort((one, other) => one.match < other.match ? -1 : 1)
 }
 
@@ -187,7 +190,8 @@ async function showRoute (text: string, proxy: WebProxy, context: RouteContext) 
 
 function reads (proxy: WebProxy): RouteAsks {
   return {
-    'route-list': defineAsk(z.strictObject({}), (_, context) => listRoutes(proxy, context), { fromLog: true }),
+    'route-list': defineAsk(z.strictObject({}), (_, context) => listRoutes(proxy, context),
+      { fromLog: true, scoped: { app: null } }),
     'route-show': defineAsk(z.strictObject({ route }),
       async ({ route }, context) => await showRoute(route, proxy, context), { fromLog: true }),
     'route-test': defineAsk(z.strictObject({

@@ -27,10 +27,10 @@ export const hivemindBackup: ShippedRole = {
     {"name":"backup-enable","reads":false,"permission":{"needs":"admin"}},
     {"name":"backup-read-back","reads":false,"permission":{"needs":"operator"}},
     {"name":"backup-repair","reads":false,"permission":{"needs":"admin"}},
-    {"name":"backup-list","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"backup-list","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"warnings","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"snapshot-upload","reads":false,"permission":{"needs":"operator","scoped":{"grant":"restores"}}},
-    {"name":"app-files","reads":false,"permission":{"needs":"admin"}},
+    {"name":"app-files","reads":false,"permission":{"needs":"admin","scoped":{"grant":"exec"}}},
     {"name":"app-backup","reads":false,"permission":{"needs":"operator"}}
   ],
   actions: [],

@@ -35,6 +35,8 @@ export const hivemindDeployer: ShippedRole = {
     {"name":"app-architectures","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-show","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-restore-status","reads":true,"permission":{"needs":"viewer","scoped":{}}},
+    {"name":"app-restore-source","reads":true,"permission":{"needs":"operator","scoped":{"grant":"exec"}}},
+    {"name":"app-unlimited","reads":true,"permission":{"needs":"viewer"}},
     {"name":"app-release-backup","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-history","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-replicas","reads":true,"permission":{"needs":"viewer","scoped":{}}},

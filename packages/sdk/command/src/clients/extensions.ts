@@ -3,7 +3,7 @@
  * its role is enabled.
  */
 import type { Client, Explanation, Role } from '@hivemind/api'
-import type { ExitCode } from '@hivemind/base'
+import type { ExitCode, TokenScope } from '@hivemind/base'
 import type { LogLine } from '@hivemind/contracts'
 import type { RoleSection } from '../configuration/section.ts'
 import type { Context } from '../context.ts'
@@ -22,8 +22,8 @@ export interface Extensions {
   readonly 'node drain --undo': (context: Context, nameOrId: string) => Promise<void>
   /** Shut down the guests of a node whose agent has stopped. Resolves with the guests that were running. */
   readonly 'agent stop --guests': (dataDir: string) => Promise<readonly StoppedGuest[]>
-  /** Throw if the cluster cannot enforce a token that is limited to some applications. */
-  readonly 'access-token create --apps': (client: Client) => Promise<void>
+  /** Throw if the cluster cannot enforce a token that is limited to some applications. Resolves with warnings. */
+  readonly 'access-token create --apps': (context: Context, scope: TokenScope) => Promise<readonly string[]>
   /** Do what must be done before the admin discards the old recovery key. */
   readonly 'secret rotate': (context: Context) => Promise<void>
   /** Test the newest backup of an application, and show the result. */

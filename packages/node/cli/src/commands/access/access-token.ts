@@ -1,6 +1,6 @@
 /** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
 import { newAccessToken } from '@hivemind/api'
-import { EXIT, type ExitCode, ipFamily, readScope } from '@hivemind/base'
+import { EXIT, type ExitCode, ipFamily, readScope, type TokenScope } from '@hivemind/base'
 import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
   ageText, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten
@@ -19,6 +19,12 @@ function networksIn (text: string): string[] {
       throw usageError(`--from has "${network}", expected a network such as 10.0.9.0/24, or an address`)
   }
   return networks
+}
+
+/** @returns warnings @throws {HivemindError} if the cluster cannot enforce the scope */
+async function checkScope (context: Context, scope: TokenScope): Promise<readonly string[]> {
+  const checks = await ROLE_CLIENTS.extensionsOf('access-token create --apps')
+  return (await Promise.all(checks.map(async check => await check(context, scope)))).flat()
 }
 
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/
@@ -54,10 +60,10 @@ export const accessTokenCreate = defineCommand({
     const { person: owner = '', ttl, reason } = options
     const permission = chosen('--permission', options.permission, tokenPermissionOption.choices)
     const scope = scopeIn(permission, options)
-    if (scope !== undefined && owner !== '') throw usageError('a deployer is a program: remove --person')
+    if (scope !== undefined && owner !== '')
+      throw usageError('a deployer has rights of its own: remove --person, and name the token after its user')
     const client = await context.client()
-    if (scope !== undefined)
-      for (const check of await ROLE_CLIENTS.extensionsOf('access-token create --apps')) await check(client)
+    const warnings = scope === undefined ? [] : await checkScope(context, scope)
     const limits = scope && {
       scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] }
     }
@@ -73,6 +79,7 @@ export const accessTokenCreate = defineCommand({
     const rights = scope === undefined ? permission : `${permission} (${scopeText(scope)})`
     if (context.output.form === 'table')
       context.progress.hint(`${name}: ${rights}, ${formatDuration(ttl)}; it is not shown again`)
+    for (const warning of warnings) context.progress.print(`warning: ${warning}`)
     return EXIT.ok
   }
 })

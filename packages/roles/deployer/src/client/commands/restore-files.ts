@@ -6,14 +6,16 @@ import { join, posix } from 'node:path'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
 import { paint, printable, reasonOf, sign } from '@hivemind/command/output'
-import { valueIn } from '@hivemind/command/roles'
+import { valueIn, withRetries } from '@hivemind/command/roles'
 import { BACKUP_ROLE, type FilesMessage, type LeftOutFile, namesInPath, type RestorePlan } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { askDeployer } from '../cluster/requests.ts'
 
 export const fileOptions = {
   path: {
     kind: 'text', value: 'PATH',
-    about: 'Fetch only this file or folder of one --volume to this machine, and change nothing. It needs an admin.'
+    about: 'Fetch only this file or folder of one --volume to this machine, and change nothing. It needs the ' +
+      'right of app exec.'
   },
   to: { kind: 'text', value: 'DIR', about: 'The folder that gets what --path names; by default the current one.' }
 } as const
@@ -36,14 +38,16 @@ function readRequest (options: Options): { readonly path: string, readonly targe
   return { path: names.join('/'), target: join(to, names.at(-1) ?? volume) }
 }
 
-/** @param planRestore - chooses the backup. What would refuse that restore does not matter, since nothing changes */
+/** @param wanted - the backup, as for `--at` */
 export async function restoreFiles (
-  context: Context, name: string, options: Options, planRestore: () => Promise<RestorePlan>
+  context: Context, name: string, options: Options, wanted: string | undefined
 ): Promise<ExitCode> {
   const { path, target } = readRequest(options)
   const { expectFreeTarget, unpackArchive } = await import('@hivemind/command/unpack')
   expectFreeTarget(target)
-  const { record = '', at = '', volumes } = (await planRestore()).restore
+  const request = { name, volumes: [options.volume], at: wanted }
+  const { record = '', at = '', volumes } = await withRetries(context, 'Nothing was written.', async () =>
+    await askDeployer<RestorePlan['restore']>(context, 'app-restore-source', request, { reads: true }))
   const volume = volumes[0]?.name ?? ''
   const messages = fetchMessages(context, { name, volume, path, record }, options.reason)
   try {

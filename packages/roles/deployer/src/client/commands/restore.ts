@@ -84,10 +84,9 @@ export const appRestore = defineCommand({
       ...options.salvage && { salvage: true }
     }
     const { output } = context
-    const planRestore = (): Promise<RestorePlan> => withRetries(context, 'No restore was ordered.', async () =>
+    if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, at)
+    const planned = await withRetries(context, 'No restore was ordered.', async () =>
       await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }))
-    if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, planRestore)
-    const planned = await planRestore()
     if (options['dry-run']) {
       output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
       return planned.refusals.length === 0 ? EXIT.ok : EXIT.conflict

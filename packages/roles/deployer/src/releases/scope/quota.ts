@@ -129,9 +129,16 @@ export function limitNotes (filed: readonly NamedSpec[], limited: readonly Named
   return listed('it counts against a quota, so it has limits that its file does not name', added)
 }
 
+const withoutLimit = (services: readonly NamedSpec[]): string[] =>
+  [...limitsOf(services.filter(({ spec }) => !isLegacySpec(spec)))]
+    .flatMap(([what, mib]) => mib === undefined ? what : [])
+
+/** What a deployer would be refused for, if it applied the present file again. */
+export const unlimitedParts = (app: string, present: readonly NamedSpec[], snapshot: Snapshot): string[] =>
+  withoutLimit(withDefaultLimits(app, present, present, snapshot))
+
 export function unlimitedRefusals (services: readonly NamedSpec[]): string[] {
-  const limits = limitsOf(services.filter(({ spec }) => !isLegacySpec(spec)))
   return listed(
     'a quota needs limits, so apply the file with "mem_limit" for services and "x-hivemind.size" for volumes. ' +
-    'These have none today', [...limits].flatMap(([what, mib]) => mib === undefined ? [what] : []))
+    'These have none today', withoutLimit(services))
 }

@@ -1,6 +1,6 @@
 /** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
 import { APPLICATION_TAG, hasDisks } from '@hivemind/contracts'
-import { defineAsk, didYouMean, notFound, type ResourceRow, steadyNow } from '@hivemind/role'
+import { coversApp, defineAsk, didYouMean, notFound, type ResourceRow, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { isProtected, isStandby, isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
@@ -60,16 +60,17 @@ export async function createMissingVolumes (
 
 const backupsIn = ({ rows }: PlacementView) => backupStatuses([...rows.values()], steadyNow())
 
-function describeVolume (volume: Volume, { view, isHolder }: PlacementAskContext, backups = backupsIn(view)) {
+function describeVolume (volume: Volume, { view, isHolder, caller }: PlacementAskContext, backups = backupsIn(view)) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = lastFact(volume, view)?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
   const standby = standbyStatus(volume, view, steadyNow())
   const application = volume.tags[APPLICATION_TAG]
+  const containers = containersOf(volume, view).filter(({ replica }) => coversApp(caller.scope, replica?.application))
   return {
     name: volume.volumeName, state: state !== 'stopped' ? state : hasDisks(volume) ? 'ready' : 'empty', node,
     size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
-    containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
+    containers: containers.map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
     ...application !== undefined && { application }, ...volume.backup !== undefined && { backup: volume.backup },
     ...backups.get(volume.volumeName) ?? (volume.backup !== undefined && { saved: 'never' }),
@@ -139,10 +140,11 @@ export const volumeAsks: Asks = {
     (_, context) => {
       const backups = backupsIn(context.view)
       return volumesIn(context.view)
+        .filter(({ tags }) => coversApp(context.caller.scope, tags[APPLICATION_TAG]))
         .map(one => describeVolume(one, context, backups))
         .sort((one, other) => (one.name < other.name ? -1 : 1))
     },
-    { fromLog: true }
+    { fromLog: true, scoped: { app: null } }
   ),
   'volume-show': defineAsk(
     z.strictObject({ name }),
