@@ -104,6 +104,8 @@ export const RELEASE = defineKind('hivemind-release', {
   origin: z.enum(['apply', 'rollback', 'restart', 'restore']).describe('The command that made it.'),
   restores: z.int().min(1).optional().describe('For a rollback or restart, the applied release that it repeats.'),
   author: z.string().describe('Who ordered it.'),
+  commit: z.string().optional().describe('The Git commit of its files, as the client named it.'),
+  message: z.string().optional().describe('The reason that its author gave.'),
   at: count('When, in milliseconds since 1970.'),
   services: z.record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
     .describe('By service, the number of its revision and of its replicas.'),

@@ -81,6 +81,8 @@ export const applyRequest = z.strictObject({
   application: compiledApplication,
   /** The `version` of the plan that the caller has seen; 0 for a new application. Only a dry run may leave it out. */
   version: z.int().min(0).optional(),
+  /** The commit of the caller's checkout, for the history. It is no part of the content, and so changes nothing. */
+  commit: z.string().regex(/^[0-9a-f]{7,64}(-dirty)?$/).optional(),
   canaryPercent: z.int().min(1).max(99).optional(),
   shadow: boundedShadowOrder.optional(),
   /** It makes a new application a preview, which is removed this long after its last `apply`. */
@@ -198,6 +200,10 @@ export interface ReleaseStatus {
   readonly origin: string
   readonly author: string
   readonly at: string
+  /** The Git commit that its author's client named, with `-dirty` if files had changed; empty or absent if unknown. */
+  readonly commit?: string
+  /** The `--reason` of its order; empty or absent without one. */
+  readonly message?: string
   /** Services that it added, changed or removed. */
   readonly changed: readonly string[]
   /** The verdict of its shadow; `failed` if the clone did not work, and empty without a shadow. */

@@ -96,10 +96,11 @@ export async function restart (
 /** The request for a release that repeats an earlier one. */
 function repeating (
   release: Release, services: readonly WantedService[], application: Application
-): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules' | 'variables'> {
+): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules' | 'variables' | 'commit'> {
   const present = servicesOf(application, currentRelease(application.app))
   const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
-  return { app: release.app, restores: originalRelease(release), services, schedules, variables: release.variables }
+  const { app, variables, commit } = release
+  return { app, restores: originalRelease(release), services, schedules, variables, ...commit && { commit } }
 }
 
 function refuseJob ({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>): void {

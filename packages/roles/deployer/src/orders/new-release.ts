@@ -48,7 +48,7 @@ import { readPrivateParts, SecretNames } from './private-parts.ts'
 /** How a release is tried. */
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
 
-export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at' | 'variables'>, Terms {
+export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at' | 'variables' | 'commit'>, Terms {
   /** The new lifetime of a preview. */
   readonly preview?: Preview | undefined
   readonly services: readonly WantedService[]
@@ -98,7 +98,7 @@ export async function orderRelease (
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
   const draft = draftFor({ ...request, services, schedules }, application, parts)
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
-  const writes = writesFor({ ...head, number, author: context.caller.author }, draft, parts, request, marks)
+  const writes = writesFor({ ...head, number, ...authorshipOf(context) }, draft, parts, request, marks)
   const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
     (app.canaryPercent ?? canaryPercent) !== canaryPercent
   const changed = draft.changed || movesCanary
@@ -145,6 +145,12 @@ export async function orderRelease (
     await changeApp(application, app => ({ ...app, ...marks, version: app.version + 1, canaryPercent }), context)
   })
 }
+
+/** The log has the whole reason. */
+const MESSAGE_MAX = 200
+
+const authorshipOf = ({ caller: { author, reason } }: OrderContext): Pick<Release, 'author' | 'message'> =>
+  ({ author, ...reason && { message: reason.slice(0, MESSAGE_MAX).toWellFormed() } })
 
 const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
   ...imageRefusals(app, draft.services, inventory, dryRun),

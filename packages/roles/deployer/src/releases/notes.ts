@@ -1,6 +1,6 @@
 /** What a plan tells besides its changes: consequences that its reader may not expect. Pure. */
 import {
-  GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
+  exposuresOf, GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import { isLegacySpec } from '../compat.ts'
@@ -75,11 +75,19 @@ function earlierRevisionNotes (services: readonly DraftedService[], present: rea
   return listed(text, kept.map(({ name }) => name))
 }
 
+/** A host that only moves to another service is not given up. */
+function givenUpNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
+  const kept = new Set(exposuresOf(services).map(({ at }) => at))
+  const lost = exposuresOf(serving).map(({ at }) => at).filter(at => !kept.has(at))
+  return listed('this release gives up these hosts and ports', lost)
+}
+
 export function notesOf (
   { services, changed }: Draft, application: Application | undefined, members: readonly MemberRow[], isCanary: boolean
 ): string[] {
   const { app } = application ?? {}
   const present = application === undefined ? [] : servicesOf(application, currentRelease(application.app))
+  const serving = application === undefined ? [] : servicesOf(application, application.app.serving)
   const before = volumesOf(present)
   const mounted = volumesOf(services)
   const isExposed = services.some(({ spec }) => spec.routes.length + spec.ports.length > 0)
@@ -89,7 +97,8 @@ export function notesOf (
     ...isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : [],
     ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
-    ...stopNotes(services, application === undefined ? [] : servicesOf(application, application.app.serving)),
+    ...givenUpNotes(services, serving),
+    ...stopNotes(services, serving),
     ...addressNotes(services),
     ...earlierRevisionNotes(services, present),
     ...listed('these volumes are no longer used, and keep their data', [...before].filter(name => !mounted.has(name))),

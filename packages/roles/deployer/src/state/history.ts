@@ -66,14 +66,14 @@ export function rollbackTarget (application: Application): Release | undefined {
 export function historyOf (application: Application): ReleaseStatus[] {
   const { app } = application
   return newestFirst(application).map((release, index, all) => {
-    const { number, origin, restores, author } = release
+    const { number, origin, restores, author, commit = '', message = '' } = release
     const before = all.slice(index + 1).find(one => ['serving', 'retired'].includes(releaseState(app, one.number)))
     const state = releaseState(app, number)
     const { failure, shadow } = app.rollout?.release === number ? app.rollout : {}
     const past = app.past.find(one => one.release === number)
     return {
       release: number, state, origin: origin === 'rollback' ? `rollback to ${restores}` : origin, author,
-      at: new Date(release.at).toISOString(), changed: changedIn(release, before),
+      at: new Date(release.at).toISOString(), commit, message, changed: changedIn(release, before),
       replica: (failure ?? shadow)?.replica ?? '', verdict: (shadow ?? past)?.verdict ?? '',
       reason: (failure ?? shadow ?? past)?.reason ?? ''
     }

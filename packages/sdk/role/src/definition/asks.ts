@@ -12,6 +12,8 @@ import type { Self } from '../state/state.ts'
 export interface Caller {
   /** As the log names it, such as `person:ann@b`; empty for the agent itself. */
   readonly author: string
+  /** Its `--reason`, if it gave one. */
+  readonly reason?: string
   /** Whether it could send this ask if that needed an admin. */
   readonly isAdmin: boolean
   /** Set for a token with the permission `deployer`, which reaches only asks with `scoped`. */

@@ -48,9 +48,9 @@ export function checkAsk (
   return { ask, input }
 }
 
-export const callerOf = ({ author = '', asker }: AskTerms): Caller => ({
+export const callerOf = ({ author = '', asker, reason }: AskTerms): Caller => ({
   author, isAdmin: asker === undefined || missingRight({ needs: 'admin' }, asker) === null,
-  ...asker?.scope && { scope: asker.scope }
+  ...asker?.scope && { scope: asker.scope }, ...reason && { reason }
 })
 
 /** The same error, for an ask that may have changed something before it. */

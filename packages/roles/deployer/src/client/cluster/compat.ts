@@ -44,7 +44,7 @@ function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectServ
 }
 
 /**
- * Ask `app-apply`. A deployer of release 0.1.3 declines the field `safeguards`, and is asked again without it. Its
+ * Ask `app-apply`. A deployer of release 0.1.3 declines `safeguards` and `commit`, and is asked without them. Its
  * answer tells that, and no capability, so that the safeguards hold as soon as the deployer's node is upgraded.
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED if that deployer would drop a volume which the file keeps by its `name`
@@ -55,7 +55,7 @@ export async function askToApply (context: Context, request: ApplyRequest, optio
   } catch (error) {
     if (!(error instanceof HivemindError && /Unrecognized key.*"safeguards"/.test(error.message))) throw error
   }
-  const { safeguards: { volumeAliases = {}, unset = [] } = {}, ...known } = request
+  const { safeguards: { volumeAliases = {}, unset = [] } = {}, commit: _commit, ...known } = request
   if (Object.keys(volumeAliases).length > 0) {
     const { notes } = await askDeployer<Plan>(context, 'app-apply', known, { dryRun: true })
     const message = 'release 0.1.3 ignores the "name" of a volume: keep its old key until all nodes are upgraded'

@@ -22,6 +22,7 @@ import { NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
 import { BUILDERS, chooseBuilder } from '../images/builder.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
+import { findCommit } from './commit.ts'
 import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
 import {
   canaryOption, emptyOption, expiresOption, parseCanary, parseLifetime, shadowOf, shadowOptions
@@ -75,10 +76,11 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     // then cannot overwrite a release that somebody else orders during the builds.
     const tried = await dryRunOrder(context, { application: images.application, ...terms })
     throwIfRefused(tried)
+    const commit = await findCommit(project.directory, context.io.env)
     await images.provide(context, options.builder)
     const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
     await confirmLosses(context, request, options.yes)
-    const plan = await sendOrder(context, request, options.reason)
+    const plan = await sendOrder(context, { ...request, commit }, options.reason)
     const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
     const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
     return await followRollout(
