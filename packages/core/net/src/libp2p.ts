@@ -1,4 +1,5 @@
 /** The network over libp2p: creates the parts and connects them. */
+import type { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
@@ -24,9 +25,10 @@ import {
 } from './net.ts'
 import { Broadcasts } from './protocols/broadcasts.ts'
 import { notConnected, requestFrames, streamHandler } from './protocols/bulk.ts'
-import { call } from './protocols/calls.ts'
+import { call, reach } from './protocols/calls.ts'
 import { JOIN, joinHandler, requestJoin, SIGNED_JOIN } from './protocols/join-requests.ts'
 import { Keepalive } from './protocols/keepalive.ts'
+import { openTunnel, tunnelHandler } from './protocols/tunnels.ts'
 import { KEEPALIVE, protocolName } from './streams.ts'
 import { frameTransport } from './transport/index.ts'
 
@@ -41,6 +43,7 @@ class Libp2pNet implements Net {
   readonly #keepalive: Keepalive
   readonly #addressCheck: AddressCheck
   readonly #bulkConnections: BulkConnections
+  readonly #tunnelConnections: BulkConnections
   readonly #stalledConnections: StalledConnections
   readonly #broadcasts: Broadcasts
   #node: Awaited<ReturnType<typeof createNode>> | undefined
@@ -69,6 +72,7 @@ class Libp2pNet implements Net {
     })
     this.#keepalive = new Keepalive(this.self, this.#peers, events)
     this.#bulkConnections = new BulkConnections(this.#peers)
+    this.#tunnelConnections = new BulkConnections(this.#peers)
     this.#addressCheck = new AddressCheck(this.#peers)
     this.#stalledConnections = new StalledConnections(this.#peers, events)
     this.#broadcasts = new Broadcasts(options.identity, this.#peers, events)
@@ -187,6 +191,18 @@ class Libp2pNet implements Net {
     }
   }
 
+  async tunnel (to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex> {
+    const node = this.#runningNode()
+    const { peer, connection: shared } = await reach(node, this.#peers, to, signal)
+    const { connection = shared, release } = await this.#tunnelConnections.acquire(node, peer, signal)
+    try {
+      return (await openTunnel(connection, frame, signal, peer.counters)).once('close', release)
+    } catch (error) {
+      release()
+      throw error
+    }
+  }
+
   async broadcast (message: Uint8Array): Promise<number> { return await this.#broadcasts.send(message) }
   async joinBroadcasts (): Promise<void> { await this.#broadcasts.join() }
 
@@ -220,6 +236,8 @@ class Libp2pNet implements Net {
     for (const [protocol, [answer, maxInboundStreams]] of Object.entries(answering))
       await node.handle(
         protocolName(protocol), streamHandler(this.#peers, this.#events, answer), { ...limits, maxInboundStreams })
+    const tunnels = { maxInboundStreams: NET_LIMITS.tunnelsMax, maxOutboundStreams: NET_LIMITS.tunnelsMax }
+    await node.handle(protocolName('tunnel'), tunnelHandler(this.#peers, this.#events), tunnels)
     await this.#broadcasts.start(node)
   }
 

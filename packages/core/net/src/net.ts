@@ -11,6 +11,7 @@
  *    it comes each time that a dial fails.
  * 4. Memory is bounded: frames beyond the send budget are dropped and counted, bulk data waits for its reader.
  */
+import type { Duplex } from 'node:stream'
 import type { NodeId } from '@hivemind/base'
 import type { Identity } from './identity.ts'
 
@@ -57,6 +58,8 @@ export interface NetEvents {
   onPull (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
   /** An admitted peer calls. The answer is sent and ends as in `onPull`. */
   onCall (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
+  /** An admitted peer has opened a tunnel. Without this function it is closed. */
+  onTunnel? (frame: Uint8Array, tunnel: Duplex): void
   /**
    * A broadcast that an admitted node has signed. Each comes once, if it is not lost; none comes of this node. Without
    * this function they are only forwarded.
@@ -203,6 +206,13 @@ export interface Net {
    *   HIVE_NET_UNSUPPORTED: it did not get the request. HIVE_NET_CUT: the answer is not complete.
    */
   call (to: NodeId, frame: Uint8Array, signal: AbortSignal, large?: boolean): AsyncIterable<Uint8Array>
+  /**
+   * Open a stream of bytes in both directions to an admitted peer. Destroying one end closes the other.
+   *
+   * @param signal - only ends the attempt to open it
+   * @throws {HivemindError} as `call`
+   */
+  tunnel (to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex>
   /**
    * Send a message to all admitted nodes that are connected, directly or through others. It may be lost.
    *

@@ -2,6 +2,7 @@
  * What the agent does only for nodes, clients and logs of earlier releases. Each item names the release that needs it.
  * This file is loaded at startup, so it imports little.
  */
+import { errorOf } from '@hivemind/api'
 import { HivemindError, isOlder, type NodeId } from '@hivemind/base'
 import { OLD_WORDS, shippedRoleAt, shippedRoleOf } from '@hivemind/catalogue'
 import {
@@ -81,6 +82,12 @@ export const lacksAdmission = (error: unknown): boolean =>
 export const explainRefusedMove = (error: unknown): unknown =>
   error instanceof HivemindError && error.code === 'HIVE_FACT_RESERVED'
     ? new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', 'moving a role needs release 0.1.4 on the leader'))
+    : error
+
+/** An agent of 0.1.3 carries no tunnels, even if its role has been started from newer programs. */
+export const explainRefusedTunnel = (error: unknown, node: string): unknown =>
+  error instanceof HivemindError && error.code === 'HIVE_NET_UNSUPPORTED'
+    ? new HivemindError(errorOf('HIVE_TUNNEL_UNSUPPORTED', `the agent of ${node} is older than release 0.1.4`))
     : error
 
 /** Logged for a cron job that release 0.1.0 ran on other days. */

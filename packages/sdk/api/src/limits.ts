@@ -27,6 +27,8 @@ export const API_LIMITS = {
   callLineBytesMax: 4 * 1024 * 1024 + 64 * 1024,
   /** Calls of a client before it switches to NDJSON RPC, so that short commands do not open a second connection. */
   callsBeforeLines: 8,
+  /** Message of a client on the WebSocket of a tunnel. The first one has the ask, with a command and its variables. */
+  tunnelMessageBytesMax: 256 * 1024,
   /** Row of a stream: an entry as JSON with escapes. */
   rowBytesMax: 16 * 1024 * 1024
 } as const
@@ -42,6 +44,10 @@ export const API_TIMES = {
   heartbeatMs: 5_000,
   /** Idle timeout after which a client reconnects a stream. */
   silenceMs: 15_000,
+  /** Both ends of a tunnel send a heartbeat so often, since agents close a connection that is idle for nine seconds. */
+  tunnelHeartbeatMs: 3_000,
+  /** After this silence, the other end of a tunnel counts as lost. */
+  tunnelSilenceMs: 45_000,
   /** Time to collect events for the next batch while another one is in flight. */
   gatherMs: 25,
   /** First and maximum retry delay. */
@@ -60,3 +66,5 @@ export const REQUEST_ID_HEADER = 'x-request-id'
 /** Path and protocol name for upgrading an HTTP connection to NDJSON RPC. */
 export const CALLS_PATH = '/v1/calls'
 export const CALLS_PROTOCOL = 'hivemind-calls'
+/** Path of the WebSocket that carries a tunnel. */
+export const TUNNEL_PATH = '/v1/tunnel'

@@ -36,7 +36,7 @@ export const streamHandler = (
   }
 }
 
-function bulkWriter (stream: Stream, counters: PeerCounters): BulkWriter {
+export function bulkWriter (stream: Stream, counters: PeerCounters): BulkWriter {
   const gone = new AbortController()
   onClose(stream, () => gone.abort(interrupted('the reader closed the stream')))
   return {
@@ -102,29 +102,38 @@ export async function * requestFrames (
   try {
     const buffer = readInto(stream, counters)
     sendOn(stream, bytes)
-    while (true) {
-      const frame = buffer.frames.shift()
-      if (frame !== undefined) {
-        buffer.bytes -= frame.byteLength
-        resumeIfRead(stream, buffer)
-        yield frame
-        signal.throwIfAborted()
-      } else if (buffer.error !== undefined) {
-        signal.throwIfAborted()
-        throw buffer.error
-      } else if (buffer.ended) return
-      else await new Promise<void>(resolve => { buffer.wake = resolve })
-    }
+    yield * framesIn(stream, buffer, signal)
   } finally {
     signal.removeEventListener('abort', onAbort)
     stream.abort(new Error('the request is over'))
   }
 }
 
+/** Yield frames as they arrive, and let more come as they are read. */
+export async function * framesIn (
+  stream: Stream, buffer: ReadBuffer, signal?: AbortSignal
+): AsyncGenerator<Uint8Array, void, void> {
+  while (true) {
+    const frame = buffer.frames.shift()
+    if (frame !== undefined) {
+      buffer.bytes -= frame.byteLength
+      resumeIfRead(stream, buffer)
+      yield frame
+      signal?.throwIfAborted()
+    } else if (buffer.error !== undefined) {
+      signal?.throwIfAborted()
+      throw buffer.error
+    } else if (buffer.ended) return
+    else await new Promise<void>(resolve => { buffer.wake = resolve })
+  }
+}
+
 export const notConnected = (id: NodeId): HivemindError =>
   new HivemindError(errorOf('HIVE_NET_NOT_CONNECTED', `${id} is not connected or not admitted`))
 
-async function openStream (connection: Connection, protocol: StreamProtocol, signal: AbortSignal): Promise<Stream> {
+export async function openStream (
+  connection: Connection, protocol: StreamProtocol | 'tunnel', signal: AbortSignal
+): Promise<Stream> {
   try {
     const either = AbortSignal.any([signal, AbortSignal.timeout(NET_LIMITS.streamOpenTimeoutMs)])
     return await connection.newStream(protocolName(protocol), { signal: either })
@@ -139,7 +148,7 @@ async function openStream (connection: Connection, protocol: StreamProtocol, sig
   }
 }
 
-function readInto (stream: Stream, counters: PeerCounters): ReadBuffer {
+export function readInto (stream: Stream, counters: PeerCounters): ReadBuffer {
   const wake = (): void => undefined
   const buffer: ReadBuffer = { frames: [], bytes: 0, paused: false, ended: false, error: undefined, wake }
   const finish = (error?: Error): void => {

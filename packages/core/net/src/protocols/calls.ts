@@ -24,11 +24,19 @@ export async function * call (
 ): AsyncGenerator<Uint8Array, void, void> {
   checkLength(frame.byteLength, LIMITS.frameBytesMax)
   signal.throwIfAborted()
+  const { peer, connection } = await reach(node, peers, to, signal, own)
+  yield * requestFrames(connection, 'call', frame, signal, peer.counters)
+}
+
+/** Find an admitted peer, and dial it if it has no connection. */
+export async function reach (
+  node: Pick<Libp2p, 'dial'>, peers: PeerConnections, to: NodeId, signal: AbortSignal, own?: Connection
+): Promise<{ readonly peer: Peer, readonly connection: Connection }> {
   const peer = peers.find(to)
   if (peer?.options.admitted !== true) throw notConnected(to)
   const connection = own ?? peers.first(to) ?? await dial(node, peer, signal)
   if (!peers.isAdmitted(to)) throw notConnected(to) // That may have changed during the dial.
-  yield * requestFrames(connection, 'call', frame, signal, peer.counters)
+  return { peer, connection }
 }
 
 async function dial (node: Pick<Libp2p, 'dial'>, { id, options }: Peer, signal: AbortSignal): Promise<Connection> {

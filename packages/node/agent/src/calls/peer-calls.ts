@@ -5,6 +5,7 @@
  * A handler yields its answer as JSON values, and waits while the caller does not read. A call is answered where it
  * arrives and never forwarded, so there are no loops.
  */
+import type { Duplex } from 'node:stream'
 import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemind/base'
 import { type BulkWriter, type Net, type NetEvents, netErrorOf } from '@hivemind/net'
 import { decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from '@hivemind/wire'
@@ -30,7 +31,7 @@ export class PeerCalls {
   /** Create the network, and answer the calls that it receives. */
   connect (makeNet: (events: NetEvents) => Net): (events: Omit<NetEvents, 'onCall'>) => Net {
     return events => {
-      this.#net = makeNet({ ...events, onCall: async (...call) => await this.#receive(...call) })
+      this.#net = makeNet({ ...events, onTunnel, onCall: async (...call) => await this.#receive(...call) })
       return this.#net
     }
   }
@@ -44,8 +45,7 @@ export class PeerCalls {
   async * call (
     to: NodeId, name: string, input: unknown, signal: AbortSignal, large = false
   ): AsyncGenerator<unknown, void, void> {
-    if (this.#net === null) throw new HivemindError(sharedErrorOf('HIVE_AGENT_STOPPING', 'the network is not running'))
-    for await (const bytes of this.#net.call(to, encodeCall({ name, input }), signal, large)) {
+    for await (const bytes of this.#runningNet().call(to, encodeCall({ name, input }), signal, large)) {
       const frame = decodeCallFrame(bytes)
       if (frame.type === 'error') throw new HivemindError(frame.error)
       if (frame.type === 'value') yield frame.value
@@ -56,6 +56,16 @@ export class PeerCalls {
   async ask (to: NodeId, name: string, input: unknown, signal: AbortSignal): Promise<unknown> {
     for await (const value of this.call(to, name, input, signal)) return value
     throw new HivemindError(netErrorOf('HIVE_NET_REFUSED', `${to} ended the call "${name}" without an answer`))
+  }
+
+  /** Connect to the role on another node that has issued a ticket. @throws {HivemindError} HIVE_NET_* */
+  async tunnel (to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
+    return await this.#runningNet().tunnel(to, Buffer.from(ticket), signal)
+  }
+
+  #runningNet (): Net {
+    if (this.#net === null) throw new HivemindError(sharedErrorOf('HIVE_AGENT_STOPPING', 'the network is not running'))
+    return this.#net
   }
 
   async #receive (from: NodeId, bytes: Uint8Array, stream: BulkWriter): Promise<void> {
@@ -75,6 +85,13 @@ export class PeerCalls {
       this.#served--
     }
   }
+}
+
+/** The ticket is all the permission that the other node needs. */
+function onTunnel (ticket: Uint8Array, tunnel: Duplex): void {
+  import('./tunnel-relay.ts')
+    .then(({ connectToRole, relay }) => relay(tunnel, connectToRole(Buffer.from(ticket).toString())))
+    .catch(() => tunnel.destroy())
 }
 
 /** Send what a handler yields, and a sign of life while it yields nothing. */
@@ -133,7 +150,7 @@ const isUnreached = ({ code, details }: HivemindError): boolean =>
 
 /** How a part of the agent finds the voters, and calls them. */
 export interface VoterAccess {
-  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
+  readonly calls: Pick<PeerCalls, 'handle' | 'call' | 'tunnel'>
   readonly voters: () => readonly NodeId[]
   readonly leader: () => NodeId | null
 }

@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { API_LIMITS, errorOf, PATHS, STREAM_ROUTES, TEXT_ROUTES } from '@hivemind/api'
+import { API_LIMITS, errorOf, PATHS, STREAM_ROUTES, TEXT_ROUTES, TUNNEL_PATH } from '@hivemind/api'
 import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import type { Log } from '../os/logging.ts'
@@ -36,7 +36,7 @@ import { LogPages } from './streams/log-pages.ts'
 export interface Application {
   readonly load: Load
   route (request: IncomingMessage, response: ServerResponse): void
-  /** Switch a connection to NDJSON RPC. */
+  /** Switch a connection to NDJSON RPC, or to the WebSocket of a tunnel. */
   upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void
   /** Carry out a call of another node: a forwarded read, or one that the token of its caller permits. */
   answerDelegated (call: DelegatedCall, from: NodeId): Promise<unknown>
@@ -80,10 +80,16 @@ export async function openApplication (
   authorise(app)
   addRoutes(app, service, HANDLERS, load, limits)
   await app.ready()
-  const rpc = new RpcServer({ service, handlers: HANDLERS, load, limits, callerOf, audit })
+  const upgrades = { service, handlers: HANDLERS, load, limits, callerOf, audit }
+  const rpc = new RpcServer(upgrades)
   return {
     load,
-    upgrade: (...given) => rpc.upgrade(...given),
+    upgrade (request, socket, head) {
+      if (request.url !== TUNNEL_PATH) return rpc.upgrade(request, socket, head)
+      import('./streams/tunnel-server.ts')
+        .then(async ({ TunnelConnection }) => await new TunnelConnection(upgrades, request).accept(head))
+        .catch(() => socket.destroy())
+    },
     cut: () => rpc.cut(),
     route: (request, response) => { app.routing(request, response) },
     answerDelegated: async (call, from) => await answerDelegated(service, uses, call, from),

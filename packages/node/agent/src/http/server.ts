@@ -22,6 +22,7 @@ import type { SettingsDirectory } from './listeners/https-settings.ts'
 import { isDeleted, listenTcp, listenUnix } from './listeners/sockets.ts'
 import { requestIdOf } from './routing/access-log.ts'
 import type { LoadLimits } from './routing/load-limits.ts'
+import { endWithProblem } from './routing/raw-problem.ts'
 
 export interface HttpOptions {
   readonly node: LocalNode
@@ -123,10 +124,12 @@ async function stopAll (
 const close = (one: Server): Promise<void> => new Promise(resolve => { one.close(() => resolve()) })
 
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
-const { createServer, STATUS_CODES } = process.getBuiltinModule('node:http')
+const { createServer } = process.getBuiltinModule('node:http')
 
 const TIMEOUTS = {
-  keepAliveTimeout: 60_000, headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000
+  keepAliveTimeout: 60_000, headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000,
+  // TCP probes find a lost client whose stream is silent. Node sends ten of them, one in each second.
+  keepAlive: true, keepAliveInitialDelay: 40_000
 } as const
 
 /** Creates the servers of all listeners, and loads the application when the first of them gets a call. */
@@ -164,6 +167,7 @@ class ApplicationLoader {
       this.load().then(({ route }) => { route(request, response) }, error => { answerLoadError(error, response, log) })
     }, (request, socket, head) => {
       this.#transports.set(request, transport)
+      socket.on('error', () => undefined) // Its `close` follows.
       this.load().then(({ upgrade }) => { upgrade(request, socket, head) }, () => { socket.destroy() })
     }, tls)
   }
@@ -189,14 +193,7 @@ function answerInvalidHttp (error: NodeJS.ErrnoException, socket: Duplex): void 
     ...errorOf('HIVE_API_BAD_REQUEST', `the request is not valid HTTP: ${error.code ?? error.message}`),
     status
   }
-  const body = JSON.stringify(problemOf(details, requestIdOf({ headers: {} })))
-  const head = [
-    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
-    'content-type: application/problem+json',
-    `content-length: ${Buffer.byteLength(body)}`,
-    'connection: close'
-  ]
-  socket.end(`${head.join('\r\n')}\r\n\r\n${body}`, () => socket.destroy())
+  endWithProblem(socket, problemOf(details, requestIdOf({ headers: {} })))
 }
 
 /** Answer when the application cannot be loaded: the agent's files were replaced on disk while it runs. */

@@ -12,6 +12,8 @@ import type { Joining } from '../routes/cluster/joining.ts'
 import type { Consistency, LogPage, LogRow } from '../routes/cluster/log.ts'
 import type { Member } from '../routes/cluster/members.ts'
 import type { Status } from '../routes/monitoring/status.ts'
+import type { TunnelRequest } from '../tunnel/handshake.ts'
+import type { Tunnel } from '../tunnel/tunnel.ts'
 import type { CallArguments, CallOptions, Reply } from '../types.ts'
 import { type Appended, Appender, type AppendOptions } from './append.ts'
 import { type AnyArgs, callRoute } from './call.ts'
@@ -90,6 +92,8 @@ export interface Client {
   readonly log: LogClient
   /** Send a request to a role. Its answer may be a stream, which ends when `signal` aborts. */
   askRole (request: RoleRequest): Promise<RoleReply>
+  /** Send a request that a role answers with a stream in both directions. It is closed when `signal` aborts. */
+  openTunnel (request: TunnelRequest): Promise<Tunnel>
   /** Virtual machines and containers. */
   readonly vms: Vms
   /** The bytes of a backup of this agent. Throws when the stream ends early. */
@@ -131,6 +135,10 @@ export function connect (options: ConnectOptions = {}): Client {
     joining: overrides => followJoining(transport, overrides?.signal, closed),
     broadcasts: (topic, overrides) => watchBroadcasts(transport, topic, overrides?.signal, closed),
     askRole: ask,
+    async openTunnel (request) {
+      const { openTunnel } = await import('../tunnel/handshake.ts')
+      return await openTunnel(transport, { deadlineMs: defaultDeadlineMs, ...request }, closed)
+    },
     log: logClient(transport, call, defaultDeadlineMs, closed),
     backup: overrides => readBackup(transport, overrides?.signal, closed),
     close () {

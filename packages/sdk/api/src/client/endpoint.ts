@@ -1,5 +1,6 @@
 /** How to reach an agent: by HTTP over its Unix socket or TCP, or by HTTPS. */
 import type { Agent, AgentOptions, RequestOptions, request } from 'node:http'
+import type { Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import { parseAddress } from '../address.ts'
 
@@ -9,6 +10,8 @@ export interface Endpoint {
   readonly options: RequestOptions & ConnectionOptions
   readonly request: typeof request
   readonly agent: (options: AgentOptions) => Agent
+  /** Open a connection outside of the pool. */
+  readonly connect: () => Socket
   /** The event that a socket emits once it is connected. If a request fails earlier, the agent has not seen it. */
   readonly connected: 'connect' | 'secureConnect'
 }
@@ -33,17 +36,23 @@ export function endpointOf (addr: string, certificate: string | undefined): Endp
       : { ...NO_TLS, host: address.host, port: address.port },
     request: http.request,
     agent: options => new http.Agent(options),
+    connect: () => process.getBuiltinModule('node:net').connect(address),
     connected: 'connect'
   }
 }
 
 function httpsEndpoint (host: string, port: number, certificate: string | undefined): Endpoint {
   const https = process.getBuiltinModule('node:https')
+  const options = { host, port, ...certificate === undefined ? {} : pinnedTo(certificate) }
   return {
     name: `https://${host}:${port}`,
-    options: { host, port, ...certificate === undefined ? {} : pinnedTo(certificate) },
+    options,
     request: https.request,
     agent: options => new https.Agent(options),
+    connect () {
+      const servername = process.getBuiltinModule('node:net').isIP(host) === 0 ? host : ''
+      return process.getBuiltinModule('node:tls').connect({ servername, ...options })
+    },
     connected: 'secureConnect'
   }
 }

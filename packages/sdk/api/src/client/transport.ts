@@ -83,6 +83,9 @@ export class Transport {
     return answerOf(response, await this.#readWhole(response))
   }
 
+  /** What a WebSocket needs to reach the agent, with the same token and the same check of its certificate. */
+  upgradeOptions () { return { headers: this.#headers, createConnection: this.#endpoint.connect } }
+
   close (): void {
     this.#rpc.close()
     this.#agent.destroy()

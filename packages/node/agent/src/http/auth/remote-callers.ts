@@ -14,15 +14,19 @@ import type { HttpsPort } from '../listeners/https-port.ts'
 import type { Caller, Transport } from './authentication.ts'
 
 /** The fixed duration of a 401, which is longer than any check of a token takes. */
-const ERROR_MS = 50
+export const ERROR_MS = 50
 /** How often the token of a caller is checked again. */
-const RECHECK_MS = 2_000
+export const RECHECK_MS = 2_000
 
 export interface RemoteCallerOptions {
   readonly callerOf: (request: IncomingMessage) => Caller
   readonly https: Pick<HttpsPort, 'recognise'>
   readonly transportOf: (request: IncomingMessage) => Transport
 }
+
+export const hasLostRights = (before: Caller, { permission, scope }: Caller): boolean =>
+  before.permission !== null &&
+  (permission === null || !includesPermission(permission, before.permission) || !isDeepStrictEqual(scope, before.scope))
 
 /** Add the hooks. They must run after authentication and before authorisation. */
 export function guardRemoteCallers (app: FastifyInstance, { https, transportOf, callerOf }: RemoteCallerOptions): void {
@@ -32,9 +36,7 @@ export function guardRemoteCallers (app: FastifyInstance, { https, transportOf, 
     if (transport === 'unix' || had === null || isLocal === true) return
     if (transport === 'https') https.recognise(raw.socket)
     const recheck = setInterval(() => {
-      const { permission, scope } = callerOf(raw)
-      if (permission === null || !includesPermission(permission, had) || !isDeepStrictEqual(scope, caller.scope))
-        raw.socket.destroy()
+      if (hasLostRights(caller, callerOf(raw))) raw.socket.destroy()
     }, RECHECK_MS).unref()
     reply.raw.once('close', () => clearInterval(recheck))
   })

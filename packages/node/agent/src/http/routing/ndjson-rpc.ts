@@ -71,7 +71,6 @@ export class RpcServer {
   /** Upgrade an HTTP connection, or decline. */
   upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { callerOf, service: { https, stopping } } = this.#options
-    socket.on('error', () => undefined) // Its `close` follows.
     if (request.url !== CALLS_PATH || request.headers.upgrade !== CALLS_PROTOCOL) return decline(socket, 400)
     if (callerOf(request).permission === null) return decline(socket, 401)
     https.recognise(request.socket)

@@ -19,6 +19,7 @@ t.test('a node that does not vote lets the voter finish a sign-on', async t => {
   const asked: DelegatedCall[] = []
   const calls = {
     handle: ignore,
+    tunnel: () => Promise.reject(new Error('signing on needs no tunnel')),
     async * call (_to: NodeId, _name: string, input: unknown) {
       asked.push(input as DelegatedCall)
       yield {}

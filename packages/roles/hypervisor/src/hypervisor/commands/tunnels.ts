@@ -1,0 +1,87 @@
+/** How an ask offers a tunnel, and serves it once the agent has connected. See docs/internals/tunnels.md. */
+import { randomBytes, timingSafeEqual } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, type Server, type Socket } from 'node:net'
+import { errorOf } from '@hivemind/api'
+import { socketOf, Tunnel, type TunnelOffer } from '@hivemind/api/tunnel'
+import { HivemindError } from '@hivemind/base'
+import { type AskContext, incomplete } from '@hivemind/role'
+
+/** Time for the agent of the client to reach this node. */
+const OFFER_MS = 20_000
+/** Tunnels and open offers of this node. Each may hold a window of unread bytes. */
+const TUNNELS_MAX = 64
+/** Fewer than two agents can have between them, so that one caller does not shut out the others. */
+const CALLER_TUNNELS_MAX = 20
+/** Local connections that have not shown the ticket yet. */
+const STRANGERS_MAX = 8
+
+/** Its result or its error reaches the client. It must end its work when the signal of the tunnel is aborted. */
+type Serve = (tunnel: Tunnel) => Promise<unknown>
+
+const open = new Set<{ readonly owner: string }>()
+
+/**
+ * @param serve - never called if the client does not come, so the ask itself must start nothing
+ * @returns the answer of the ask
+ */
+export async function offerTunnel (
+  { caller, signal }: Pick<AskContext<unknown>, 'caller' | 'signal'>, serve: Serve
+): Promise<TunnelOffer> {
+  const release = reserve(caller.author)
+  const ticket = randomBytes(32).toString('hex')
+  const server = createServer().listen(socketOf(ticket)).unref()
+  void acceptHolder(server, Buffer.from(ticket))
+    .then(async socket => { if (socket !== null) await run(new Tunnel(socket, 'the client'), serve, signal) })
+    .finally(release)
+  await once(server, 'listening')
+  return { ticket }
+}
+
+/** A caller has one budget, through whichever nodes it calls. @returns a function that frees the place */
+function reserve (author: string): () => void {
+  const place = { owner: author.replace(/@[^@]*$/, '') }
+  const busy = (who: string, most: number): HivemindError =>
+    new HivemindError(errorOf('HIVE_BUSY', `${who} ${most} connections of exec, run, cp and forward, the maximum`))
+  if (open.size >= TUNNELS_MAX) throw busy('this node has', TUNNELS_MAX)
+  if ([...open].filter(({ owner }) => owner === place.owner).length >= CALLER_TUNNELS_MAX)
+    throw busy(`on this node, ${place.owner} has`, CALLER_TUNNELS_MAX)
+  open.add(place)
+  return () => { open.delete(place) }
+}
+
+/** @returns the first connection that begins with the ticket; null if none comes in time */
+async function acceptHolder (server: Server, ticket: Buffer): Promise<Socket | null> {
+  const { promise, resolve } = Promise.withResolvers<Socket | null>()
+  const timer = setTimeout(resolve, OFFER_MS, null).unref()
+  const sockets = new Set<Socket>()
+  server.maxConnections = STRANGERS_MAX
+  server.on('error', () => resolve(null)).on('connection', socket => {
+    const check = (): void => {
+      const shown = socket.read(ticket.length) as Buffer | null
+      if (shown === null) return
+      socket.off('readable', check)
+      if (shown.length === ticket.length && timingSafeEqual(shown, ticket)) resolve(socket)
+      else socket.destroy()
+    }
+    sockets.add(socket.on('readable', check).on('error', () => {}).on('close', () => sockets.delete(socket)))
+  })
+  const holder = await promise
+  clearTimeout(timer)
+  server.close()
+  for (const socket of sockets) if (socket !== holder) socket.destroy()
+  return holder
+}
+
+/** Resolves when the tunnel has closed, and never rejects. */
+async function run (tunnel: Tunnel, serve: Serve, revoked: AbortSignal): Promise<void> {
+  if (revoked.aborted) return tunnel.close()
+  const closed = once(tunnel.signal, 'abort')
+  revoked.addEventListener('abort', () => tunnel.close(), { signal: tunnel.signal })
+  try {
+    await tunnel.finish(await serve(tunnel))
+  } catch (error) {
+    tunnel.fail((error instanceof HivemindError ? error : incomplete((error as Error).message)).details)
+  }
+  await closed
+}
