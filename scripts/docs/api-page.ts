@@ -77,6 +77,9 @@ const EVENTS = `Server-sent events (\`text/event-stream\`) carry JSON in \`data\
 ${API_TIMES.heartbeatMs / 1_000} seconds. In \`/v1/log/follow\` the ID of an event is the index of its entry, so a
 client can reconnect with \`Last-Event-ID\` and miss nothing.
 
+\`GET /v1/tunnel\` is the WebSocket of a [tunnel](../internals/tunnels.md). It has the permission of the ask that it
+carries, and is closed to web pages.
+
 A program that makes many calls can upgrade a connection with \`GET /v1/calls\` and \`Upgrade: hivemind-calls\`. It then
 sends one call on each line, named by its \`operationId\` in the OpenAPI document, and gets the answers in any order. A
 failed call has \`problem\` in place of \`answer\`. Streams and \`/metrics\` are not available this way.

@@ -72,6 +72,14 @@ t.test('a command gets stdin, the environment and the network, and ends with its
   t.match(await result('db'), { state: 'failed', exitCode: 7 })
 })
 
+t.test('-e sets variables as in Compose, and -T and --rm are accepted', async t => {
+  const options = ['--rm', '-T', '-e', 'PASSWORD=a=b, c', '-e', 'FROM_SHELL', '-e', 'NOWHERE']
+  const words = runWords(...options, '--', 'sh', '-c', 'env | grep -E "^(PASSWORD|FROM_SHELL|NOWHERE)=" | sort')
+  const { stdout } = expectOk(await run(words, undefined, { env: { FROM_SHELL: 'yes' } }))
+  t.equal(stdout, 'FROM_SHELL=yes\nPASSWORD=a=b, c\n')
+  t.match(await shell('true', ['-e', 'A=b', '--detach']), { code: 2, stderr: /cannot be used with --detach/ })
+})
+
 t.test('a volume that a replica writes is read-only unless asked', async t => {
   t.match(await shell('cat /data/index.html; touch /data/x'), { code: 1, stdout: '42 rows', stderr: 'Read-only file' })
   t.match(await shell('touch /data/x', ['--write-volumes']), { code: 0 })

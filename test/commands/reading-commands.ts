@@ -11,7 +11,7 @@ const OTHERS: ReadonlySet<string> = new Set([
   'app backup', 'app exec', 'app run', 'backup verify', 'dns resync', 'role ask', 'route replay', 'secret unlock',
   'service register', 'service deregister', 'cp transfer', 'person link', 'vm console', 'vm exec',
   // They go on until they are stopped.
-  'broadcast', 'route record', 'ui'
+  'app forward', 'broadcast', 'route record', 'ui'
 ])
 
 const reads = ({ name, isLocal, options }: AnyCommand): boolean =>

@@ -21,6 +21,11 @@ export const errors = defineErrors({
     hint: 'Use key=value, key!=value, key or !key, separated by commas.',
     exit: EXIT.usage, status: 400, changed: 'no', retry: 'no'
   },
+  HIVE_TUNNEL_CUT: {
+    about: 'The connection of exec, run, cp or forward has ended before its work.',
+    hint: 'Check the network, and that the token is still valid: hivemind auth whoami. Then run the command again.',
+    exit: EXIT.unreachable, status: 502, changed: 'unknown', retry: 'yes'
+  },
   HIVE_AGENT_STOPPING: {
     about: 'The agent is shutting down and accepts no new calls.',
     hint: 'Try again after the agent has restarted, or use another member.',

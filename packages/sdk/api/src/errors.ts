@@ -98,11 +98,6 @@ export const errors = defineErrors({
     hint: 'Check the address: it may belong to another program or another version.',
     exit: EXIT.failure, status: 502, changed: 'unknown', retry: 'no'
   },
-  HIVE_TUNNEL_CUT: {
-    about: 'The connection of exec, run, cp or forward has ended before its work.',
-    hint: 'Check the network, and that the token is still valid: hivemind auth whoami. Then run the command again.',
-    exit: EXIT.unreachable, status: 502, changed: 'unknown', retry: 'yes'
-  },
   HIVE_TUNNEL_UNSUPPORTED: {
     about: 'An agent or a proxy on the way to the replica carries no tunnels.',
     hint: 'Upgrade the nodes to release 0.1.4. A proxy in front of the agent must pass WebSockets.',

@@ -44,10 +44,6 @@ export const API_TIMES = {
   heartbeatMs: 5_000,
   /** Idle timeout after which a client reconnects a stream. */
   silenceMs: 15_000,
-  /** Both ends of a tunnel send a heartbeat so often, since agents close a connection that is idle for nine seconds. */
-  tunnelHeartbeatMs: 3_000,
-  /** After this silence, the other end of a tunnel counts as lost. */
-  tunnelSilenceMs: 45_000,
   /** Time to collect events for the next batch while another one is in flight. */
   gatherMs: 25,
   /** First and maximum retry delay. */

@@ -1,7 +1,7 @@
 /** The last hop of a tunnel, from an agent to a role on its node, and how agents pass on its bytes. */
 import { connect } from 'node:net'
 import { type Duplex, finished } from 'node:stream'
-import { socketOf } from '@hivemind/api/tunnel'
+import { socketOf } from '@hivemind/system/tunnel'
 
 /** Only the role that has issued a ticket listens for it, so the connection for any other ticket fails. */
 export function connectToRole (ticket: string): Duplex {

@@ -86,7 +86,7 @@ export async function openApplication (
     load,
     upgrade (request, socket, head) {
       if (request.url !== TUNNEL_PATH) return rpc.upgrade(request, socket, head)
-      import('./streams/tunnel-server.ts')
+      import('./routing/tunnel-server.ts')
         .then(async ({ TunnelConnection }) => await new TunnelConnection(upgrades, request).accept(head))
         .catch(() => socket.destroy())
     },

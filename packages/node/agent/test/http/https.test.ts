@@ -107,6 +107,7 @@ t.test('the address of a port with a certificate of an authority is a name in it
 t.test('a voter that does not answer in time is no internal error', async t => {
   const calls = {
     handle: () => undefined,
+    tunnel: () => Promise.reject(new Error('a delegated call needs no tunnel')),
     async * call (_to: NodeId, _name: string, _input: unknown, signal: AbortSignal) {
       await once(signal, 'abort')
       yield signal.throwIfAborted()

@@ -7,8 +7,8 @@ import type { CommandOverride } from '@hivemind/command/clients'
 import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
 import {
-  answerResult, answerTextOf, fromLogNote, holdersElsewhere, isRow, onOption, outputLine, refusedIn, requestIn,
-  runPipe, runTerminal, type SendOptions, sendCommand, showAnswer
+  answerResult, answerTextOf, fromLogNote, holdersElsewhere, isRow, noTtyOption, onOption, outputLine,
+  type PipeOptions, refusedIn, requestIn,runPipe, runTerminal, type SendOptions, sendCommand, showAnswer
 } from '@hivemind/command/roles'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import { askFirstHolder, showAllHolders } from './holders.ts'
@@ -51,7 +51,8 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
       if (destroys !== null && given['dry-run'] !== true)
         await confirmOnTerminal(context, given['yes'] === true, operands[0] ?? 'yes', destroys)
       const reason = 'reason' in standard ? given['reason'] : undefined
-      return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun })
+      const terminal = 'no-tty' in standard && { noTty: given['no-tty'] === true }
+      return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun, ...terminal })
         .catch((error: unknown) => { throw inTermsOfOptions(error, `${role} ${command.ask}: `, named) })
     }
   }
@@ -71,6 +72,7 @@ const standardOptions = (command: OverriddenCommand): OptionTable => ({
   ...command.dryRun === true && { 'dry-run': checkOption },
   ...writes(command) && !isSession(command) && { reason: reasonOption },
   ...(destructionOf(command, []) !== null || command.riskyFlag !== undefined) && { yes: yesOption },
+  ...command.pipe !== undefined && { 'no-tty': noTtyOption },
   on: onOption
 })
 
@@ -80,14 +82,15 @@ const operandOf = ({ name, about, required, kind }: Field, isLast: boolean): Ope
 })
 
 async function runCommand (
-  context: Context, role: string, command: OverriddenCommand, input: Readonly<Record<string, unknown>>, how: SendOptions
+  context: Context, role: string, command: OverriddenCommand, input: Readonly<Record<string, unknown>>,
+  how: SendOptions & PipeOptions
 ): Promise<ExitCode> {
   const { terminal, pipe, explain, send = sendCommand } = command
   const isAll = how.on === 'all'
   // The first call chooses the agent for the whole command.
   if (command.writesNode === true && how.on === undefined) await context.client('this-agent')
   if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
-  if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how.on)
+  if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how)
   const choosesHolder = command.readsNode === true && !writes(command) && how.on === undefined
   const holders = choosesHolder ? await holdersElsewhere(await context.client(), role) : []
   if (holders.length > 1 && command.columns.length > 0 && command.next === undefined)

@@ -9,6 +9,7 @@ export const client: RoleClient = {
     'plan': async core => (await import('./commands/apply.ts')).planCommand(core),
     'apply': async core => (await import('./commands/apply.ts')).applyCommand(core),
     'app check': async () => (await import('./commands/compose-files.ts')).appCheck,
+    'app forward': async () => (await import('./commands/forward.ts')).appForward,
     'app logs': async () => (await import('./commands/logs.ts')).appLogs,
     'app run': async () => (await import('./commands/run.ts')).appRun,
     'app restore': async () => (await import('./commands/restore.ts')).appRestore,

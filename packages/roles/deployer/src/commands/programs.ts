@@ -36,16 +36,21 @@ const execInput = appInput.extend({
   replica: z.string().max(128).optional().describe('Name of the replica; by default the first one that serves.')
 })
 
-function locateReplica (
-  { name, service, replica, ...program }: z.output<typeof execInput>, { view }: OrderContext
-): object {
+const locateInput = execInput.pick({ name: true, service: true, replica: true })
+
+function locateReplica ({ name, service, replica }: z.output<typeof locateInput>, { view }: OrderContext) {
   const all = replicasOf(name, [service], view)
   const [found] = replica === undefined
     ? ['serving', 'ready', 'starting'].flatMap(state => all.filter(one => one.state === state))
     : all.filter(one => one.name === replica)
-  if (found !== undefined) return { on: found.on, vm: found.vm, ...execRequestOf(program) }
+  if (found !== undefined) return { on: found.on, vm: found.vm, replica: found.name }
   if (replica === undefined) throw new Error(`no replica of ${service} runs: hivemind app show ${name}`)
   throw notFound(`${service} has no replica "${replica}"; it has: ${someOf(all.map(one => one.name)) || 'none'}`)
+}
+
+function locateProgram (input: z.output<typeof execInput>, context: OrderContext): object {
+  const { on, vm } = locateReplica(input, context)
+  return { on, vm, ...execRequestOf(input) }
 }
 
 const logsInput = appInput.extend({
@@ -80,7 +85,8 @@ function locateLogs (
 export const programAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   'app-replicas': defineAsk(appInput.extend({ services: z.array(applicationName).max(256).default([]) }),
     ({ name, services }, { view }: OrderContext) => replicasOf(name, services, view), { reads: true, scoped }),
-  'app-exec': defineAsk(execInput, locateReplica, { reads: true, scoped: { ...scoped, grant: 'exec' } })
+  'app-locate': defineAsk(locateInput, locateReplica, { reads: true, scoped: { ...scoped, grant: 'exec' } }),
+  'app-exec': defineAsk(execInput, locateProgram, { reads: true, scoped: { ...scoped, grant: 'exec' } })
 }
 
 export const logsAsk: Ask<unknown, RoleState> = defineAsk(logsInput, locateLogs, { fromLog: true, scoped })
@@ -91,6 +97,6 @@ export const programCommands: Readonly<Record<string, CommandInput>> = {
     details: 'It gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave.',
     arguments: ['name', 'service', 'command'], options: { command: { split: false }, user: { short: 'u' } },
     examples: ['hivemind app exec shop web -- sh', 'hivemind app exec shop db -- pg_dump -U postgres shop > shop.sql'],
-    next: { role: 'hypervisor', ask: 'exec' }, pipe: { input: 'exec-input' }
+    next: { role: 'hypervisor', ask: 'exec' }, pipe: { input: 'exec-input', tunnel: true }
   }
 }

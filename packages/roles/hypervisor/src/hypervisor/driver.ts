@@ -7,6 +7,7 @@
  * `V` is what a driver sees of a guest's resource. A team's driver sees all of it; see `own-driver.ts` for ours.
  */
 
+import type { Socket } from 'node:net'
 import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Endpoint } from '@hivemind/system'
 import type { GuestFact } from '../shared/facts.ts'
@@ -199,7 +200,9 @@ export interface Driver<V = PublishedVm> {
   /** Run a program in a guest that runs. */
   readonly execute?: (place: GuestPlace<V>, request: ProgramRequest) => Program
   /** Run the program of a guest that waits for its client. */
-  readonly attach?: (place: GuestPlace<V>, terminal: TerminalSize | undefined) => Program
+  readonly attach?: (place: GuestPlace<V>, request: ProgramRequest) => Program
+  /** Connect to a TCP port of the guest itself. */
+  readonly dial?: (place: GuestPlace<V>, port: number, signal: AbortSignal) => Promise<Socket>
   /** The CPU time and memory that the guest uses; null when it does not run. */
   readonly usage?: (place: Pick<GuestPlace<V>, 'vm' | 'directory'>) => Usage | null
   /** Where the guest listens for TCP. */
@@ -250,6 +253,8 @@ export interface ProgramRequest {
   /** By default, the guest's own command runs. */
   readonly command?: readonly string[]
   readonly user?: { readonly uid: number, readonly gid: number } | undefined
+  /** Variables as NAME=VALUE, which replace those of the guest. */
+  readonly env?: readonly string[] | undefined
   /** With a terminal, all output is in `stdout`. */
   readonly terminal?: TerminalSize | undefined
 }

@@ -28,6 +28,7 @@ import { archiveAsks, exportAction } from './commands/archives.ts'
 import { consoleAsks } from './commands/console.ts'
 import { discardAsk, snapshotAsks } from './commands/disks.ts'
 import { attachAsks, execAsks } from './commands/exec.ts'
+import { forwardAsk } from './commands/forward.ts'
 import { imageAsks, imageCommands, uploadPartAsk } from './commands/images.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
 import { confirmAsk, volumeCommands } from './commands/volumes.ts'
@@ -96,7 +97,8 @@ export const role = defineRole({
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...execAsks(id => hypervisor.lookup.findExecutor(id)),
     ...logAsks(hypervisor.logs, id => hypervisor.lookup.findOutput(id)),
-    ...attachAsks((id, terminal) => hypervisor.lookup.attach(id, terminal)),
+    ...attachAsks((id, request) => hypervisor.lookup.attach(id, request)),
+    forward: forwardAsk(async (...target) => await hypervisor.lookup.dial(...target)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     ...archiveAsks(hypervisor.archives, uploads),
     ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads),

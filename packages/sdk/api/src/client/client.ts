@@ -12,8 +12,6 @@ import type { Joining } from '../routes/cluster/joining.ts'
 import type { Consistency, LogPage, LogRow } from '../routes/cluster/log.ts'
 import type { Member } from '../routes/cluster/members.ts'
 import type { Status } from '../routes/monitoring/status.ts'
-import type { TunnelRequest } from '../tunnel/handshake.ts'
-import type { Tunnel } from '../tunnel/tunnel.ts'
 import type { CallArguments, CallOptions, Reply } from '../types.ts'
 import { type Appended, Appender, type AppendOptions } from './append.ts'
 import { type AnyArgs, callRoute } from './call.ts'
@@ -21,9 +19,10 @@ import { endpointOf } from './endpoint.ts'
 import { askRole, fitsInQuery, type RoleReply, type RoleRequest } from './role-asks.ts'
 import { exportLog, followJoining, followLog, readBackup, watchBroadcasts } from './streams.ts'
 import { Transport } from './transport.ts'
+import type { OpenedTunnel, TunnelRequest } from './tunnel-handshake.ts'
 import { type Vms, vmsOf } from './vms.ts'
 
-export type { Appended, AppendOptions, RoleReply, RoleRequest }
+export type { Appended, AppendOptions, OpenedTunnel, RoleReply, RoleRequest, TunnelRequest }
 
 export interface ConnectOptions {
   /** `unix:///path/agent.sock`, `https://host:port` or `http://127.0.0.1:port`; HIVEMIND_ADDR by default. */
@@ -93,7 +92,7 @@ export interface Client {
   /** Send a request to a role. Its answer may be a stream, which ends when `signal` aborts. */
   askRole (request: RoleRequest): Promise<RoleReply>
   /** Send a request that a role answers with a stream in both directions. It is closed when `signal` aborts. */
-  openTunnel (request: TunnelRequest): Promise<Tunnel>
+  openTunnel (request: TunnelRequest): Promise<OpenedTunnel>
   /** Virtual machines and containers. */
   readonly vms: Vms
   /** The bytes of a backup of this agent. Throws when the stream ends early. */
@@ -136,7 +135,7 @@ export function connect (options: ConnectOptions = {}): Client {
     broadcasts: (topic, overrides) => watchBroadcasts(transport, topic, overrides?.signal, closed),
     askRole: ask,
     async openTunnel (request) {
-      const { openTunnel } = await import('../tunnel/handshake.ts')
+      const { openTunnel } = await import('./tunnel-handshake.ts')
       return await openTunnel(transport, { deadlineMs: defaultDeadlineMs, ...request }, closed)
     },
     log: logClient(transport, call, defaultDeadlineMs, closed),

@@ -39,6 +39,7 @@ export const hypervisor: ShippedRole = {
     {"name":"app-logs","reads":true,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
     {"name":"attach","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"run"}}},
     {"name":"attach-input","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"run"}}},
+    {"name":"forward","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"exec"}}},
     {"name":"snapshots","reads":true,"permission":{"needs":"viewer"}},
     {"name":"snapshot","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"restore","reads":false,"permission":{"needs":"operator","ownNode":true}},

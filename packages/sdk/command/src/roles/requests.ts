@@ -1,6 +1,7 @@
 /** Sends a command to its role. It may continue at another one, whose input is the answer of the first. */
-import type { RoleCommands, RoleReply, RoleRequest } from '@hivemind/api'
+import type { RoleCommands, RoleReply, RoleRequest, TunnelRequest } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import type { Tunnel } from '@hivemind/system/tunnel'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
@@ -39,8 +40,7 @@ export async function sendCommand (
   const client = await context.client()
   const isLong = fields.some(({ kind }) => kind === 'file')
   const options = { ...terms, signal, deadlineMs: Math.max(context.globals.timeout, isLong ? FILE_MS : 0) }
-  if (next !== undefined && on === 'all')
-    throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
+  if (next !== undefined) expectOneNode(name, on)
   const withMore = (given: unknown): unknown => more === undefined ? given : { ...given as object, ...more }
   const asked = { role, ask, input: next === undefined ? withMore(input) : input, reads, ...options }
   const send = async (on: string | undefined): Promise<RoleReply> => files === undefined
@@ -51,13 +51,47 @@ export async function sendCommand (
   const first = crossCheck && on === undefined ? await crossChecked(client, role, answerOf) : await answerOf(on)
   const second = requestIn(first)
   const request = { ...next, ...second, input: withMore(second.input), ...options }
+  return await whenStarted(context, request, async () => await client.askRole(request))
+}
+
+/** As `sendCommand`, for a command whose last ask offers a tunnel. */
+export async function openCommandTunnel (
+  context: Context, role: string, { next, ...first }: Sent, input: unknown,
+  { on, more, signal = context.io.stop }: SendOptions
+): Promise<Tunnel> {
+  expectOneNode(first.name, on)
+  const last = next === undefined ? { role, ask: first.ask, input, on } : {
+    role: next.role, ask: next.ask,
+    ...requestIn(await lastValue(await sendCommand(context, role, first, input, { on, signal }), role, context))
+  }
+  return await openTunnel(context, { ...last, input: { ...last.input as object, ...more }, signal })
+}
+
+/** Send an ask that offers a tunnel. By default Ctrl-C closes it. @throws {HivemindError} the error of the ask */
+export async function openTunnel (context: Context, given: TunnelRequest): Promise<Tunnel> {
+  const [client, { Tunnel }] = [await context.client(), await import('@hivemind/system/tunnel')]
+  const request = { ...given, signal: given.signal ?? context.io.stop }
+  const { connection, node } = await whenStarted(context, request, async () => await client.openTunnel(request))
+  return new Tunnel(connection, node)
+}
+
+function expectOneNode (name: string, on: string | undefined): void {
+  if (on === 'all')
+    throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
+}
+
+/** Repeat a request while its role is starting on the node that it names. */
+async function whenStarted<Answer> (
+  context: Context, { on, signal }: Pick<RoleRequest, 'on'> & { readonly signal: AbortSignal },
+  send: () => Promise<Answer>
+): Promise<Answer> {
   const endMs = performance.now() + START_MS
   for (;;) {
     try {
-      return await client.askRole(request)
+      return await send()
     } catch (error) {
       // The agent waits for a role only if it may choose the node.
-      const isStarting = request.on !== undefined && isElsewhere(error)
+      const isStarting = on !== undefined && isElsewhere(error)
       if (!isStarting || performance.now() > endMs) throw error
     }
     await pause(RETRY_MS, signal)

@@ -78,9 +78,10 @@ const definition = z.strictObject({
    * The answer is a program: a stream of `{ id }`, then `{ stdout }` and `{ stderr }` in Base64, then `{ exit }`. The
    * ask `input` gets its stdin as `{ id, data }` in Base64, and then `{ id, end: true }`. If it answers
    * `{ full: true }`, the data is sent again. On a terminal, the request has `terminal: { rows, columns }`, and
-   * `{ id, size }` follows each resize.
+   * `{ id, size }` follows each resize. With `tunnel`, the client first adds `tunnel: true` to the request, and expects
+   * the offer of a tunnel, as the role `hypervisor` makes it.
    */
-  pipe: z.strictObject({ input: z.string().min(1).max(64) }).optional(),
+  pipe: z.strictObject({ input: z.string().min(1).max(64), tunnel: z.boolean().optional() }).optional(),
   /**
    * A query that answers with `lines`. If a streamed answer fails, the field `explain` of its values is sent there, as
    * with `next`, and the lines are shown before the error.
@@ -143,7 +144,7 @@ export interface RoleCommand {
   /** The answer is shown as it is on the user's terminal, and what is typed there is sent with the ask `input`. */
   readonly terminal?: { readonly input: string }
   /** The answer is a program, whose stdin is sent with the ask `input`. */
-  readonly pipe?: { readonly input: string }
+  readonly pipe?: { readonly input: string, readonly tunnel?: boolean | undefined }
   /** The query whose lines say why it has failed. */
   readonly explain?: { readonly role: string, readonly ask: string }
 }

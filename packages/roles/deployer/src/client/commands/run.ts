@@ -1,9 +1,9 @@
 /** `hivemind app run`: the deployer makes a new container, and its hypervisor connects this process with it. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
-import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
+import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
 import { reasonOf, reasonOption } from '@hivemind/command/output'
-import { runPipe, withRetries } from '@hivemind/command/roles'
+import { noTtyOption, runPipe, withRetries } from '@hivemind/command/roles'
 import { DEPLOYER, isOpenRun, type OrderedRun, type RunStatus } from '@hivemind/contracts'
 import { askDeployer } from '../cluster/requests.ts'
 
@@ -11,7 +11,9 @@ const POLL_MS = 200
 /** A higher exit code means that a signal ended the program. Only the record of the run knows the reason. */
 const SIGNALLED = 128
 const NOT_RUN = 'The command has not run.'
-const ATTACH = { name: 'app run', ask: 'attach', reads: false, fields: [], pipe: { input: 'attach-input' } }
+const ATTACH = {
+  name: 'app run', ask: 'attach', reads: false, fields: [], pipe: { input: 'attach-input', tunnel: true }
+}
 
 export const appRun = defineCommand({
   name: 'app run',
@@ -31,15 +33,26 @@ export const appRun = defineCommand({
     detach: { kind: 'flag', short: 'd', about: 'Return at once. The command goes on, and "app logs" has its output.' },
     'write-volumes': { kind: 'flag', about: 'Let it write to volumes that a replica writes too.' },
     entrypoint: { kind: 'text', value: 'PROGRAM', about: 'Use this instead of the entry point of the image.' },
+    env: {
+      kind: 'text', short: 'e', value: 'NAME[=VALUE]', repeats: true,
+      about: 'Set a variable; without a value, to that of this shell. Not with --detach.'
+    },
+    'no-tty': noTtyOption,
+    rm: { kind: 'flag', about: 'Changes nothing, since the container is always removed.' },
     reason: reasonOption
   },
   async run ({ operands: [name = '', service, ...command], options }, context) {
     const { detach, entrypoint, reason, 'write-volumes': writeVolumes } = options
+    if (detach && options.env !== undefined) {
+      throw usageError('--env cannot be used with --detach, because every viewer could read the values of that run',
+        'For a value that is no secret, begin the command with: env NAME=VALUE')
+    }
+    const env = options.env?.flatMap(given => variableOf(given, context))
     const request = { name, service, command, entrypoint, detach, writeVolumes }
     const run = await askDeployer<OrderedRun>(context, 'app-run', request, reasonOf(reason))
     if (run.readOnly.length > 0)
       context.progress.hint(`note: read-only without --write-volumes: ${run.readOnly.join(', ')}`)
-    if (!detach) return await attach(context, name, run)
+    if (!detach) return await attach(context, name, run, { env, noTty: options['no-tty'] })
     context.output.show({
       kind: 'ApplicationRun', item: run,
       text: () => `run ${run.run} of ${service} is ordered\nits state:  hivemind app runs ${name} ${service}\n` +
@@ -49,7 +62,18 @@ export const appRun = defineCommand({
   }
 })
 
-async function attach (context: Context, name: string, ordered: OrderedRun): Promise<ExitCode> {
+/** As in Compose, a name that this shell lacks too leaves the variable of the service as it is. */
+function variableOf (given: string, { io }: Context): string[] {
+  if (!/^[^=]/.test(given)) throw usageError('--env: expected NAME=VALUE or NAME, and found no name')
+  if (given.includes('=')) return [given]
+  return io.env[given] === undefined ? [] : [`${given}=${io.env[given]}`]
+}
+
+/** The variables go only to the container's node, so they are in no log. */
+async function attach (
+  context: Context, name: string, ordered: OrderedRun,
+  { env, noTty }: { readonly env: readonly string[] | undefined, readonly noTty: boolean }
+): Promise<ExitCode> {
   const { service, run, key } = ordered
   try {
     const { state, guest, exitCode, note } = await awaitContainer(context, name, ordered)
@@ -57,7 +81,7 @@ async function attach (context: Context, name: string, ordered: OrderedRun): Pro
       const error = errorOf('HIVE_CLI_ROLE', `run ${run} of ${service} could not start: ${note}`, { hint: NOT_RUN })
       throw new HivemindError({ ...error, exit: (exitCode || error.exit) as ExitCode })
     }
-    const code = await runPipe(context, 'hypervisor', ATTACH, { vm: guest.vm, key }, guest.on)
+    const code = await runPipe(context, 'hypervisor', ATTACH, { vm: guest.vm, key, env }, { on: guest.on, noTty })
     const result = await awaitRunEnd(context, name, ordered)
     if (code > SIGNALLED && result !== undefined) context.progress.hint(`run ${run} of ${service}: ${result.note}`)
     return code

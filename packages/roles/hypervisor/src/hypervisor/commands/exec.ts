@@ -2,14 +2,17 @@
 import { hash, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
 import { replicaFields } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, requireApp } from '@hivemind/role'
+import type { Tunnel } from '@hivemind/system/tunnel'
 import * as z from 'zod'
 import { argument } from '../../shared/run-options.ts'
 import type { Program, ProgramRequest } from '../driver.ts'
 import type { View } from '../view.ts'
 import { SHELL, terminalSize } from './console.ts'
 import { ENTERS, requireEntry } from './entry.ts'
+import { offerTunnel } from './tunnels.ts'
 
 /** How long a request with more input waits for the program to read its earlier input. */
 const ROOM_MS = 1_000
@@ -19,8 +22,11 @@ const UNREAD_BYTES_MAX = 262_144
 const id = z.int().min(0).max(4_294_967_294)
 const request = z.strictObject({
   vm: z.string().max(63), command: z.array(argument).min(1).max(256),
-  user: z.strictObject({ uid: id, gid: id }).optional(), terminal: terminalSize.optional()
+  user: z.strictObject({ uid: id, gid: id }).optional(), terminal: terminalSize.optional(),
+  tunnel: z.boolean().default(false)
 })
+const variables = z.array(argument.regex(/^[^=]+=/, 'expected NAME=VALUE')).max(256)
+const resize = z.object({ size: terminalSize })
 const input = z.strictObject({
   id: z.uuid(), data: z.base64().max(400_000).optional(), end: z.boolean().optional(), size: terminalSize.optional()
 })
@@ -31,9 +37,10 @@ export function execAsks (
 ): Readonly<Record<string, Ask<unknown, View>>> {
   const programs = new Programs()
   return {
-    exec: defineAsk(request, ({ vm, ...rest }, context: AskContext<unknown, View>) => {
+    exec: defineAsk(request, ({ vm, tunnel, ...rest }, context: AskContext<unknown, View>) => {
       requireEntry(vm, context)
       const execute = find(vm)
+      if (tunnel) return offerTunnel(context, async opened => await connect(execute(rest), opened))
       return programs.run(() => execute(rest), context.signal)
     }, { ...ENTERS, audit: ({ vm, command: [program] }) => `${vm} ${program}` }), // Arguments may be secret.
     'exec-input': defineAsk(input, async given => await programs.write(given), { ...ENTERS, audit: false })
@@ -44,17 +51,20 @@ const ATTACHES = { ...SHELL, scoped: { app: null, grant: 'run' } } as const
 
 /** The deployer decides who may have a run. It gives that caller a key, so that nobody else takes the run over. */
 export function attachAsks (
-  attach: (vm: string, terminal: ProgramRequest['terminal']) => Program
+  attach: (vm: string, request: ProgramRequest) => Program
 ): Readonly<Record<string, Ask<unknown, View>>> {
   const programs = new Programs()
   return {
     attach: defineAsk(
-      request.pick({ vm: true, terminal: true }).extend({ key: z.string().max(64) }),
-      ({ vm, key, terminal }, { signal, caller, view }: AskContext<unknown, View>) => {
+      request.pick({ vm: true, terminal: true, tunnel: true })
+        .extend({ key: z.string().max(64), env: variables.optional() }),
+      ({ vm, key, tunnel, ...rest }, context: AskContext<unknown, View>) => {
+        const { signal, caller, view } = context
         const replica = replicaFields.safeParse(view.vms.get(vm)?.definition['replica']).data
         requireApp(caller, replica?.application)
         if (replica?.attachHash !== hash('sha256', key)) throw new Error(`${vm} does not wait for this client`)
-        return programs.run(() => attach(vm, terminal), signal)
+        if (tunnel) return offerTunnel(context, async opened => await connect(attach(vm, rest), opened))
+        return programs.run(() => attach(vm, rest), signal)
       },
       { ...ATTACHES, audit: ({ vm }) => vm }
     ),
@@ -63,6 +73,32 @@ export function attachAsks (
   }
 }
 
+/** A program whose client is lost is ended without an end of its input, which it would take for complete. */
+async function connect (program: Program, tunnel: Tunnel): Promise<{ readonly exit: number }> {
+  tunnel.signal.addEventListener('abort', program.kill)
+  followSize(program, tunnel)
+  tunnel.data.pipe(program.stdin)
+  await Promise.all([pipeline(program.stdout, tunnel.data), pipeline(program.stderr, tunnel.stderr)])
+  return { exit: await program.exit }
+}
+
+/** Each resize starts a process, so only the last of those that come meanwhile follows it. */
+function followSize (program: Program, tunnel: Tunnel): void {
+  let wanted: ProgramRequest['terminal']
+  let isResizing = false
+  tunnel.on('note', async note => {
+    wanted = resize.safeParse(note).data?.size ?? wanted
+    while (wanted !== undefined && !isResizing) {
+      const size = wanted
+      wanted = undefined
+      isResizing = true
+      await program.resize(size)
+      isResizing = false
+    }
+  })
+}
+
+/** Programs of clients without a tunnel, which send each piece of input as an ask. */
 class Programs {
   readonly #running = new Map<string, Program>()
 

@@ -2,10 +2,8 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
-import { errorOf } from '@hivemind/api'
-import { socketOf, Tunnel, type TunnelOffer } from '@hivemind/api/tunnel'
-import { HivemindError } from '@hivemind/base'
 import { type AskContext, incomplete } from '@hivemind/role'
+import { socketOf, Tunnel, type TunnelOffer } from '@hivemind/system/tunnel'
 
 /** Time for the agent of the client to reach this node. */
 const OFFER_MS = 20_000
@@ -41,8 +39,8 @@ export async function offerTunnel (
 /** A caller has one budget, through whichever nodes it calls. @returns a function that frees the place */
 function reserve (author: string): () => void {
   const place = { owner: author.replace(/@[^@]*$/, '') }
-  const busy = (who: string, most: number): HivemindError =>
-    new HivemindError(errorOf('HIVE_BUSY', `${who} ${most} connections of exec, run, cp and forward, the maximum`))
+  const busy = (who: string, most: number): Error =>
+    new Error(`${who} ${most} connections of exec, run, cp and forward, the maximum`)
   if (open.size >= TUNNELS_MAX) throw busy('this node has', TUNNELS_MAX)
   if ([...open].filter(({ owner }) => owner === place.owner).length >= CALLER_TUNNELS_MAX)
     throw busy(`on this node, ${place.owner} has`, CALLER_TUNNELS_MAX)
@@ -81,7 +79,8 @@ async function run (tunnel: Tunnel, serve: Serve, revoked: AbortSignal): Promise
   try {
     await tunnel.finish(await serve(tunnel))
   } catch (error) {
-    tunnel.fail((error instanceof HivemindError ? error : incomplete((error as Error).message)).details)
+    const { message, details = incomplete(message).details } = error as ReturnType<typeof incomplete>
+    tunnel.fail(details)
   }
   await closed
 }

@@ -1,5 +1,6 @@
 /** Finds the guests of this node for commands, and for the other node of a move. */
 
+import type { Socket } from 'node:net'
 import { expectNotKept, matchesInstallation, moveOf, movesTo, whyRefused } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { whereAdvice } from '../../shared/advice.ts'
@@ -80,10 +81,17 @@ export class GuestLookup {
   }
 
   /** Run the program of a guest that waits for its client. @throws when it does not wait on this node */
-  attach (id: string, terminal: ProgramRequest['terminal']): Program {
+  attach (id: string, request: ProgramRequest): Program {
     const { driver: { attach }, place } = this.#running(id)
     if (attach === undefined) throw new Error(`${place.vm.name} is no container`)
-    return attach(place, terminal)
+    return attach(place, request)
+  }
+
+  /** Connect to a TCP port of a guest. @throws when it is no container that runs on this node */
+  async dial (id: string, port: number, signal: AbortSignal): Promise<Socket> {
+    const { driver: { dial }, place } = this.#running(id)
+    if (dial === undefined) throw new Error(`${place.vm.name} is no container`)
+    return await dial(place, port, signal)
   }
 
   /** @throws when the guest does not run on this node, or runs no programs */

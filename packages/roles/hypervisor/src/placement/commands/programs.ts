@@ -78,6 +78,6 @@ export const programCommands: Commands = {
       'hivemind vm exec web -- sh', 'hivemind vm exec db -- psql -U postgres < dump.sql',
       'hivemind vm exec web --user root -- ls -l /root'
     ],
-    next: { role: 'hypervisor', ask: 'exec' }, pipe: { input: 'exec-input' }
+    next: { role: 'hypervisor', ask: 'exec' }, pipe: { input: 'exec-input', tunnel: true }
   }
 }

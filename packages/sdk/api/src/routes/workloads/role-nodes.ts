@@ -79,8 +79,8 @@ const roleCommands = z.object({
     terminal: z.object({ input: z.string() }).optional().meta({
       description: 'The answer is a terminal: request for what the user types.'
     }),
-    pipe: z.object({ input: z.string() }).optional().meta({
-      description: 'The answer is a program: request for its stdin.'
+    pipe: z.object({ input: z.string(), tunnel: z.boolean().optional() }).optional().meta({
+      description: 'The answer is a program: request for its stdin, and whether the role can offer a tunnel instead.'
     }),
     explain: z.object({ role: roleName, ask: z.string() }).optional().meta({
       description: 'Query whose lines say why it has failed. Its input is the field `explain` of a streamed value.'

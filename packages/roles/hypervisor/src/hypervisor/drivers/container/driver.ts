@@ -23,6 +23,7 @@ import { UnpackedImages } from './images/unpack.ts'
 import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
 import { fullDisk, ROOT_FILE, rootOf } from './mounts/volumes.ts'
+import { dial } from './network/dial.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
 import { endLine, keepOutput, limitOutput, outputFiles } from './output.ts'
@@ -69,7 +70,7 @@ export const container: Driver = {
     await stop(place)
     await new UnpackedImages(unpackedOf(place)).keep(imagesOfContainers(place))
   },
-  start, stop, shutdown, status, execute, attach,
+  start, stop, shutdown, status, execute, attach, dial,
   nextLookMs: place => healthChecks.nextLookMs(place),
   output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),

@@ -8,7 +8,7 @@
 import { lstatSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { sendSignal } from '@hivemind/system'
-import type { Program, TerminalSize } from '../../../driver.ts'
+import type { Program, ProgramRequest } from '../../../driver.ts'
 import { unlessFull } from '../../../os/files.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
 import { pathInside } from '../paths.ts'
@@ -37,13 +37,13 @@ export function expectProgram (place: GuestPlace, pid: number): void {
 }
 
 /** Run the program, and end the container with it. @throws if that has been done before */
-export function attach (place: GuestPlace, terminal: TerminalSize | undefined): Program {
+export function attach (place: GuestPlace, { terminal, env }: ProgramRequest): Program {
   const run = readRun(place)
   if (run === null || !isAlive(run) || run.attachedBy !== undefined)
     throw new Error(`${place.vm.name} does not wait for a client`)
   expectStarted(place)
   writeRun(place, { ...run, attachedBy: process.pid })
-  const program = execute(place, { terminal })
+  const program = execute(place, { terminal, env })
   program.exit.then(programCode => {
     const last = readRun(place)
     if (last === null || !isAlive(last)) return

@@ -112,13 +112,14 @@ export function readMainProgram (place: Place): MainProgram {
 }
 
 /** What runc is told about the program. @throws unless the container has started */
-export function processOf (place: Place, { command, user, terminal }: ProgramRequest): string {
+export function processOf (place: Place, { command, user, terminal, env: more = [] }: ProgramRequest): string {
   expectStarted(place)
   const first = readMainProgram(place)
   const effective = user?.uid === 0 ? first.capabilities.bounding : []
-  const lacksTerm = terminal !== undefined && !first.env.some(line => line.startsWith('TERM='))
+  const env = [...new Map([...first.env, ...more].map(line => [line.split('=', 1)[0], line])).values()]
+  const lacksTerm = terminal !== undefined && !env.some(line => line.startsWith('TERM='))
   return configText({
-    ...first, ...command && { args: command }, env: lacksTerm ? [...first.env, TERM] : first.env,
+    ...first, ...command && { args: command }, env: lacksTerm ? [...env, TERM] : env,
     terminal: terminal !== undefined, consoleSize: terminal && { height: terminal.rows, width: terminal.columns },
     ...user !== undefined && { user, capabilities: { ...first.capabilities, permitted: effective, effective } }
   })

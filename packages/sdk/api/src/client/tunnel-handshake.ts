@@ -5,20 +5,22 @@
 import type { Duplex } from 'node:stream'
 import { HivemindError } from '@hivemind/base'
 import { createWebSocketStream, WebSocket } from 'ws'
-import { errorIn, malformed } from '../client/response-errors.ts'
-import type { RoleRequest } from '../client/role-asks.ts'
-import { mediaOf, type Transport } from '../client/transport.ts'
 import { errorOf } from '../errors.ts'
 import { API_LIMITS, API_TIMES, TUNNEL_PATH } from '../limits.ts'
-import { Tunnel } from './tunnel.ts'
+import { errorIn, malformed } from './response-errors.ts'
+import type { RoleRequest } from './role-asks.ts'
+import { mediaOf, type Transport } from './transport.ts'
 
 export type TunnelRequest = Pick<RoleRequest, 'role' | 'ask' | 'input' | 'on' | 'signal' | 'deadlineMs'>
+
+/** The node of the role, and a paused stream that carries the frames of the tunnel. */
+export interface OpenedTunnel { readonly node: string, readonly connection: Duplex }
 
 /** @throws {HivemindError} the error of the ask; HIVE_TUNNEL_UNSUPPORTED, HIVE_AGENT_UNREACHABLE, HIVE_TIMEOUT */
 export async function openTunnel (
   transport: Transport, { signal: given, ...request }: TunnelRequest & { readonly deadlineMs: number },
   closing: AbortSignal
-): Promise<Tunnel> {
+): Promise<OpenedTunnel> {
   const signal = AbortSignal.any([closing, ...given === undefined ? [] : [given]])
   const socket = new WebSocket(`ws://agent${TUNNEL_PATH}`, {
     ...transport.upgradeOptions(), perMessageDeflate: false, maxPayload: API_LIMITS.bodyBytesMax
@@ -30,7 +32,7 @@ export async function openTunnel (
   socket.once('open', () => socket.send(JSON.stringify(request)))
   if (signal.aborted) cancel()
   try {
-    return new Tunnel(connection, nodeIn(await readVerdict(transport, socket, connection, request.deadlineMs)))
+    return { connection, node: nodeIn(await readVerdict(transport, socket, connection, request.deadlineMs)) }
   } catch (error) {
     connection.destroy()
     throw signal.aborted ? new HivemindError(errorOf('HIVE_CANCELLED', 'the tunnel was cancelled')) : error

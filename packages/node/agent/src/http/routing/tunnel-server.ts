@@ -8,9 +8,9 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { API_LIMITS, API_TIMES, errorOf, type Problem, type Reply } from '@hivemind/api'
-import type { TunnelOffer } from '@hivemind/api/tunnel'
+import { API_LIMITS, errorOf, type Problem, type Reply } from '@hivemind/api'
 import { HivemindError, parseJson } from '@hivemind/base'
+import { SILENCE_MS, type TunnelOffer } from '@hivemind/system/tunnel'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { connectToRole, relay } from '../../calls/tunnel-relay.ts'
 import { explainRefusedTunnel } from '../../compat.ts'
@@ -19,13 +19,13 @@ import { type Caller, localTokenHolder } from '../auth/authentication.ts'
 import { checkAccess } from '../auth/authorisation.ts'
 import { ERROR_MS, hasLostRights, RECHECK_MS } from '../auth/remote-callers.ts'
 import { findMember } from '../call/lookups.ts'
-import { logCall, requestIdOf } from '../routing/access-log.ts'
-import { auditError, detailsOf } from '../routing/failed-calls.ts'
-import { checkValueCount, countValues } from '../routing/json-limit.ts'
-import { admitCall, openStream } from '../routing/load-limits.ts'
-import type { RpcServerOptions } from '../routing/ndjson-rpc.ts'
-import { endWithProblem } from '../routing/raw-problem.ts'
-import { carryOut, parseDeadline } from '../routing/router.ts'
+import { logCall, requestIdOf } from './access-log.ts'
+import { auditError, detailsOf } from './failed-calls.ts'
+import { checkValueCount, countValues } from './json-limit.ts'
+import { admitCall, openStream } from './load-limits.ts'
+import type { RpcServerOptions } from './ndjson-rpc.ts'
+import { endWithProblem } from './raw-problem.ts'
+import { carryOut, parseDeadline } from './router.ts'
 
 const ROUTE = 'role-ask'
 const server =
@@ -85,7 +85,7 @@ export class TunnelConnection {
       silentMs = socket.bytesRead === bytesRead ? silentMs + RECHECK_MS : 0
       bytesRead = socket.bytesRead
       const now = this.#holder()
-      if (silentMs > API_TIMES.tunnelSilenceMs || hasLostRights(before, now)) socket.destroy()
+      if (silentMs > SILENCE_MS || hasLostRights(before, now)) socket.destroy()
       before = now // This node may learn of a new token later than the voter that has accepted it.
     }, RECHECK_MS).unref()
     this.#options.service.stopping.addEventListener('abort', () => socket.destroy(), { signal: this.#closed.signal })

@@ -1,0 +1,160 @@
+/**
+ * Goal: `exec` and `forward` reach a replica on another node from a laptop, and end with their client or its token.
+ * Method: two real agents, PostgreSQL and its own clients. `SWEEP=all` also cuts a laptop off, which takes a minute.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { buffer, text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { commandLineOf, processIds, run as runProgram } from '@hivemind/system'
+import t, { type Test } from 'tap'
+import { databaseService, IS_SWEEP, importImage } from '../database/engines.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, run, startCommand, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { Laptop } from './laptop.ts'
+
+const old = oldRelease(RELEASES['0.1.3'])
+const skip = appsUnavailable() || unavailable('psql', 'pg_restore')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+const laptop = new Laptop(cluster)
+const { directory } = cluster.fleet
+t.teardown(() => cleanup.run())
+
+const exec = (...command: readonly string[]): string[] => ['app', 'exec', 'shop', 'db', '--', ...command]
+
+async function forward (t: Test, service: string, port: number) {
+  const command = startCommand(['app', 'forward', 'shop', service, `0:${port}`, '--timeout', '60s'], 'pipe', laptop.env)
+  t.teardown(() => command.child.kill())
+  const line = await until('its first line', async () => command.written().includes('\n') && command.written())
+  const [, local] = /^127\.0\.0\.1:(\d+) leads/.exec(line) ?? []
+  if (local === undefined) throw new Error(line)
+  return { ...command, local: Number(local) }
+}
+
+/** Start a command that prints nothing more, and would never end. */
+async function startIdle (prefix?: readonly string[]) {
+  const mark = randomBytes(8).toString('hex')
+  const child = laptop.start(exec('sh', '-c', `echo began; exec sh -c 'sleep 1000; true' ${mark}`), prefix)
+  const ended = once(child, 'exit')
+  const isRunning = (): boolean => processIds().some(pid => commandLineOf(pid).includes(mark))
+  await until('its start', async () => isRunning())
+  return { child, ended, awaitEnd: async () => await until('the end of the command', async () => !isRunning()) }
+}
+
+t.before(async () => {
+  await cluster.fleet.init('a')
+  await cluster.fleet.join('b', 'a')
+  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b')
+  await importImage(cluster, 'postgres')
+  const small = { image: 'postgres', mem_limit: '256M', storage_opt: { size: '64M' } }
+  const services = {
+    db: { ...small, ...databaseService('postgres') },
+    count: { ...small, command: ['busybox', 'nc', '-ll', '-p', '7000', '-e', 'sh', '-c', 'echo hello; wc -c'] }
+  }
+  const [file, volumes] = [join(directory, 'compose.yaml'), { data: { 'x-hivemind': { size: '256M' } } }]
+  writeFileSync(file, JSON.stringify({ name: 'shop', services, volumes }))
+  expectOk(await cluster.apply(file, ['--yes']))
+  await laptop.signIn(['ann', '--permission', 'deployer', '--apps', 'shop', '--grant', 'exec'])
+})
+
+t.test('exec copies more than a window in both directions at once, with stderr and the exit code', async t => {
+  t.same([cluster.containers('a').length, cluster.containers('b').length], [0, 2])
+  const input = randomBytes(20_000_000)
+  const child = laptop.start(exec('sh', '-c', 'cat; echo done >&2; exit 7'))
+  child.stdin.end(input)
+  const [output, errors, [code]] = await Promise.all([buffer(child.stdout), text(child.stderr), once(child, 'exit')])
+  t.same([output.equals(input), errors, code], [true, 'done\n', 7])
+})
+
+t.test('a command may end before it has read its input', async t => {
+  t.same(await laptop.run(exec('head', '-c', '2'), 'x'.repeat(10_000_000)), { code: 0, stdout: 'xx', stderr: '' })
+})
+
+t.test('on a terminal, a command gets one unless -T is given', async t => {
+  for (const [options, code] of [[[], 0], [['-T'], 1]] as const) {
+    const words = ['app', 'exec', ...options, 'shop', 'db', '--timeout', '60s', '--', 'busybox', 'test', '-t', '0']
+    const { child, ended, written } = startCommand(words, 'terminal', laptop.env)
+    await ended
+    t.same([child.exitCode, written().includes('error')], [code, false])
+  }
+})
+
+t.test('the command line of 0.1.3 still runs a command', { skip: old === null && 'no such release' }, async t => {
+  const words = ['--data-dir', cluster.living.dataDir, '--timeout', '60s', ...exec('cat')]
+  t.same(await run(words, old?.hivemind, { input: 'old' }), { code: 0, stdout: 'old', stderr: '' })
+})
+
+t.test('psql and a parallel pg_restore work through forward, which is audited', async t => {
+  const { local, child, ended } = await forward(t, 'db', 5432)
+  const env = { ...process.env, PGHOST: '127.0.0.1', PGPORT: String(local), PGUSER: 'postgres', PGPASSWORD: 'example' }
+  const psql = async (database: string, statement: string): Promise<string> =>
+    (await runProgram('psql', ['-XAtd', database, '-c', statement], { env })).stdout
+  const dump = join(directory, 'shop.dump')
+  await psql('postgres', 'CREATE TABLE orders AS SELECT id, md5(id::text) FROM generate_series(1, 150000) id')
+  await runProgram('pg_dump', ['-Fc', '-f', dump, 'postgres'], { env })
+  await psql('postgres', 'CREATE DATABASE copy')
+  await runProgram('pg_restore', ['--jobs', '3', '--exit-on-error', '-d', 'copy', dump], { env })
+  t.equal(await psql('copy', 'SELECT count(*) FROM orders WHERE md5 = md5(id::text)'), '150000\n')
+  t.match(readFileSync(join(cluster.fleet.agent('b').dataDir, 'audit.log'), 'utf8'), /token:ann.*forward.* 5432/)
+  child.kill('SIGINT')
+  await ended
+  t.equal(child.exitCode, 0)
+})
+
+t.test('forward keeps the greeting of a server, and its answer after a half-close', async t => {
+  const socket = connect((await forward(t, 'count', 7000)).local, '127.0.0.1')
+  t.equal(await text(socket.end(Buffer.alloc(5_000_000))), 'hello\n5000000\n')
+})
+
+t.test('forward reaches neither a port of the node nor one of another service', async t => {
+  for (const port of [7400, 7000])
+    t.match(await laptop.run(['app', 'forward', 'shop', 'db', `0:${port}`]), { code: 1, stderr: /nothing listens/ })
+  t.match(await laptop.run(['app', 'forward', 'shop', 'db', 'count:7000']), { code: 2, stderr: /expected PORT/ })
+})
+
+t.test('a command ends with its client', async () => {
+  const { child, awaitEnd } = await startIdle()
+  child.kill('SIGKILL')
+  await awaitEnd()
+})
+
+if (IS_SWEEP) {
+  t.test('a command ends within a minute after its laptop is cut off, while a slow reader goes on', async t => {
+    const slow = laptop.start(exec('head', '-c', '50000000', '/dev/zero'))
+    const { ended, awaitEnd } = await startIdle(cluster.network.prefix('c'))
+    cluster.network.cut([['a', 'c'], ['c', 'a']])
+    const [cutMs, unread] = [performance.now(), sleep(65_000)] // Longer than any timeout on the way.
+    await Promise.all([awaitEnd(), ended])
+    t.ok(performance.now() - cutMs < 60_000, `after ${Math.round(performance.now() - cutMs)} ms`)
+    await unread
+    t.equal((await buffer(slow.stdout)).length, 50_000_000)
+  })
+}
+
+t.test('a command and a forwarded connection end when their token is revoked', async t => {
+  const [idle, port] = [await startIdle(), await forward(t, 'count', 7000)]
+  const socket = connect(port.local, '127.0.0.1')
+  await once(socket, 'data')
+  const [closed, errors] = [once(socket, 'close'), text(idle.child.stderr)]
+  await cluster.hivemind('access-token', 'revoke', 'ann')
+  await Promise.all([closed, idle.awaitEnd()])
+  t.match(await errors, /the connection to b has ended/)
+  connect(port.local, '127.0.0.1').on('error', () => {})
+  await port.ended
+  t.match(port.written(), /revoked or expired/)
+})
