@@ -42,6 +42,10 @@ t.test('frames are read as they were written, wherever the chunks end', async ()
   }), { seed: 1 })
 })
 
+t.test('a frame that is too long is refused by its header', async t => {
+  t.throws(() => new FrameReader().take(Buffer.of(FRAME.data, 0, 1, 0, 1)), /a frame has 65537 bytes/)
+})
+
 t.test('the role answers after a half-close, and its output can be read after its result', async t => {
   const { client, role } = openBoth()
   client.data.end('question')

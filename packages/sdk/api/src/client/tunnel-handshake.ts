@@ -23,7 +23,10 @@ export async function openTunnel (
 ): Promise<OpenedTunnel> {
   const signal = AbortSignal.any([closing, ...given === undefined ? [] : [given]])
   const socket = new WebSocket(`ws://agent${TUNNEL_PATH}`, {
-    ...transport.upgradeOptions(), perMessageDeflate: false, maxPayload: API_LIMITS.bodyBytesMax
+    ...transport.upgradeOptions(), perMessageDeflate: false, maxPayload: API_LIMITS.bodyBytesMax,
+    // A mask protects caches that see a connection in the clear (RFC 6455, 10.3), but this one is encrypted or local.
+    // With zeros, neither end spends a pass over each byte.
+    generateMask: mask => { mask.fill(0) }
   })
   const connection = createWebSocketStream(socket, { readableObjectMode: true })
   const cancel = (): void => socket.terminate()

@@ -1,16 +1,22 @@
-/** The frames of a tunnel: a byte for the type, a byte for the lane, two bytes for the length, and the body. Pure. */
+/** The frames of a tunnel: a byte for the type, a byte for the lane, three for the length, and the body. Pure. */
 
 export const FRAME = { heartbeat: 0, data: 1, end: 2, credit: 3, note: 4, result: 5, failure: 6 } as const
-export const BODY_BYTES_MAX = 0xFFFF
-const HEADER_BYTES = 4
+/** What Node reads from a pipe or socket at once, so that each read is one frame. */
+export const BODY_BYTES_MAX = 64 * 1024
+const HEADER_BYTES = 5
 const EMPTY: Buffer = Buffer.alloc(0)
 
 export interface Frame { readonly type: number, readonly lane: number, readonly body: Buffer }
 
+function checked (bytes: number): number {
+  if (bytes <= BODY_BYTES_MAX) return bytes
+  throw new RangeError(`a frame has ${bytes} bytes, and at most ${BODY_BYTES_MAX} are allowed`)
+}
+
 /** @throws {RangeError} if the body is too long */
 export function encodeFrame (type: number, lane = 0, body = EMPTY): Buffer {
-  const header = Buffer.of(type, lane, 0, 0)
-  header.writeUInt16BE(body.length, 2)
+  const header = Buffer.of(type, lane, 0, 0, 0)
+  header.writeUIntBE(checked(body.length), 2, 3)
   return Buffer.concat([header, body])
 }
 
@@ -20,7 +26,7 @@ export class FrameReader {
   #part = Buffer.allocUnsafeSlow(HEADER_BYTES)
   #filled = 0
 
-  /** @returns the frames that this chunk completes */
+  /** @returns the frames that this chunk completes @throws {RangeError} if a body is too long */
   take (chunk: Buffer): Frame[] {
     const frames: Frame[] = []
     for (let at = 0; ;) {
@@ -31,7 +37,7 @@ export class FrameReader {
       const [header, part] = [this.#header, this.#part]
       if (header !== null) frames.push({ type: header.readUInt8(0), lane: header.readUInt8(1), body: part })
       this.#header = header === null ? part : null
-      this.#part = Buffer.allocUnsafeSlow(header === null ? part.readUInt16BE(2) : HEADER_BYTES)
+      this.#part = Buffer.allocUnsafeSlow(header === null ? checked(part.readUIntBE(2, 3)) : HEADER_BYTES)
       this.#filled = 0
     }
   }
