@@ -1,6 +1,6 @@
 /**
  * Goal: `exec` and `forward` reach a replica on another node from a laptop, and end with their client or its token.
- * Method: two real agents, PostgreSQL and its own clients. `SWEEP=all` also cuts a laptop off, which takes a minute.
+ * Method: three real agents, PostgreSQL and its own clients. `SWEEP=all` also cuts a laptop off, which takes a minute.
  *
  * Roles: deployer, hypervisor.
  */
@@ -11,6 +11,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { EXIT } from '@hivemind/base'
 import { commandLineOf, processIds, run as runProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { databaseService, IS_SWEEP, importImage } from '../database/engines.ts'
@@ -58,7 +59,7 @@ async function startIdle (prefix?: readonly string[]) {
 
 t.before(async () => {
   await cluster.fleet.init('a')
-  await cluster.fleet.join('b', 'a')
+  for (const name of ['b', 'c']) await cluster.fleet.join(name, 'a')
   await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b')
   await importImage(cluster, 'postgres')
   const small = { image: 'postgres', mem_limit: '256M', storage_opt: { size: '64M' } }
@@ -127,6 +128,28 @@ t.test('forward reaches neither a port of the node nor one of another service', 
   t.match(await laptop.run(['app', 'forward', 'shop', 'db', 'count:7000']), { code: 2, stderr: /expected PORT/ })
 })
 
+t.test('a caller gets 20 connections to a node, and is told about the next one', async t => {
+  const { local, written } = await forward(t, 'count', 7000)
+  const open = () => connect(local, '127.0.0.1').on('error', () => {})
+  const sockets = Array.from({ length: 20 }, open)
+  await Promise.all(sockets.map(async socket => await once(socket, 'data')))
+  t.equal(await text(open()), '')
+  await until('the reason', async () => written().includes('has 20 connections'))
+  await Promise.all(sockets.map(async socket => await once(socket.end(), 'close')))
+})
+
+t.test('through a node that does not vote, a command needs a token, and ends with it', async t => {
+  const words = ['--data-dir', cluster.fleet.agent('c').dataDir, '--timeout', '60s', ...exec('cat')]
+  t.equal((await run(words)).code, EXIT.policy)
+  const token = await cluster.hivemind('access-token', 'create', 'bob', '--permission', 'admin')
+  const { child, written, ended } = startCommand(words, 'pipe', { HIVEMIND_TOKEN: token.trim() })
+  child.stdin?.write('echo\n')
+  t.equal(await until('its output', async () => written() || false), 'echo\n')
+  await cluster.hivemind('access-token', 'revoke', 'bob')
+  await ended
+  t.equal(child.exitCode, EXIT.unreachable)
+})
+
 t.test('a command ends with its client', async () => {
   const { child, awaitEnd } = await startIdle()
   child.kill('SIGKILL')
@@ -141,6 +164,7 @@ if (IS_SWEEP) {
     const [cutMs, unread] = [performance.now(), sleep(65_000)] // Longer than any timeout on the way.
     await Promise.all([awaitEnd(), ended])
     t.ok(performance.now() - cutMs < 60_000, `after ${Math.round(performance.now() - cutMs)} ms`)
+    cluster.network.cut([])
     await unread
     t.equal((await buffer(slow.stdout)).length, 50_000_000)
   })
