@@ -8,7 +8,7 @@ import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
+import { Cleanup, runSystem } from '../support/cleanup.ts'
 import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { get } from './load.ts'
@@ -65,6 +65,30 @@ t.test('a deployer builds and deploys a preview beside the application of an adm
   expectOk(await apply(PREVIEW, '--expires', '3d'))
   t.same(await get(address, `${PREVIEW}.test`), { status: 200, body: `I am ${PREVIEW}\n` })
   t.match(await ci('app', 'logs', PREVIEW), { code: 0, stdout: `I am ${PREVIEW}` })
+})
+
+t.test('a build gets its base and a secret of .env, and a later commit sends and restarts nothing', async t => {
+  const more = join(project, 'more.yaml')
+  writeFileSync(join(project, '.env'), 'TOKEN=hunter2\n')
+  writeFileSync(join(project, 'Dockerfile'),
+    'FROM base\nRUN --mount=type=secret,id=token read -r text < /run/secrets/token; test "$text" = hunter2\n')
+  writeFileSync(more, `services:
+  base: { profiles: [never], build: { dockerfile: ${PREVIEW}.Dockerfile } }
+  web: { build: { dockerfile: Dockerfile, network: host, secrets: [token], additional_contexts: [base=service:base] } }
+secrets: { token: { environment: TOKEN } }`)
+  const git = (...words: readonly string[]): string =>
+    runSystem('git', '-C', project, '-c', 'user.name=Ann', '-c', 'user.email=ann@example.com', ...words).trim()
+  git('init')
+  git('commit', '--allow-empty', '--message=first')
+  const commit = git('rev-parse', '--short=12', 'HEAD')
+  t.notMatch(expectOk(await ci('app', 'check', '-f', file, '-f', more, '-o', 'json')).stdout, 'hunter2')
+  t.notMatch(expectOk(await apply(PREVIEW, '-f', more, '--reason', 'new base')).stderr, 'the cluster has this image')
+  const images = await rowsOf('image')
+  git('commit', '--allow-empty', '--message=second')
+  t.match(expectOk(await apply(PREVIEW, '-f', more)).stderr, 'built web: the cluster has this image')
+  t.strictSame(await rowsOf('image'), images)
+  const { items: [last] } = JSON.parse(expectOk(await ci('app', 'history', PREVIEW, '-o', 'json')).stdout)
+  t.strictSame([last.release, last.commit, last.message], [2, commit, 'new base'])
 })
 
 t.test('its image is for the processor of the node, and a build for another is refused before it begins', async t => {

@@ -1,5 +1,5 @@
 /** Reads Compose files, and compiles them into applications. See https://compose-spec.io */
-export type { Build, PackedPath, Project, ProjectService, Pull, ReadOptions } from './project.ts'
+export type { BaseBuild, Build, BuildCache, PackedPath, Project, ProjectService, Pull, ReadOptions } from './project.ts'
 export { findComposeFiles, readProject } from './read-project.ts'
 export { formatNotes, formatRemark, type Place, RefusedFile, type Remark, refuse } from './remarks.ts'
 export { readText } from './text-file.ts'

@@ -34,6 +34,25 @@ export interface Build {
   readonly args: Readonly<Record<string, string>>
   /** More options that all three programs know, such as `--no-cache` or `--label=a=b`. */
   readonly options: readonly string[]
+  /** The values of the secrets that come from variables, by their ids. */
+  readonly secrets?: Readonly<Record<string, string>>
+  readonly caches?: readonly BuildCache[]
+  readonly bases?: readonly BaseBuild[]
+}
+
+/** An entry of `cache_from` or `cache_to`. */
+export interface BuildCache {
+  readonly direction: 'from' | 'to'
+  /** Such as `type` and `ref`. */
+  readonly fields: Readonly<Record<string, string>>
+}
+
+/** The build of another service, which is an additional context. */
+export interface BaseBuild {
+  /** What the Dockerfile calls it. */
+  readonly name: string
+  readonly service: string
+  readonly build: Build
 }
 
 export interface Platform {

@@ -1,11 +1,11 @@
-/** Goal: a build is for the processor of the nodes. Method: the real buildah, with a store of its own. */
+/** Goal: a build gets its processor, caches and secrets. Method: the real buildah, with a store of its own. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { Context } from '@hivemind/command'
 import { goArchitecture } from '@hivemind/contracts'
 import { findProgram } from '@hivemind/system'
 import t from 'tap'
-import { argumentsOf, type BuildJob, buildImage } from '../../src/client/images/builder.ts'
+import { argumentsOf, type BuildJob, buildImage, saveImage } from '../../src/client/images/builder.ts'
 
 const OWN = goArchitecture(process.arch)
 const OTHER = OWN === 'amd64' ? 'arm64' : 'amd64'
@@ -13,12 +13,14 @@ const skip =
   (process.getuid?.() !== 0 || !findProgram('buildah', process.env['PATH'] ?? '')) && 'needs buildah and root'
 
 const jobOf = (work: string, architecture: string | undefined, more: Partial<BuildJob['build']> = {}): BuildJob =>
-  ({ build: { kind: 'build', context: work, args: {}, options: [], ...more }, tag: 'web', work, architecture })
+  ({
+    app: 'shop', tag: 'web', work, architecture, build: { kind: 'build', context: work, args: {}, options: [], ...more }
+  })
 
 t.test('a build names a platform only if its file does, or if the nodes differ from this machine', async t => {
   const platforms = [{ text: `linux/${OWN}`, architecture: OWN }]
   const jobs = [jobOf('.', undefined), jobOf('.', OWN), jobOf('.', OWN, { platforms }), jobOf('.', OTHER)]
-  t.same(jobs.map(job => argumentsOf('docker', job).flat().filter(word => word.startsWith('--platform'))),
+  t.same(jobs.map(job => argumentsOf('docker', job, {}).filter(word => word.startsWith('--platform'))),
     [[], [], [`--platform=linux/${OWN}`], [`--platform=linux/${OTHER}`]])
 })
 
@@ -29,10 +31,25 @@ t.test('buildah builds for another processor, and a failure there names the emul
   })
   const env = { ...process.env, CONTAINERS_STORAGE_CONF: join(directory, 'storage.conf') }
   const context = { io: { env, stop: new AbortController().signal }, progress: { hint () {} } } as unknown as Context
-  const build = async (dockerfileText: string): Promise<string> =>
+  const build = async (dockerfileText: string) =>
     await buildImage(context, 'buildah', jobOf(join(directory, 'work'), OTHER, { dockerfileText }))
-  const archive = await build('FROM scratch\nCOPY file /\n')
+  const { id } = await build('FROM scratch\nCOPY file /\n')
+  const archive = await saveImage(context, 'buildah', id, directory)
   const read = (name: string) => JSON.parse(execFileSync('tar', ['-xOf', archive, name], { encoding: 'utf8' }))
   t.equal(read(read('manifest.json')[0].Config).architecture, OTHER)
   await t.rejects(build('FROM scratch\nCOPY absent /\n'), { code: 'HIVE_CLI_BUILD', hint: /qemu-user-static/ })
+})
+
+t.test('each builder gets the caches in its own form, and no secret as an argument', async t => {
+  const job = jobOf('.', OWN, {
+    secrets: { npm: 'hunter2' },
+    caches: [
+      { direction: 'from', fields: { type: 'registry', ref: 'r.test:5000/web:cache' } },
+      { direction: 'to', fields: { type: 'local', dest: '/cache' } }
+    ]
+  })
+  const secret = '--secret=id=npm,env=HIVEMIND_BUILD_SECRET_0'
+  t.strictSame(argumentsOf('docker', job, { BUILDX_BUILDER: 'ci' }).slice(2, -2),
+    ['--load', secret, '--cache-from=type=registry,ref=r.test:5000/web:cache', '--cache-to=type=local,dest=/cache'])
+  t.strictSame(argumentsOf('buildah', job, {}).slice(5, -2), [secret, '--cache-from=r.test:5000/web'])
 })

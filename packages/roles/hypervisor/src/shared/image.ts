@@ -29,7 +29,7 @@ export const imageFields = {
     .describe('Directories in which its containers keep data, as the image says.'),
   architecture: architectureName.optional().catch(undefined)
     .describe('The processor that its containers need. Without it, they may get any node.'),
-  source: z.string().max(512).optional().describe('From where it was pulled, with the digest.')
+  source: z.string().max(512).optional().describe('From where it was pulled, with the digest; or the fingerprint of its build.')
 } as const
 const fields = z.object(imageFields)
 

@@ -10,6 +10,8 @@ export interface ProjectContext {
   /** The folder of the project. */
   readonly directory: string
   readonly lookup: Lookup
+  /** All services of the file, also those that no profile enables. */
+  readonly services: ReadonlyMap<string, Value>
   readonly networks: Definitions
   readonly volumes: Definitions
   readonly secrets: Definitions

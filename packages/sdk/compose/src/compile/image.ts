@@ -4,14 +4,18 @@ import { resolve } from 'node:path'
 import { architectureName, goArchitecture } from '@hivemind/contracts'
 import { isRemote } from '../loading/long-forms.ts'
 import { isFile } from '../loading/sources.ts'
-import type { Build, Platform, Pull } from '../project.ts'
-import type { ProjectContext } from './definitions.ts'
+import type { BaseBuild, Build, Platform, Pull } from '../project.ts'
+import { compileCaches } from './build-caches.ts'
+import { type ProjectContext, shortLabelOf } from './definitions.ts'
 import { variablesOf } from './private-part.ts'
 import { present, type Value } from './value.ts'
 
 /** The form of https://github.com/distribution/reference; the node that pulls checks the details. */
 const REFERENCE = /^(?:[\w.:[\]-]+\/)?[a-z0-9][a-z0-9._/-]*(?<![./])(?::\w[\w.-]{0,127})?(?:@sha256:[0-9a-f]{64})?$/
 const REFERENCE_MAX = 512
+const SERVICE = 'service:'
+/** The limit for the builds on which one build rests, directly or not. It also ends a cycle. */
+const BASES_MAX = 16
 
 export function compileImage (service: Value, project: ProjectContext): Build | Pull | undefined {
   const [image, build] = [service.get('image'), service.get('build')]
@@ -47,7 +51,7 @@ function parsePlatform (text: string): Platform | undefined {
   return architecture === undefined ? undefined : { text, architecture }
 }
 
-function buildOf (build: Value, tag: string | undefined, project: ProjectContext): Build {
+function buildOf (build: Value, tag: string | undefined, project: ProjectContext, count = { bases: 0 }): Build {
   const given = build.get('context').text() ?? '.'
   const context = isRemote(given) ? given : resolve(project.directory, given)
   const [name, dockerfileText] = [build.get('dockerfile').text(), build.get('dockerfile_inline').text()]
@@ -61,10 +65,29 @@ function buildOf (build: Value, tag: string | undefined, project: ProjectContext
   if (isFolder) build.uses(context)
   if (isFolder && dockerfile !== undefined) build.uses(dockerfile)
   const target = build.get('target').text() || undefined
+  const secrets = build.get('secrets').items().flatMap(item => secretOf(item, project) ?? [])
+  const values = secrets.flatMap(({ id, value }) => value === undefined ? [] : [[id, value] as const])
+  const files = secrets.flatMap(({ id, path }) => path === undefined ? [] : [`--secret=id=${id},src=${path}`])
   return {
     kind: 'build', context, ...present({ dockerfile, dockerfileText, target, tag }),
-    args: variablesOf(build.get('args')), options: optionsOf(build, project)
+    args: variablesOf(build.get('args')), options: [...optionsOf(build, project), ...files],
+    ...values.length > 0 && { secrets: Object.fromEntries(values) },
+    ...present({ caches: compileCaches(build, project), bases: basesOf(build, project, count) })
   }
+}
+
+function basesOf (build: Value, project: ProjectContext, count: { bases: number }): BaseBuild[] {
+  const baseOf = (name: string, service: string, value: Value): BaseBuild | undefined => {
+    const other = project.services.get(service)?.get('build')
+    if (!other?.isGiven) return value.reject('expected a service with a "build"; for an image, write docker-image://IMAGE')
+    if (build.get('pull').flag()) return value.reject('no registry has this image; move "pull: true" to its own build')
+    if (++count.bases > BASES_MAX) return value.reject(`these builds form a cycle, or are more than ${BASES_MAX}`)
+    return { name, service: shortLabelOf(service), build: buildOf(other, undefined, project, count) }
+  }
+  return build.get('additional_contexts').entries().flatMap(([name, value]) => {
+    const text = value.text() ?? ''
+    return text.startsWith(SERVICE) ? baseOf(name, text.slice(SERVICE.length), value) ?? [] : []
+  })
 }
 
 function findDockerfile (value: Value, context: string, { sources }: ProjectContext): string | undefined {
@@ -93,29 +116,37 @@ function optionsOf (build: Value, project: ProjectContext): readonly string[] {
     ...pairs('extra_hosts').map(host => `--add-host=${host.replace('=', ':')}`),
     ...pairs('ssh').map(key => `--ssh=${key.replace(/=$/, '')}`),
     ...build.get('additional_contexts').entries().flatMap(([name, value]) =>
-      option('build-context', contextOf(name, value, project))),
-    ...build.get('secrets').items().flatMap(item => option('secret', secretOf(item, project)))
+      option('build-context', contextOf(name, value, project)))
   ]
 }
 
 function contextOf (name: string, value: Value, { directory }: ProjectContext): string | undefined {
   const text = value.text() ?? ''
-  if (text.startsWith('service:')) return value.reject('a build cannot use that of another service; make it a stage')
+  if (text.startsWith(SERVICE)) return undefined
   if (isRemote(text)) return `${name}=${text}`
   value.uses(resolve(directory, text))
   return `${name}=${resolve(directory, text)}`
 }
 
-function secretOf (item: Value, { secrets, directory, sources }: ProjectContext): string | undefined {
+interface BuildSecret { readonly id: string, readonly value?: string, readonly path?: string }
+
+function secretOf (item: Value, { secrets, directory, sources, lookup }: ProjectContext): BuildSecret | undefined {
   const isLong = item.kind === 'mapping'
   const name = (isLong ? item.get('source') : item).text() ?? ''
   const id = (isLong ? item.get('target').text() : undefined) ?? name
   const definition = secrets.use(name, item)
   const [file, variable] = [definition?.get('file').text(), definition?.get('environment').text()]
-  if (variable !== undefined) return `id=${id},env=${variable}`
+  if (id.includes(',')) return item.reject('expected a name without a comma')
+  if (variable !== undefined) {
+    const value = lookup(variable)
+    if (value === undefined)
+      return item.reject(`set ${variable.slice(0, 80)} in your shell or in .env: the build runs on this machine`)
+    item.lacks(sources.variables.read(variable, value))
+    return { id, value }
+  }
   if (file === undefined) return definition?.reject('expected one of file, environment')
   const path = resolve(directory, file)
   item.uses(path)
   sources.privateFiles.add(path)
-  return isFile(path) ? `id=${id},src=${path}` : item.reject(`there is no file ${sources.shown(path)}`)
+  return isFile(path) ? { id, path } : item.reject(`there is no file ${sources.shown(path)}`)
 }

@@ -25,7 +25,7 @@ const NOTED: Table = {
     'isolation': 'not used: it is for Windows'
   },
   'services.*.build': {
-    'cache_from cache_to no_cache_filter': 'not used: the build has the cache of your own builder',
+    'no_cache_filter': 'not used: not all builders know it; "no_cache: true" builds all stages again',
     'tags provenance sbom': 'not used: the image goes to the cluster, and to no registry',
     'isolation': 'not used: it is for Windows'
   },
@@ -62,7 +62,8 @@ const REFUSED: Table = {
   '': { models: NO_MODELS },
   'services.*': {
     'pid ipc uts userns_mode cgroup cgroup_parent': 'every container has namespaces and a control group of its own',
-    'volumes_from': 'name the same volume under "volumes" of both services',
+    'volumes_from': 'services share only named volumes; write "volumes: [data:/PATH]" in both services, ' +
+      'and "volumes: { data: {} }" at the top of the file',
     'external_links': 'join a network of the other application, which you declare "external"',
     'mac_address': 'each replica gets addresses of its own',
     'runtime': 'containers run with runc',

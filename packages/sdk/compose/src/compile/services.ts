@@ -43,9 +43,9 @@ export function compileServices (
 ): Pick<Project, 'services' | 'volumeAliases'> {
   const of = (key: string): Definitions => new Definitions(root.get(key))
   const shared = { networks: of('networks'), volumes: of('volumes'), secrets: of('secrets'), configs: of('configs') }
-  const project = { ...given, ...shared }
   const section = root.get('services')
   const all = section.entries()
+  const project = { ...given, ...shared, services: new Map(all) }
   const running = new Map(all.filter(([, service]) => isEnabled(service, profiles)))
   if (running.size === 0) section.reject('expected at least one service that runs, under "services:"')
   if (running.size > APPLICATION_LIMITS.servicesMax)

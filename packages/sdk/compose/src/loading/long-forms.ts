@@ -76,6 +76,9 @@ const path: Rewrite = (tree, { directory, projectDirectory }) => {
   return scalarAt(tree, `./${relative(projectDirectory, resolve(directory, tree.text))}`)
 }
 
+const pathOrService: Rewrite = (tree, scope) =>
+  tree.kind === 'scalar' && tree.text.startsWith('service:') ? tree : path(tree, scope)
+
 const shortMount: Rewrite = (tree, { sources }) => {
   if (tree.kind !== 'scalar') return tree
   try {
@@ -101,7 +104,8 @@ const withContext: Rewrite = (tree, { directory, projectDirectory }) =>
 
 const service = fields({
   build: inTurn(asField('context'), withContext, fields({
-    context: path, args: variables, labels: assignments, additional_contexts: inTurn(assignments, eachEntry(() => path))
+    context: path, args: variables, labels: assignments,
+    additional_contexts: inTurn(assignments, eachEntry(() => pathOrService))
   })),
   environment: variables,
   env_file: inTurn(asList, eachItem(inTurn(asField('path'), fields({ path })))),

@@ -62,6 +62,12 @@ export class Sources {
     add(this.#isConfined ? this.#reasons : this.#notes, place, message, key)
   }
 
+  /** Whether a builder may use this folder, which need not exist yet. */
+  permits (path: string): boolean {
+    if (!existsSync(path)) return this.permits(dirname(path))
+    return !this.#isConfined || this.#boundary.outside(path) === undefined
+  }
+
   /** @throws {RefusedFile} */
   stopIfRejected (): void {
     if (this.#reasons.size > 0) throw new RefusedFile(inOrder(this.#reasons))

@@ -43,8 +43,10 @@ export function pairPorts (texts: Readonly<Record<keyof Port, string>>): readonl
   const outside = published === '' || published === '0' ? undefined : parseRange(published)
   if (outside !== undefined && inside.length > 1 && outside.length !== inside.length)
     throw new SyntaxError('expected two ranges of the same length')
-  if (inside.length > RANGE_MAX)
-    throw new SyntaxError(`a range has ${inside.length} ports; expected at most ${RANGE_MAX}`)
+  if (inside.length > RANGE_MAX) {
+    throw new SyntaxError(`a range has ${inside.length} ports; expected at most ${RANGE_MAX}, since each is a route. ` +
+      'Shorten it, or write "network_mode: host" instead of "ports", which needs an admin')
+  }
   return Array.from({ length: inside.length }, (_, index) => ({
     address,
     published: outside && outside.first + index,

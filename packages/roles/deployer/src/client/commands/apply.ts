@@ -19,7 +19,7 @@ import {
   enableLine, enableRoles, findMissingRoles, httpsNote, isForHttps, type NeededRole
 } from '../cluster/needed-roles.ts'
 import { NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
-import { BUILDERS, chooseBuilder } from '../images/builder.ts'
+import { BUILDERS, installedBuilders } from '../images/builder-choice.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 import { findCommit } from './commit.ts'
@@ -50,7 +50,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     empty: emptyOption,
     builder: {
       kind: 'text', value: 'PROGRAM', choices: BUILDERS,
-      about: 'Program that builds images. The default is the first of podman, buildah and docker that is installed.'
+      about: 'Program that builds images. By default the one that has built them before, or else a working docker, podman or buildah.'
     },
     yes: { kind: 'flag', short: 'y', about: 'Ask nothing: enable roles, delete data outside volumes, and prune.' },
     'agree-terms': { kind: 'flag', about: 'Enable certificates for HTTPS, and accept the terms of Let\'s Encrypt.' },
@@ -66,7 +66,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     }
     const project = await readComposeProject(context, options)
     if (project.services.some(({ image }) => image.kind === 'build'))
-      chooseBuilder(options.builder, context.io.env['PATH'])
+      installedBuilders(options.builder, context.io.env)
     const code = await enableRoles(context, project.services, options)
     if (code !== EXIT.ok) return code
     const images = await findImages(context, project, options.pull)

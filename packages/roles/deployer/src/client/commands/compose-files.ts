@@ -8,7 +8,7 @@ import { type Context, defineCommand, type OptionTable, usageError, type Values 
 import { isConfiguration } from '@hivemind/command/configuration'
 import { readText } from '@hivemind/command/input'
 import { renderTable, type Style } from '@hivemind/command/output'
-import type { Project, ProjectService } from '@hivemind/compose'
+import type { Build, Project, ProjectService } from '@hivemind/compose'
 import { exposuresOf, needsAdmin } from '@hivemind/contracts'
 
 export const composeOptions = {
@@ -101,8 +101,15 @@ export const appCheck = defineCommand({
 
 /** The output may end in the log of a pipeline, so it has only the names of variables. */
 const publicPart = ({ name, image, pack, spec, private: { environment } }: ProjectService): object => ({
-  name, image: image.kind === 'build' ? { ...image, args: Object.keys(image.args) } : image, pack, spec,
+  name, image: image.kind === 'build' ? publicBuild(image) : image, pack, spec,
   environment: Object.keys(environment)
+})
+
+const publicBuild = ({ args, secrets, caches, bases, ...build }: Build): object => ({
+  ...build, args: Object.keys(args), ...secrets && { secrets: Object.keys(secrets) },
+  // The fields of a cache may have a password.
+  ...caches && { caches: caches.map(({ direction, fields }) => ({ direction, type: fields['type'] })) },
+  ...bases && { bases: bases.map(({ name, service }) => ({ name, service })) }
 })
 
 const servicesText = ({ services }: Project, style: Style): string => renderTable({

@@ -1,20 +1,19 @@
 /** Builds an image with the user's podman, buildah or docker, and saves it as an archive. Runs those programs. */
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { HivemindError } from '@hivemind/base'
-import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
-import type { Build } from '@hivemind/compose'
+import { type Context, type Environment, errorOf, throwIfInterrupted } from '@hivemind/command'
+import type { BaseBuild, Build, BuildCache } from '@hivemind/compose'
 import { fitsArchitecture, goArchitecture } from '@hivemind/contracts'
-import { findProgram } from '@hivemind/system'
+import { run } from '@hivemind/system'
 import { NOT_ORDERED } from '../cluster/requests.ts'
-
-/** In the order of preference: a docker may be a client without an engine, and the others need none. */
-export const BUILDERS = ['podman', 'buildah', 'docker'] as const
-export type Builder = typeof BUILDERS[number]
+import type { Builder } from './builder-choice.ts'
 
 export interface BuildJob {
+  readonly app: string
   readonly build: Build
   /** The name of the image in the builder's own store. */
   readonly tag: string
@@ -24,15 +23,14 @@ export interface BuildJob {
   readonly architecture: string | undefined
 }
 
-/** @throws {HivemindError} HIVE_CLI_PROGRAM */
-export function chooseBuilder (wanted: string | undefined, path = ''): Builder {
-  const candidates = BUILDERS.filter(name => wanted === undefined || name === wanted)
-  const found = candidates.find(name => findProgram(name, path) !== undefined)
-  if (found !== undefined) return found
-  throw new HivemindError(errorOf('HIVE_CLI_PROGRAM', `"build" needs ${candidates.join(' or ')} on this machine`))
+export interface BuiltImage {
+  /** In the builder's store. Unlike the tag, it cannot move to the image of a concurrent build. */
+  readonly id: string
+  /** Images with the same fingerprint have the same files and configuration. */
+  readonly fingerprint: string
 }
 
-const archiveOf = ({ work }: BuildJob): string => join(work, 'image.tar')
+const idFileOf = ({ work }: BuildJob): string => join(work, 'id')
 const dockerfileOf = ({ build, work }: BuildJob): string | undefined =>
   build.dockerfileText === undefined ? build.dockerfile : join(work, 'Dockerfile')
 
@@ -51,45 +49,102 @@ const emulationHint = ({ architecture }: BuildJob): string =>
   `Read the output of the build above. It is for ${architecture} nodes, so "exec format error" means that the builder ` +
   `cannot emulate them: install qemu-user-static where it runs, or apply from an ${architecture} machine.`
 
-/** The arguments that build the image, and those that save it. Pure. */
-export function argumentsOf (builder: Builder, job: BuildJob): ReadonlyArray<readonly string[]> {
-  const { build: { context, target, args, options }, tag } = job
+/**
+ * Podman and buildah know only caches in a registry, and choose the tags themselves. @returns none for another cache
+ */
+function cacheOptions (builder: Builder, { direction, fields }: BuildCache): string[] {
+  const text = builder === 'docker'
+    ? Object.entries(fields).map(([key, value]) => `${key}=${value}`).join(',')
+    : fields['type'] === 'registry' && fields['ref']?.replace(/[:@][^/]*$/, '')
+  return text ? [`--cache-${direction}=${text}`] : []
+}
+
+/** With this host, a builder that misses the image cannot take one of the same name from a public registry. */
+const baseTagOf = ({ app }: BuildJob, { service }: BaseBuild): string => `localhost/${app}/${service}`
+
+/** The names are our own, so that a project's `.env` cannot set variables that steer the builder. */
+const secretsOf = ({ build: { secrets = {} } }: BuildJob) =>
+  Object.entries(secrets).map(([id, value], index) => ({ id, value, variable: `HIVEMIND_BUILD_SECRET_${index}` }))
+
+/** The arguments that build the image. Pure. */
+export function argumentsOf (builder: Builder, job: BuildJob, env: Environment): readonly string[] {
+  const { build: { context, target, args, options, caches = [], bases = [] }, tag } = job
   const [dockerfile, platform] = [dockerfileOf(job), platformOf(job)]
-  const build = [
+  return [
     'build', `--tag=${tag}`,
     // Cached layers make an unchanged build the same image. The format of OCI would drop its health check.
-    ...builder === 'docker' ? [] : ['--layers', '--format=docker'],
+    ...builder === 'docker' ? [] : ['--layers', '--format=docker', `--iidfile=${idFileOf(job)}`],
+    // A BuildKit outside the engine would keep the image to itself.
+    ...builder === 'docker' && env['BUILDX_BUILDER'] ? ['--load'] : [],
     ...dockerfile === undefined ? [] : [`--file=${dockerfile}`],
     ...platform === undefined ? [] : [`--platform=${platform}`],
     ...target === undefined ? [] : [`--target=${target}`],
     ...Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`),
+    ...secretsOf(job).map(({ id, variable }) => `--secret=id=${id},env=${variable}`),
+    ...caches.flatMap(cache => cacheOptions(builder, cache)),
+    ...bases.map(base => `--build-context=${base.name}=docker-image://${baseTagOf(job, base)}`),
     ...options, '--', context
   ]
-  const save = builder === 'buildah'
-    ? ['push', '--quiet', '--', tag, `docker-archive:${archiveOf(job)}`]
-    : ['save', `--output=${archiveOf(job)}`, '--', tag]
-  return [build, save]
+}
+
+const failure = (message: string, advice: { readonly hint?: string } = {}): HivemindError =>
+  new HivemindError(errorOf('HIVE_CLI_BUILD', message, advice))
+
+/** @throws {HivemindError} HIVE_CLI_BUILD */
+export async function buildImage (context: Context, builder: Builder, job: BuildJob): Promise<BuiltImage> {
+  const { build: { dockerfileText, bases = [] }, tag, work } = job
+  for (const base of bases) await buildImage(context, builder, { ...job, build: base.build, tag: baseTagOf(job, base) })
+  if (dockerfileText !== undefined) writeFileSync(join(work, 'Dockerfile'), dockerfileText)
+  const status = await runBuild(context, builder, job)
+  if (status !== 0)
+    throw failure(`${builder} build of ${tag} ended with ${status}`, isNative(job) ? {} : { hint: emulationHint(job) })
+  if (builder === 'docker') return await inspectWithDocker(tag, context.io.env)
+  const id = readFileSync(idFileOf(job), 'utf8').trim().replace('sha256:', '')
+  return { id, fingerprint: id }
+}
+
+/** A cache must not prevent a build, as on a laptop that cannot write to the cache of CI. */
+async function runBuild (context: Context, builder: Builder, job: BuildJob): Promise<unknown> {
+  const { io, progress } = context
+  const { caches = [], ...uncached } = job.build
+  const usable = caches.flatMap(cache => cacheOptions(builder, cache))
+  if (usable.length < caches.length) progress.hint(`note: ${builder} uses only caches of the type registry`)
+  const env = { ...io.env, ...Object.fromEntries(secretsOf(job).map(({ variable, value }) => [variable, value])) }
+  const status = await runShown(context, builder, argumentsOf(builder, job, env), env)
+  if (status === 0 || usable.length === 0) return status
+  progress.hint('note: the build has failed, and is tried once more without cache_from and cache_to')
+  return await runBuild(context, builder, { ...job, build: uncached })
+}
+
+/** Docker's id is no fingerprint, because it may also cover the time and the provenance of the build. */
+async function inspectWithDocker (tag: string, env: Environment): Promise<BuiltImage> {
+  const format = '--format={{.Id}} {{.Architecture}} {{json .RootFS}} {{json .Config}}'
+  const { stdout } = await run('docker', ['image', 'inspect', format, '--', tag], { env })
+    .catch((error: Error) => { throw failure(error.message) })
+  const [id = '', ...content] = stdout.split(' ')
+  return { id, fingerprint: hash('sha256', content.join(' ')) }
 }
 
 /** @returns the path of the archive @throws {HivemindError} HIVE_CLI_BUILD */
-export async function buildImage (context: Context, builder: Builder, job: BuildJob): Promise<string> {
-  const { build: { dockerfileText }, tag, work } = job
-  if (dockerfileText !== undefined) writeFileSync(join(work, 'Dockerfile'), dockerfileText)
-  for (const words of argumentsOf(builder, job)) {
-    const status = await runShown(context, builder, words)
-    throwIfInterrupted(context.io.stop, NOT_ORDERED)
-    if (status === 0) continue
-    const advice = isNative(job) ? {} : { hint: emulationHint(job) }
-    throw new HivemindError(errorOf('HIVE_CLI_BUILD', `${builder} ${words[0]} of ${tag} ended with ${status}`, advice))
-  }
-  return archiveOf(job)
+export async function saveImage (context: Context, builder: Builder, id: string, work: string): Promise<string> {
+  const archive = join(work, 'image.tar')
+  const words = builder === 'buildah'
+    ? ['push', '--quiet', '--', id, `docker-archive:${archive}`]
+    : ['save', `--output=${archive}`, '--', id]
+  const status = await runShown(context, builder, words, context.io.env)
+  if (status !== 0) throw failure(`${builder} ${words[0]} of ${id} ended with ${status}`)
+  return archive
 }
 
 /** A build takes minutes, so its lines are shown as they come. @returns its exit code, signal or error */
-async function runShown ({ io, progress }: Context, program: string, words: readonly string[]): Promise<unknown> {
+async function runShown (
+  { io, progress }: Context, program: string, words: readonly string[], env: Environment
+): Promise<unknown> {
   const { spawn } = process.getBuiltinModule('node:child_process')
-  const child = spawn(program, words, { env: io.env, signal: io.stop, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(program, words, { env, signal: io.stop, stdio: ['ignore', 'pipe', 'pipe'] })
   for (const stream of [child.stdout, child.stderr])
     createInterface(stream).on('line', line => progress.hint(`  ${line}`))
-  return await once(child, 'close').then(([code, signal]) => code ?? signal, (error: Error) => error.message)
+  const status = await once(child, 'close').then(([code, signal]) => code ?? signal, (error: Error) => error.message)
+  throwIfInterrupted(io.stop, NOT_ORDERED)
+  return status
 }

@@ -36,11 +36,27 @@ export async function listImages (context: Context): Promise<PresentImages> {
       [name, { name, sha256: String(sha256), architecture: architectureName.safeParse(architecture).data }]))
 }
 
+interface ListedImage extends NamedImage {
+  readonly format: string
+  readonly source?: string
+  /** The nodes that have it; null if that is unknown. */
+  readonly nodes: readonly string[] | null
+}
+
 /** A token with the permission `deployer` cannot read resources, so `placement` lists the images that it may use. */
-async function listOwnImages (context: Context): Promise<PresentImages> {
+async function listOwnImages (context: Context): Promise<ReadonlyMap<string, ListedImage>> {
   const reply = await (await context.client()).askRole({ role: 'placement', ask: 'image-list', reads: true })
-  const images = await lastValue(reply, 'placement', context) as ReadonlyArray<NamedImage & { readonly format: string }>
+  const images = await lastValue(reply, 'placement', context) as readonly ListedImage[]
   return new Map(images.filter(({ format }) => format === 'rootfs').map(image => [image.name, image]))
+}
+
+/** The one among the named images that was uploaded with this source, unless the nodes have lost it. */
+export async function findUploaded (
+  context: Context, names: readonly string[], source: string
+): Promise<NamedImage | undefined> {
+  if (names.length === 0) return undefined
+  const images = await withRetries(context, NOT_ORDERED, async () => await listOwnImages(context))
+  return names.map(name => images.get(name)).find(image => image?.source === source && (image.nodes?.length ?? 0) > 0)
 }
 
 export async function pullImage (
@@ -48,7 +64,7 @@ export async function pullImage (
 ): Promise<NamedImage> {
   try {
     const input = { reference, ...architecture && { architecture } }
-    return await receive(context, 'image-pull', input, undefined, sha256 => imageNameOf(app, sha256))
+    return await receive(context, 'image-pull', input, undefined, sha256 => ({ name: imageNameOf(app, sha256) }))
   } catch (error) {
     if (!(error instanceof HivemindError) || !PULL_FAILURES.includes(error.code)) throw error
     const { scope } = (await (await context.client()).call('access-show')).item
@@ -72,11 +88,14 @@ export function grantHint (reference: string, scope: Pick<TokenScope, 'grants'> 
 
 /** Only layers that the cluster lacks are sent. */
 export async function uploadArchive (
-  context: Context, app: string, file: string, architecture: string | undefined
+  context: Context, app: string, file: string, architecture: string | undefined, source: string
 ): Promise<NamedImage> {
   try {
-    const input = { content: 'archive', ...architecture && { architecture } }
-    return await receive(context, 'image-upload', input, { file }, sha256 => imageNameOf(app, sha256))
+    const input = { content: 'archive', ...(architecture && { architecture }) }
+    return await receive(context, 'image-upload', input, { file }, sha256 => ({
+      name: imageNameOf(app, sha256),
+      source
+    }))
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     throw new HivemindError({ ...error.details, hint: platformHint(error) ?? error.hint })
@@ -84,11 +103,12 @@ export async function uploadArchive (
 }
 
 export const uploadLayout = async (context: Context, name: string, directory: string): Promise<NamedImage> =>
-  await receive(context, 'image-upload', { content: 'layout' }, { file: directory }, () => name)
+  await receive(context, 'image-upload', { content: 'layout' }, { file: directory }, () => ({ name }))
 
 /** A hypervisor receives the image and reports its hash. `placement` then records it under the name for that hash. */
 async function receive (
-  context: Context, ask: string, input: object, files: OfferedFiles | undefined, nameOf: (sha256: string) => string
+  context: Context, ask: string, input: object, files: OfferedFiles | undefined,
+  recordOf: (sha256: string) => { readonly name: string, readonly source?: string }
 ): Promise<NamedImage> {
   const request = (ask: string) => ({ name: ask, ask, reads: false, fields: [] })
   return await withRetries(context, NOT_ORDERED, async () => {
@@ -97,8 +117,8 @@ async function receive (
       const reply = await sendCommand(context, 'hypervisor', request(ask), { ...input, name: 'new' }, options)
       return await lastValue(reply, 'hypervisor', context)
     }) as Received
-    const name = nameOf(received.sha256)
-    await sendCommand(context, 'placement', request('image-add'), { ...received, name }, { on: undefined })
-    return { name, sha256: received.sha256 }
+    const record = recordOf(received.sha256)
+    await sendCommand(context, 'placement', request('image-add'), { ...received, ...record }, { on: undefined })
+    return { name: record.name, sha256: received.sha256 }
   })
 }

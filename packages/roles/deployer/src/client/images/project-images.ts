@@ -14,9 +14,10 @@ import {
 import { fitToCluster } from '../cluster/compat.ts'
 import { fetchStatus, NOT_ORDERED } from '../cluster/requests.ts'
 import { type Architectures, fetchArchitectures } from './architectures.ts'
-import { buildImage, chooseBuilder } from './builder.ts'
+import { buildImage, saveImage } from './builder.ts'
+import { type Builder, chooseBuilder } from './builder-choice.ts'
 import {
-  findImported, listImages, type NamedImage, type PresentImages, pullImage, uploadArchive, uploadLayout
+  findImported, findUploaded, listImages, type NamedImage, type PresentImages, pullImage, uploadArchive, uploadLayout
 } from './cluster-images.ts'
 import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
 
@@ -25,6 +26,7 @@ export const pullOption = {
 } as const
 
 const sourceOf = (image: Build | Pull): string => image.kind === 'pull' ? image.reference : 'build'
+const tagOf = (app: string, service: string, { tag }: Build): string => tag ?? `${app}-${service}`
 const keyOf = (value: object): string => JSON.stringify(value)
 
 /**
@@ -53,6 +55,9 @@ export class ProjectImages {
   readonly #names = new Map<string, string>()
   /** The files that services mount from the project, by the `keyOf` their paths. */
   readonly #packed = new Map<string, PackedFiles>()
+  /** The names of the images that may stay if a build gives them again. */
+  readonly #reusable: readonly string[]
+  #builder: Builder | undefined
 
   /** @param running - the services of the application whose images stay */
   constructor (project: Project, present: PresentImages, running: AppStatus['services'], architectures: Architectures) {
@@ -63,6 +68,7 @@ export class ProjectImages {
     // that a mere operator could have chosen.
     const privileged = project.services.find(({ spec }) => needsAdmin(spec))
     const inUse = privileged === undefined ? running : []
+    this.#reusable = inUse.map(({ image }) => image)
     for (const { name, image, pack } of project.services) {
       if (pack.length > 0 && !this.#packed.has(keyOf(pack)))
         this.#packed.set(keyOf(pack), listFiles(pack, secretFiles))
@@ -111,12 +117,16 @@ export class ProjectImages {
     ]
   }
 
-  /** Build, pull and upload all that the cluster lacks. @param builder - by default the first that is installed */
+  /** Build, pull and upload all that the cluster lacks. @param builder - the user's choice, if any */
   async provide (context: Context, builder: string | undefined): Promise<void> {
     const { name: app, services, directory } = this.#project
-    for (const service of services) {
-      const key = this.#keyOf(service.name, service.image)
-      if (!this.#names.has(key)) this.#names.set(key, await this.#provideImage(context, service, builder))
+    for (const { name, image } of services) {
+      const key = this.#keyOf(name, image)
+      if (this.#names.has(key)) continue
+      const provided = image.kind === 'pull'
+        ? await this.#pull(context, name, image)
+        : await this.#build(context, name, image, builder)
+      this.#names.set(key, this.#expect(provided))
     }
     for (const files of this.#packed.values()) {
       // Upload them even if the name exists, because an operator may have given that name to other files.
@@ -129,25 +139,29 @@ export class ProjectImages {
     }
   }
 
-  async #provideImage (
-    context: Context, { name, image }: ProjectService, builder: string | undefined
-  ): Promise<string> {
+  async #pull (context: Context, service: string, { reference }: Pull): Promise<NamedImage> {
+    context.progress.step(`pulling ${reference}`)
+    const pulled = await pullImage(context, this.#project.name, reference, this.#architectures.get(service))
+    context.progress.done(`pulled ${reference}`)
+    return pulled
+  }
+
+  async #build (context: Context, service: string, build: Build, wanted: string | undefined): Promise<NamedImage> {
     const { progress, io: { env } } = context
-    const { name: app, directory } = this.#project
-    const architecture = this.#architectures.get(name)
-    if (image.kind === 'pull') {
-      progress.step(`pulling ${image.reference}`)
-      const pulled = await pullImage(context, app, image.reference, architecture)
-      progress.done(`pulled ${image.reference}`)
-      return this.#expect(pulled)
-    }
+    const { name: app, directory, services } = this.#project
+    const tags = services.flatMap(({ name, image }) => image.kind === 'build' ? [tagOf(app, name, image)] : [])
+    this.#builder ??= await chooseBuilder(wanted, tags, env)
+    const [builder, architecture] = [this.#builder, this.#architectures.get(service)]
     return await inWorkDirectory(directory, async work => {
-      progress.step(`building ${name}`)
-      const job = { build: image, tag: image.tag ?? `${app}-${name}`, work, architecture }
-      const archive = await buildImage(context, chooseBuilder(builder, env['PATH']), job)
-      const built = await uploadArchive(context, app, archive, architecture)
-      progress.done(`built ${name}`)
-      return this.#expect(built)
+      progress.step(`building ${service} with ${builder}`)
+      const job = { app, build, tag: tagOf(app, service, build), work, architecture }
+      const { id, fingerprint } = await buildImage(context, builder, job)
+      const source = `build:${fingerprint}`
+      const kept = await findUploaded(context, this.#reusable, source)
+      const image = kept ??
+        await uploadArchive(context, app, await saveImage(context, builder, id, work), architecture, source)
+      progress.done(`built ${service}${kept === undefined ? '' : ': the cluster has this image'}`)
+      return image
     })
   }
 }
