@@ -146,14 +146,14 @@ t.test('each replica that there ever was goes back to who applied its release, o
   const told = (await Promise.all(replicas.map(async ({ id }) => await why(id)))).flat()
   t.ok(told.length > 10)
   t.same(otherEnds(told, [
-    /^person: .* (root on node \w+|the token laptop) (created|changed) hivemind-app\/shop/,
-    /^measurement: .* hivemind-deployer changed hivemind-app\/shop: release 3: returning: /,
+    /^person: .* (root on node \w+|the token laptop) (ordered|scaled|gave) .* app\/shop/,
+    /^measurement: .* hivemind-deployer gave up release 3 of app\/shop: /,
     /^measurement: .* placement changed (it|\S+): it has ended/
   ]), [])
   const createdBy = (name: string): string | undefined =>
     told.filter(({ object }) => object === `vm/${name}`).flatMap(endsOf).at(-1)
-  t.match(createdBy('shop.web.1.1'), /root on node \w+ created hivemind-app\/shop: release 1 \(apply\)/)
-  t.match(createdBy('shop.web.3.1'), /the token laptop changed hivemind-app\/shop .*: release 3 \(apply\)/)
+  t.match(createdBy('shop.web.1.1'), /root on node \w+ ordered release 1 of app\/shop\.$/)
+  t.match(createdBy('shop.web.3.1'), /the token laptop ordered release 3 of app\/shop\.$/)
 })
 
 t.test('a global service on each node reaches another application by name, and its own names come first', async t => {

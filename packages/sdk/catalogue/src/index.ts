@@ -7,6 +7,7 @@
 import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'
 
+export { applicationDeed, type Deed } from './application-deeds.ts'
 export { applicationOf } from './applications.ts'
 export { OLD_WORDS } from './compat.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'

@@ -1,9 +1,10 @@
 /**
  * Puts an entry into words, as a clause such as `ann drained node/b: the disk is replaced`. If the writer did not say
- * what it did, the clause lists the changed fields.
+ * what it did, the clause lists the changed fields. The catalogue has the words for an application.
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { applicationDeed, type Deed } from '@hivemind/catalogue'
 import { authorOf, type Entry, type History, resourceOf } from '../history/history.ts'
 
 /** How many entries of a role are searched for its previous settings. */
@@ -12,10 +13,26 @@ const ROLE_ENTRIES_MAX = 20
 /** @param object - the name of what it changes, or `it` */
 export async function clauseOf (entry: Entry, object: string, history: History): Promise<string> {
   const who = authorOf(entry).text
-  const { reason, cause } = entry
-  const done = nodeClause(entry, who, object) ?? `${who} ${await actionOf(entry, object, history)}`
+  const deed = await deedOf(entry, history)
+  const [{ cause }, { reason }] = [entry, deed ?? entry]
+  const done = nodeClause(entry, who, object) ?? `${who} ${deed?.action ?? await actionOf(entry, object, history)}`
   const by = /^(task|cron) /.test(cause) ? ` with ${cause}` : ''
   return reason === '' ? done + by : `${done}${by}: ${reason.replace(/\s+/g, ' ').replace(/[. ]+$/, '')}`
+}
+
+/** @returns undefined unless the entry writes an application */
+async function deedOf (entry: Entry, history: History): Promise<Deed | undefined> {
+  if (entry.type !== 'resource-created' && entry.type !== 'resource-changed') return undefined
+  if ((await history.resource(resourceOf(entry))).kind !== 'hivemind-app') return undefined
+  const { body: { name, definition: after }, reason } = entry
+  const before = entry.type === 'resource-created' ? {} : (await writeBefore(entry, history))?.body.definition
+  return applicationDeed(`app/${name}`, { before, after, reason })
+}
+
+/** The previous version of a resource, if the log still has it. */
+async function writeBefore (entry: Entry, history: History) {
+  const before = await history.before(entry)
+  return before?.type === 'resource-created' || before?.type === 'resource-changed' ? before : undefined
 }
 
 const noted = (text: string): string => text === '' ? '' : ` (${text})`
@@ -90,8 +107,8 @@ async function roleChangeOf ({ body, index }: Entry & { type: 'role-enabled' }, 
 async function changeOf (
   entry: Entry & { type: 'resource-changed' }, object: string, history: History
 ): Promise<string> {
-  const before = await history.before(entry)
-  if (before?.type !== 'resource-created' && before?.type !== 'resource-changed') return `changed ${object}`
+  const before = await writeBefore(entry, history)
+  if (before === undefined) return `changed ${object}`
   const { kind } = await history.resource(resourceOf(entry))
   // The log adds the defaults when it applies an entry.
   const defaults = Object.entries(history.node.control().kinds.get(kind)?.schema.properties ?? {})

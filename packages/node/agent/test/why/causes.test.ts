@@ -143,7 +143,7 @@ t.test('a service that somebody has scaled to zero explains its route', async t 
   cluster.change('hivemind-app/shop', { definition: { serving: 1, wanted: 1, scale: { web: 0 } } })
   cluster.problems = [ROUTE]
   t.match(await cluster.explain('shop.test'), [{
-    causes: [{ object: 'app/shop/web', type: 'halted' }], leads: [{ steps: [{ text: /ann changed .*shop \(scale\)/ }] }]
+    causes: [{ object: 'app/shop/web', type: 'halted' }], leads: [{ steps: [{ text: /ann scaled web to 0 in app/ }] }]
   }])
 })
 

@@ -67,6 +67,27 @@ t.test('a change without a reason is described by its fields, without private va
   ])
 })
 
+t.test('the changes of an application are told without its fields', async t => {
+  const cluster = await LoggedCluster.found(t)
+  let definition: object = { version: 1, wanted: 1, scale: {} }
+  cluster.create('hivemind-app/shop', { definition }, { reason: 'release 1 (apply)' })
+  const latest = async () => (await cluster.why('shop'))[1]?.replace(/^At \S+ ann /, '')
+  t.equal(await latest(), 'ordered release 1 of app/shop.')
+  for (const [fields, reason, told] of [
+    [{ version: 2, wanted: 2, past: [{}], limited: true }, 'a fix', 'ordered release 2 of app/shop: a fix.'],
+    [{ rollout: {} }, 'release 2: returning: web: it crashed', 'gave up release 2 of app/shop: web: it crashed.'],
+    [{ wanted: 3 }, 'release 3 (env)', 'ordered release 3 of app/shop to change variables.'],
+    [{ canaryPercent: 5 }, '', 'gave 5 % of the requests to the canary of app/shop.'],
+    [{ scale: { web: 3, mail: 0 } }, '', 'scaled web to 3 and mail to 0 in app/shop.'],
+    [{ version: 9, limited: false }, '', 'changed app/shop.'],
+    [{ removing: true }, '', 'ordered the removal of app/shop.']
+  ] as const) {
+    definition = { ...definition, ...fields }
+    cluster.change('hivemind-app/shop', { definition }, { reason })
+    t.equal(await latest(), told)
+  }
+})
+
 t.test('a cause that is no earlier entry ends the story', async t => {
   const cluster = await LoggedCluster.found(t)
   for (const [at, cause] of ['4', '999', '0', '-1', '1e0', 'removed till/none', 'removed /'].entries()) {
