@@ -274,6 +274,8 @@ export interface AppStatus {
   readonly services: readonly ServiceStatus[]
   readonly replicas: readonly ReplicaStatus[]
   readonly exposed: readonly Exposure[]
+  /** Set if only an admin may change it. */
+  readonly adminOnly?: true
   /** When it is removed, if it is a preview. */
   readonly expiresAt?: string
   /** Set if the wanted release was ordered with a shadow. */

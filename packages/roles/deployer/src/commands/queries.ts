@@ -15,6 +15,8 @@ import { restoreOf } from '../rollout/resources/restores.ts'
 import { findBackupBefore, snapshotStatuses } from '../rollout/snapshots/status.ts'
 import { type Application, findApplication, readApplications, servicesOf } from '../state/applications.ts'
 import { currentRelease, historyOf, releaseState } from '../state/history.ts'
+import { inventoryOf } from '../state/inventory.ts'
+import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
 
 export const appInput = z.strictObject({ name: applicationName.describe('Name of the application.') })
@@ -31,6 +33,7 @@ function details (application: Application, context: OrderContext): AppStatus {
   return {
     ...status(application, context), ...shadow && { shadow: shadowStatusOf(context.view, name, wanted) },
     ...restore && { restore }, ...snapshots.length > 0 && { snapshots },
+    ...adminReasons(application, inventoryOf(context.view).running).length > 0 && { adminOnly: true },
     ...rollout?.hasRunJob && { failedAfterJob: rollout.release }
   }
 }
