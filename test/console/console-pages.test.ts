@@ -15,6 +15,7 @@ import { endPrograms, stopBalancers } from '../support/balancers.ts'
 import { expectOk, Fleet } from '../support/fleet.ts'
 import { NO_BROWSER, openBrowser } from './browser.ts'
 import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
+import { photograph } from './visitor.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block']
@@ -28,6 +29,11 @@ const PAGES: Readonly<Record<string, string>> = {
   'nodes/a': 'dd code',
   'applications': 'table[aria-label="1 application"]',
   'applications/shop': 'canvas',
+  'applications/shop/logs': 'pre',
+  'applications/shop/releases': '.items code',
+  'applications/shop/jobs': '.items code',
+  'applications/shop/data': '.empty',
+  'applications/shop/variables': '.items code',
   'guests': 'table[aria-label="5,000 guests"]',
   [`guests/${guestName(1)}`]: '.facts',
   'traffic': 'canvas',
@@ -144,6 +150,7 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
       await open(address)
       await drawn(selector)
       t.equal(await page.evaluate('document.documentElement.scrollWidth'), PHONE.width, `#/${address}`)
+      await photograph(page, `phone-${address.replace(/\W/g, '-')}`)
     }
     await page.setViewportSize(DESKTOP)
   })

@@ -162,7 +162,7 @@ t.test('a viewer changes nothing, nor does root through a read-only console', t 
     await Promise.all([page.waitForResponse('**/v1/access?route=member-drain'), show(page, 'nodes/b')])
     await text(page, 'Membership').waitFor()
     t.equal(await button(page, 'Drain').count(), 0)
-    await show(page, 'applications/shop')
+    await show(page, 'applications/shop/logs')
     await text(page, 'Logs are for operators').waitFor()
     const logs = `/v1/roles/hypervisor/asks/logs?on=b&input=${encodeURIComponent('{"vm":"shop"}')}`
     t.same([
@@ -227,7 +227,8 @@ t.test('HTML in logs, reasons, events and addresses stays text; names and tags c
     await confirm(page, 'End drain')
     const name = encodeURIComponent(HTML)
     for (const [view, title] of Object.entries({
-      '': 'Overview', [`log?object=${name}`]: 'Log', 'applications/shop': 'shop', [`nodes/${name}`]: HTML, 'log': 'Log'
+      '': 'Overview', [`log?object=${name}`]: 'Log', 'applications/shop/logs': 'shop', [`nodes/${name}`]: HTML,
+      'log': 'Log'
     })) {
       await show(page, view)
       await heading(page, title).waitFor()
@@ -247,7 +248,7 @@ t.test('HTML in logs, reasons, events and addresses stays text; names and tags c
 t.test('a rollout and a new problem appear without a reload', t => visit(t, async visitor => {
   const page = await visitor.open(await laptopLink())
   await heading(page, 'Overview').waitFor()
-  await show(page, 'applications/shop')
+  await show(page, 'applications/shop/releases')
   await text(page, 'Release 1').waitFor()
   const second = page.getByRole('listitem').filter({ hasText: /^Release 2/ })
   const stateOfSecond = async () => (await cluster.status('shop')).releases.find(({ release }) => release === 2)?.state
@@ -273,7 +274,7 @@ t.test('an operator makes a backup, and restores it', t => visit(t, async visito
     await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', line])).stdout
   const page = await visitor.open(await laptopLink())
   await heading(page, 'Overview').waitFor()
-  await show(page, 'applications/shop')
+  await show(page, 'applications/shop/data')
   await page.getByRole('table', { name: '1 backup' }).waitFor()
   await inShop('echo saved > /data/note')
   await confirm(page, 'Back up now')
@@ -323,7 +324,7 @@ t.test('an application shows its standby, and what promoting it would lose', t =
   await apply(3, { data: { 'x-hivemind': { backup: 'daily', standby: '5s', size: '64M' } } })
   const page = await visitor.open(await linkOf('vera'))
   await heading(page, 'Overview').waitFor()
-  await show(page, 'applications/shop')
+  await show(page, 'applications/shop/data')
   await page.getByRole('table', { name: '1 volume' }).getByText(/^c, \d+ s old$/).waitFor()
   await fleet.kill('b')
   await text(page, /lose what was written after .*: hivemind volume promote shop_data$/).waitFor()

@@ -85,7 +85,7 @@ const SHOP: AppStatus = {
   exposed: [{ service: 'web', at: `${ROUTE}/`, port: 80, to: 'everybody' }],
   releases: (['canary', 'serving', 'retired'] as const).map((state, at) => ({
     release: 3 - at, state, origin: 'apply', author: 'person:ann', at: new Date().toISOString(), changed: ['web'],
-    verdict: at === 0 ? 'same' : '', reason: '', replica: ''
+    verdict: at === 0 ? 'same' : '', reason: '', replica: '', commit: `${at}c0ffee-dirty`, message: 'Redesign the cart'
   }))
 }
 
@@ -103,6 +103,11 @@ const REPORT: ShadowReport = {
 const ANSWERS: Readonly<Record<string, unknown>> = {
   'app-list': [{ ...SHOP, services: 1, replicas: '40/50', exposed: `${ROUTE}/` }],
   'app-show': SHOP,
+  'app-jobs': [{ service: 'report', schedule: '0 3 * * *', timeZone: 'UTC', next: new Date().toISOString() }],
+  'app-runs': [],
+  'app-env-list':
+    [{ name: 'PAYMENT_PROVIDER_WEBHOOK_SIGNING_SECRET_KEY', author: 'person:ann', at: new Date().toISOString() }],
+  'app-logs': { selection: { app: 'shop' }, nodes: [{ on: 'a', name: 'a', reachable: true, hasReplicas: true }] },
   'shadow-list': [{ name: 'shop', route: ROUTE, to: 'service:next', state: 'copying', verdict: REPORT.verdict }],
   'shadow-report': REPORT,
   'scale-load': history(HISTORY_SLOT_MS, (at, load) => ({
@@ -125,6 +130,8 @@ export async function addMadeUp (page: Page, { client }: Agent): Promise<void> {
   await page.route('**/v1/members', route => route.fulfill({ body: members }))
   for (const [ask, answer] of Object.entries(ANSWERS))
     await page.route(`**/asks/${ask}?*`, route => route.fulfill({ json: { item: { answer } } }))
+  const lines = times(1_000, at => ({ time: new Date().toISOString(), replica: guestName(at), text: 'GET /cart 200' }))
+  await page.route('**/hypervisor/asks/app-logs?*', route => route.fulfill({ json: { item: { answer: lines } } }))
   await page.route('**/asks/route-history?*', route => {
     const slots = history(route.request().url().includes('lastSeconds') ? 10_000 : HISTORY_SLOT_MS, traffic)
     const value = route.request().url().includes(ROUTE) ? slots : slots.slice(-1)

@@ -18,7 +18,7 @@ import { expectOk, run, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { freePort } from '../support/ports.ts'
 import { NO_BROWSER, openBrowser } from './browser.ts'
-import { button, confirm, heading, show, statusFrom, text, Visitor } from './visitor.ts'
+import { button, confirm, heading, menu, openTab, photograph, show, statusFrom, text, Visitor } from './visitor.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {
@@ -84,14 +84,6 @@ async function signIn (name: string, permission: string): Promise<Page> {
   return tab
 }
 
-async function photograph (name: string): Promise<void> {
-  const folder = process.env['SCREENSHOTS']
-  if (folder === undefined) return
-  await page.locator('main:not(:has([aria-busy]))').waitFor()
-  await page.evaluate('scrollTo(0, 0)')
-  await page.screenshot({ path: join(folder, `${name}.png`) })
-}
-
 const link = (within: Page | Locator, name: string): Locator => within.getByRole('link', { name, exact: true }).first()
 const card = (title: string): Locator =>
   page.locator('section', { has: page.getByRole('heading', { name: title, exact: true }) })
@@ -99,7 +91,7 @@ const problem = (cause: RegExp): Locator => page.locator('.problem', { hasText: 
 const criticalVerdict = (): Locator => page.getByRole('banner').getByText('critical')
 
 async function openMenu (section: string): Promise<void> {
-  await page.getByRole('navigation').getByRole('link', { name: section }).click()
+  await menu(page).getByRole('link', { name: section }).click()
   await heading(page, section).waitFor()
 }
 
@@ -117,7 +109,7 @@ t.before(async () => {
   page = await signIn('otto', 'operator')
   customers = setInterval(buy, 250)
 })
-t.afterEach(async t => { if (!t.passing()) await photograph(t.name) })
+t.afterEach(async t => { if (!t.passing()) await photograph(page, t.name) })
 t.teardown(async () => {
   clearInterval(customers)
   await browser?.close()
@@ -127,6 +119,9 @@ t.teardown(async () => {
 t.test('logs can be paused, searched and copied while they grow, and a job can be run', async t => {
   await openMenu('Applications')
   await link(page, 'shop').click()
+  await text(page, /CPU \d+% · memory [\d.]+ .iB · disk [\d.]+ .iB/).waitFor()
+  await photograph(page, 'application')
+  await openTab(page, 'Logs')
   const lines = card('Logs').locator('pre')
   await lines.getByText('cart 200').waitFor()
   await button(page, 'Pause').click()
@@ -143,10 +138,9 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   await button(page, 'Follow').click()
   await until('more lines', async () => await lines.textContent() !== paused)
 
+  await openTab(page, 'Jobs')
   await confirm(page, 'Run now')
-  await card('Jobs').getByText('succeeded').waitFor()
-  await text(page, /CPU \d+% · memory [\d.]+ .iB · disk [\d.]+ .iB/).waitFor()
-  await photograph('application')
+  await card('Runs').getByText('succeeded').waitFor()
   await link(page, 'report 1').click()
   await lines.getByText(/^\S+ +shop.report.run-1 +7 orders$/).waitFor()
 })
@@ -160,22 +154,22 @@ t.test('an operator finds a hung application, and restarts it', async t => {
   await card('Instances').getByText('failing').waitFor()
   await text(page, /Outage from .* until now/).waitFor()
   await criticalVerdict().waitFor()
-  await photograph('hung-route')
+  await photograph(page, 'hung-route')
   await openMenu('Overview')
   const missing = problem(/0 of 1 replicas work/)
   await button(missing, 'Restart').waitFor()
   await page.locator('.effects').getByText('the route has no instance').waitFor()
-  await photograph('hung-overview')
+  await photograph(page, 'hung-overview')
   await link(missing, 'application shop/web').click()
   await card('Services').waitFor()
-  await photograph('hung-application')
+  await photograph(page, 'hung-application')
   await confirm(missing, 'Restart')
   await text(page, 'Release 2 serves.').waitFor()
   await criticalVerdict().waitFor({ state: 'detached' })
   await t.resolves(until('a sale', async () => await buy() === 200))
   await openMenu('Problems')
   await card('Ended in the last week').getByText(HOST).first().waitFor()
-  await photograph('problems')
+  await photograph(page, 'problems')
 })
 
 t.test('an operator finds a bad release, and rolls it back', async t => {
@@ -186,13 +180,14 @@ t.test('an operator finds a bad release, and rolls it back', async t => {
   await criticalVerdict().waitFor()
   await link(problem(/status 500/), `route ${HOST}`).click()
   await link(page.locator('.page-head'), 'application shop').click()
+  await openTab(page, 'Logs')
   await card('Logs').getByText('cart 500').waitFor()
   await text(page, 'Release 3 serves.').waitFor()
-  await photograph('bad-release')
+  await photograph(page, 'bad-release')
   await confirm(page, 'Roll back')
   await text(page, 'Release 4 serves.').waitFor()
   await t.resolves(until('a sale', async () => await buy() === 200))
-  await photograph('rolled-back')
+  await photograph(page, 'rolled-back')
   await criticalVerdict().waitFor({ state: 'detached' })
   clearInterval(customers)
 })
@@ -207,11 +202,12 @@ t.test('an operator finds that a node is too full for another replica, and mutes
   await cluster.hivemind('vm', 'define', 'archive', '--driver', 'container', '--image', IMAGE, '--command', command,
     '--memory', `${freeMiB - 16}M`, '--disk', '16M', '--hint', 'b')
   await cluster.hivemind('vm', 'start', 'archive')
+  await openTab(page, 'Overview')
   await confirm(page, 'Scale', { Replicas: '2' })
   await openMenu('Overview')
   const noRoom = problem(/has no node.*memory/)
   await noRoom.waitFor()
-  await photograph('full-overview')
+  await photograph(page, 'full-overview')
   await confirm(noRoom, 'Mute', { Reason: 'making room' })
   await noRoom.getByText(/Muted until .* making room/).waitFor()
   t.match(await cluster.hivemind('problems'), 'making room')
@@ -223,7 +219,8 @@ t.test('a viewer sees no button, and can call none', async t => {
   const tab = await signIn('vera', 'viewer')
   const actions = tab.locator('main button:not(.plain, th *, .choice *)')
   for (const [view, shown] of Object.entries({
-    'problems': /has no node/, 'applications/shop': /next run/, 'guests/archive': /Logs are for operators/,
+    'problems': /has no node/, 'applications/shop': /Reached at/, 'guests/archive': /Logs are for operators/,
+    'applications/shop/jobs': /next run/, 'applications/shop/releases': /retired/,
     'nodes/b': /Reserved by guests/
   })) {
     await show(tab, view)
@@ -252,13 +249,13 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
   await openMenu('Nodes')
   const full = page.getByRole('row').filter({ hasText: /\d+%\d+%\d+%.*16 MiB free/ })
   await full.waitFor()
-  await photograph('full-nodes')
+  await photograph(page, 'full-nodes')
   await link(full, 'b').click()
   await card('Last hour').locator('canvas').waitFor()
-  await photograph('full-node')
+  await photograph(page, 'full-node')
   await link(card('Guests').getByRole('row').filter({ hasText: 'GiB' }), 'archive').click()
   await card('Last hour').locator('canvas').nth(1).waitFor()
-  await photograph('guest')
+  await photograph(page, 'guest')
   await confirm(page, 'Move')
   await link(card('Container'), 'c').waitFor()
   await until('two replicas', async () =>
@@ -273,16 +270,16 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
 
 t.test('the menu has roles and services, and no section without content', async t => {
   await openMenu('Services')
-  await photograph('services')
+  await photograph(page, 'services')
   await page.getByRole('row').filter({ hasText: '2 of 2 passing' }).getByRole('link').click()
   await page.getByRole('table', { name: '2 instances' }).waitFor()
   t.match(await cluster.hivemind('service', 'list'), /^b +\S*shop.*8000.*passing/m, 'the command lists them too')
   await openMenu('Roles')
-  await photograph('roles')
+  await photograph(page, 'roles')
   await link(page, 'hypervisor').click()
   await page.getByRole('table', { name: '2 nodes' }).waitFor()
-  await photograph('role')
-  t.notMatch(await page.getByRole('navigation').textContent(), /Pools|Users/)
+  await photograph(page, 'role')
+  t.notMatch(await menu(page).textContent(), /Pools|Users/)
 })
 
 t.test('the log names a node that was removed', async t => {

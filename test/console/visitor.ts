@@ -1,4 +1,5 @@
 /** A person with a browser profile of their own, and what their pages did that the console must never do. */
+import { join } from 'node:path'
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core'
 
 /** It only ends broken tests. */
@@ -66,6 +67,23 @@ export const button = (within: Page | Locator, name: string): Locator =>
 export const heading = (page: Page, name: string): Locator => page.getByRole('heading', { level: 1, name })
 export const text = (page: Page, wanted: string | RegExp): Locator => page.getByRole('main').getByText(wanted).first()
 export const banner = (page: Page, wanted: RegExp): Locator => page.getByRole('status').filter({ hasText: wanted })
+export const menu = (page: Page): Locator => page.getByRole('navigation', { name: 'Sections' })
+
+/** Go to a tab of an application, with the keyboard. */
+export async function openTab (page: Page, name: string): Promise<void> {
+  const tab = page.getByRole('navigation', { name: 'Application' }).getByRole('link', { name })
+  await tab.press('Enter')
+  await tab.and(page.locator('[aria-current=page]')).waitFor()
+}
+
+/** Save a picture of the page, if `SCREENSHOTS` names a folder. */
+export async function photograph (page: Page, name: string): Promise<void> {
+  const folder = process.env['SCREENSHOTS']
+  if (folder === undefined) return
+  await page.locator('main:not(:has([aria-busy]))').waitFor()
+  await page.evaluate('scrollTo(0, 0)')
+  await page.screenshot({ path: join(folder, `${name}.png`) })
+}
 
 /** Click the button of an action, fill in the fields of its question by their labels, and confirm it. */
 export async function confirm (within: Page | Locator, action: string, fields = {}): Promise<void> {

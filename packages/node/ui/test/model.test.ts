@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import fc from 'fast-check'
 import t from 'tap'
-import { hrefOf, hrefOfProblem, parseAddress } from '../src/model/address.ts'
+import { hrefOf, hrefOfProblem, hrefOfTab, parseAddress, TABS } from '../src/model/address.ts'
 import {
   ageText, amountIn, bytesText, commandText, latencyText, numberText, percentText, quotaText, reasonWords
 } from '../src/model/format.ts'
@@ -23,6 +23,16 @@ t.test('an address gives back its name and parameters', async t => {
     return section === 'guests' && JSON.stringify(read) === JSON.stringify({ name, parameters: { filter } })
   }), SEEDED)
   t.same(['', '#/', '#/nowhere', '#/nodes/%E0'].map(hash => parseAddress(hash).section), ['', '', null, null])
+})
+
+t.test('each tab of an application has an address, and addresses without a tab keep their meaning', async t => {
+  fc.assert(fc.property(anyText.filter(Boolean), fc.constantFrom(...TABS), (name, tab) => {
+    const read = parseAddress(hrefOfTab(name, tab))
+    return read.name === name && read.tab === tab
+  }), SEEDED)
+  const read = (rest: string) => parseAddress(`#/applications/shop${rest}`)
+  t.same(['', '/', '?hours=24', '?replica=x'].map(rest => read(rest).tab), ['overview', 'overview', 'overview', 'logs'])
+  t.same(['/nothing', '/logs/more'].map(rest => read(rest).section), [null, null])
 })
 
 t.test('a problem leads to the page that shows its object', async t => {
@@ -145,4 +155,17 @@ t.test('an application says where it stands, and offers a rollback if there is a
     t.same([releaseText(app), rolloutText(app), canRollBack(app)], [release, text, isOffered])
   }
   t.same(['1/4 ready', '0/0'].map(readyShare), [0.25, 1])
+})
+
+t.test('a rollback without a number is offered only if an earlier file has served', async t => {
+  const rest = { author: '', at: '', changed: [], verdict: '', reason: '', replica: '' } as const
+  for (const [origins, isOffered] of Object.entries({
+    'apply,apply': true, 'apply,env,restart': false, 'apply,apply,env': true, 'restart,apply': true,
+    'apply,apply,rollback to 1': false, 'apply,apply,apply,rollback to 2': true
+  })) {
+    const releases = origins.split(',').reverse().map((origin, at, { length }) =>
+      ({ ...rest, origin, release: length - at, state: at === 0 ? 'serving' : 'retired' }) as const)
+    const serving = releases.length
+    t.equal(canRollBack({ state: 'settled', serving, wanted: serving, releases }), isOffered, origins)
+  }
 })

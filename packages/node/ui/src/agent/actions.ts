@@ -1,7 +1,7 @@
 /** All that the console changes. Each action does what its command does. */
-import type { ClusterProblem, JoinRequest } from '@hivemind/api'
-import type { BackupEntry } from '@hivemind/contracts'
-import { commandText, dateText } from '../model/format.ts'
+import type { ClusterProblem, JoinRequest, Reply } from '@hivemind/api'
+import type { BackupEntry, Plan } from '@hivemind/contracts'
+import { capitalised, commandText, dateText } from '../model/format.ts'
 import { call } from './calls.ts'
 import { BACKUP, DEPLOYER, type Right } from './queries.ts'
 
@@ -13,11 +13,16 @@ export interface Action {
   /** The words after `hivemind`. */
   readonly command: readonly string[]
   readonly right: Right
+  /** What a deployer's token must have been granted. */
+  readonly grant?: string
+  /** The application that it changes, which may be only for admins. */
+  readonly app?: string
   /** Whether the action's command has the option `--reason`. */
   readonly reason?: 'optional' | 'required'
-  readonly choice?: Choice
+  readonly choices?: readonly Choice[]
   readonly isDisruptive?: boolean
-  readonly done: string
+  /** What to say afterwards. A function gets the result of `run`. */
+  readonly done: string | ((reply: unknown) => string)
   readonly run: (reason: string) => Promise<unknown>
 }
 
@@ -25,14 +30,17 @@ export interface Action {
 export interface Choice {
   readonly label: string
   readonly value: string
-  /** Values with their texts. Without them, it is a whole number. */
+  /** What is typed, unless there are options; by default a whole number. */
+  readonly type?: 'name' | 'text'
+  /** Values with their texts. */
   readonly options?: ReadonlyArray<readonly [value: string, text: string]>
   /** The same action with another value. */
   readonly with: (value: string) => Action
 }
 
-type Request = Pick<Action, 'right' | 'run'>
-type Input = Readonly<Record<string, string | number | boolean | string[] | Record<string, number>>>
+type Request = Pick<Action, 'right' | 'app' | 'run'>
+type Value = string | number | boolean | Value[] | { [name: string]: Value }
+type Input = Readonly<Record<string, Value>>
 
 const given = (reason: string): Input => reason === '' ? {} : { reason }
 
@@ -40,6 +48,11 @@ const order = (role: string, ask: string, inputFor: (reason: string) => Input): 
   right: { route: 'role-ask', role, needs: 'operator' },
   run: reason => call('role-ask', { params: { name: role, ask }, body: { input: inputFor(reason), ...given(reason) } })
 })
+
+const orderApp = (ask: string, name: string, more: Input = {}): Request =>
+  ({ app: name, ...order(DEPLOYER, ask, () => ({ name, ...more })) })
+
+const planIn = (reply: unknown): Plan => (reply as Reply<'role-ask'>).item.answer as unknown as Plan
 
 const replacementText = ({ name, data }: NonNullable<JoinRequest['replaces']>): string =>
   `This removes the present ${name} for good, and gives its name and roles to the new node. ` +
@@ -80,23 +93,25 @@ export const endDrain = (name: string): Action => ({
   command: ['node', 'drain', name, '--undo'], done: `${name} gets work again.`, ...setDraining(name, false)
 })
 
-const ROLLBACK = 'It is rolled out as a new release. Jobs do not run again, and volumes keep their data.'
+const ROLLBACK = 'It is rolled out as a new release. Jobs do not run again, volumes keep their data, and stored ' +
+  'variables keep their present values.'
 
 export const rollBack = (name: string): Action => ({
-  label: 'Roll back', question: `Roll ${name} back to the release that served before?`, consequence: ROLLBACK,
-  command: ['app', 'rollback', name], isDisruptive: true, done: `${name} is rolling back.`,
-  ...order(DEPLOYER, 'app-rollback', () => ({ name }))
+  label: 'Roll back', question: `Roll ${name} back to what was applied before?`, consequence: ROLLBACK,
+  command: ['app', 'rollback', name], reason: 'optional', isDisruptive: true,
+  done: reply => planIn(reply).changed ? `${name} is rolling back.` : `${name} already runs the same. Nothing changes.`,
+  ...orderApp('app-rollback', name)
 })
 
-export const restore = (name: string, release: number): Action => ({
-  ...rollBack(name), label: 'Restore', question: `Roll ${name} back to release ${release}?`,
-  command: ['app', 'rollback', name, String(release)], ...order(DEPLOYER, 'app-rollback', () => ({ name, release }))
+export const rollBackTo = (name: string, release: number): Action => ({
+  ...rollBack(name), question: `Roll ${name} back to release ${release}?`,
+  command: ['app', 'rollback', name, String(release)], ...orderApp('app-rollback', name, { release })
 })
 
 export const promote = (name: string): Action => ({
   label: 'Promote', question: `Promote the canary of ${name}?`, consequence: 'The new release gets all requests.',
   command: ['app', 'promote', name], done: `The canary of ${name} is promoted.`,
-  ...order(DEPLOYER, 'app-promote', () => ({ name }))
+  ...orderApp('app-promote', name)
 })
 
 /** @param services - none for all */
@@ -105,29 +120,60 @@ export const restart = (name: string, ...services: string[]): Action => ({
   question: `Restart ${services.join(', ') || 'all services'} of ${name}?`,
   consequence: 'New replicas replace the present ones, as in an update. Volumes keep their data.',
   command: ['app', 'restart', name, ...services], isDisruptive: true, done: `${name} is restarting.`,
-  ...order(DEPLOYER, 'app-restart', () => ({ name, services }))
+  ...orderApp('app-restart', name, { services })
 })
 
 export const scale = (name: string, service: string, count: string): Action => ({
   label: 'Scale', question: `Scale ${service} of ${name}?`, isDisruptive: count === '0',
   consequence: 'The number lasts until a Compose file changes it. With 0 replicas, the service stops.',
-  choice: { label: 'Replicas', value: count, with: other => scale(name, service, other) },
+  choices: [{ label: 'Replicas', value: count, with: other => scale(name, service, other) }],
   command: ['app', 'scale', name, `${service}=${count}`], done: `${service} is scaled to ${count}.`,
-  ...order(DEPLOYER, 'app-scale', () => ({ name, replicas: { [service]: Number(count) } }))
+  ...orderApp('app-scale', name, { replicas: { [service]: Number(count) } })
+})
+
+const VARIABLE_CHANGE =
+  'A new release replaces the services that use the variable, without a build. If it fails, the change is undone.'
+
+function variableOutcome (reply: unknown): string {
+  const { changed, release, notes, warnings = [] } = planIn(reply)
+  const outcome = changed ? [`release ${release} is being rolled out`] : ['saved, and no service is replaced', ...notes]
+  return [...outcome, ...warnings].map(text => `${capitalised(text)}.`).join(' ')
+}
+
+export const changeVariable = (app: string, name: string, value = ''): Action => ({
+  label: 'Change', question: `Change ${name} of ${app}?`, consequence: VARIABLE_CHANGE,
+  choices: [{ label: 'Value', type: 'text', value, with: other => changeVariable(app, name, other) }],
+  command: ['app', 'env', 'set', app, name || 'NAME'], reason: 'optional', done: variableOutcome,
+  // As in the command, a single line loses its line end, which is easily pasted with a key.
+  ...orderApp('app-env-set', app, { variables: [{ name, value: value.replace(/^(.*)\n$/, '$1') }] })
+})
+
+export const setVariable = (app: string, name = '', value = ''): Action => ({
+  ...changeVariable(app, name.trim(), value), label: 'Set variable', question: `Set a variable of ${app}?`,
+  choices: [
+    { label: 'Name', type: 'name', value: name, with: other => setVariable(app, other, value) },
+    { label: 'Value', type: 'text', value, with: other => setVariable(app, name, other) }
+  ]
+})
+
+export const removeVariable = (app: string, name: string): Action => ({
+  label: 'Remove', question: `Remove ${name} from ${app}?`, consequence: VARIABLE_CHANGE, isDisruptive: true,
+  command: ['app', 'env', 'unset', app, name], reason: 'optional', done: variableOutcome,
+  ...orderApp('app-env-unset', app, { variables: [name] })
 })
 
 export const runJob = (name: string, service: string): Action => ({
   label: 'Run now', question: `Run the job ${service} of ${name}?`,
   consequence: 'It runs once, with the release that serves. Its schedule stays as it is.',
   command: ['app', 'trigger', name, service], done: `${service} is starting.`,
-  ...order(DEPLOYER, 'app-trigger', () => ({ name, service }))
+  ...orderApp('app-trigger', name, { service })
 })
 
 export const cancelRun = (name: string, service: string, run: number): Action => ({
   label: 'Cancel run', question: `Cancel run ${run} of ${service}?`, isDisruptive: true,
   consequence: 'Its program is stopped. What it has done so far is not undone.',
   command: ['app', 'cancel', name, service, String(run)], done: `Run ${run} is cancelled.`,
-  ...order(DEPLOYER, 'app-cancel', () => ({ name, service, run }))
+  ...orderApp('app-cancel', name, { service, run })
 })
 
 const orderGuest = (verb: string, name: string, more: Input = {}): Request & Pick<Action, 'command'> => ({
@@ -141,10 +187,10 @@ export const startGuest = (name: string): Action => ({
 
 export const stopGuest = (name: string, verb = 'shutdown'): Action => ({
   label: 'Stop', question: `Stop ${name}?`, consequence: 'It keeps its disks, and stays stopped until it is started.',
-  choice: {
+  choices: [{
     label: 'How', value: verb, with: other => stopGuest(name, other),
     options: [['shutdown', 'Ask it to shut down'], ['stop', 'At once, as if its power was cut']]
-  },
+  }],
   isDisruptive: true, done: `${name} is stopping.`, ...orderGuest(verb, name)
 })
 
@@ -156,10 +202,10 @@ export const restartGuest = (name: string): Action => ({
 export const moveGuest = (name: string, nodes: NonNullable<Choice['options']>, to = ''): Action => ({
   label: 'Move', question: `Move ${name} to another node?`, isDisruptive: true, done: `${name} is moving.`,
   consequence: 'Its disks and volumes move with it. A container is stopped until they have arrived.',
-  choice: {
+  choices: [{
     label: 'To', value: to, options: [['', 'The node that fits best'], ...nodes],
     with: other => moveGuest(name, nodes, other)
-  },
+  }],
   ...orderGuest('migrate', name, to === '' ? {} : { to }),
   command: ['vm', 'migrate', name, ...to === '' ? [] : ['--to', to]]
 })
@@ -171,7 +217,7 @@ export function mute (problem: ClusterProblem, hours = '1'): Action {
   return {
     label: 'Mute', question: `Mute this problem of ${object}?`, reason: 'required', done: 'The problem is muted.',
     consequence: 'It stays listed, but sends no notice and does not count against the health of the cluster.',
-    choice: { label: 'For', value: hours, options: MUTE_HOURS, with: other => mute(problem, other) },
+    choices: [{ label: 'For', value: hours, options: MUTE_HOURS, with: other => mute(problem, other) }],
     command: ['problems', 'mute', object, '--type', type, '--for', `${hours}h`], right: { route: 'problem-mute' },
     run: reason => call('problem-mute', { body: { role, type, object, forMs: Number(hours) * 3_600_000, reason } })
   }
@@ -207,7 +253,7 @@ export const restoreData = (name: string, { name: record, at }: BackupEntry): Ac
   label: 'Restore data', question: `Restore the volumes of ${name} as they were on ${dateText(at)}?`,
   consequence: 'Their services restart without what was written since. The present data is kept on its node.',
   command: ['app', 'restore', name, '--at', new Date(at).toISOString()], isDisruptive: true,
-  done: `${name} is being restored.`, ...order(DEPLOYER, 'app-restore', () => ({ name, record }))
+  done: `${name} is being restored.`, grant: 'restores', ...orderApp('app-restore', name, { record })
 })
 
 export const disableUser = (name: string): Action => ({

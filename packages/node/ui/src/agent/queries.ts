@@ -2,7 +2,7 @@
 import type { Args, Reply, Resource, RouteName } from '@hivemind/api'
 import { verdictOf } from '@hivemind/api/health'
 import type {
-  AppStatus, BackupEntry, JobStatus, LogLine, LogPlaces, RouteHistoryRow, RunStatus, ShadowReport
+  AppStatus, BackupEntry, JobStatus, LogLine, LogPlaces, RouteHistoryRow, RunStatus, ShadowReport, StoredVariable
 } from '@hivemind/contracts'
 import { mergeRouteHistories } from '@hivemind/contracts/route-history'
 import type { Span } from '../model/series.ts'
@@ -117,6 +117,8 @@ export const applications = ofRole<readonly answers.AppRow[]>(DEPLOYER, 'app-lis
 export const application = (name: string) => ofRole<AppStatus>(DEPLOYER, 'app-show', { name }, APP_KINDS, WATCHED_MS)
 export const jobs = (name: string) => ofRole<readonly JobStatus[]>(DEPLOYER, 'app-jobs', { name }, ['hivemind-run'])
 export const runs = (name: string) => ofRole<readonly RunStatus[]>(DEPLOYER, 'app-runs', { name }, ['hivemind-run'])
+export const variables = (name: string) =>
+  ofRole<readonly StoredVariable[]>(DEPLOYER, 'app-env-list', { name }, ['hivemind-app', 'hivemind-variables'])
 export const backups = (app: string) =>
   ofRole<readonly BackupEntry[]>(BACKUP, 'backup-list', { name: `app/${app}` }, ['hivemind-backup-record'], SETTLED_MS)
 

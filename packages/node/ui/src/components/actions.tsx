@@ -6,9 +6,10 @@
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Action, Choice } from '../agent/actions.ts'
-import { connection, readAgain, useQuery } from '../agent/live.ts'
+import { connection, readAgain } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import type { Failure } from '../agent/query-cache.ts'
+import { useClusterQuery, useMayDo } from '../agent/rights.ts'
 import { Cell, useCell } from '../cell.ts'
 import { reasonWords } from '../model/format.ts'
 import { noticeOf, obstacleOf } from '../model/notice.ts'
@@ -16,7 +17,8 @@ import { Icon } from './icon.tsx'
 import { FailureText } from './results.tsx'
 import { Command } from './values.tsx'
 
-const DONE_MS = 6_000
+/** A long message stays until it can have been read. */
+const DONE_MS = { least: 6_000, perCharacter: 80 } as const
 const REASON_MAX = 200
 
 /** The action that awaits confirmation. It stays as it was when clicked, while the page below keeps updating. */
@@ -24,8 +26,8 @@ const asked = new Cell<Action | null>(null)
 
 /** Renders nothing for a person who lacks the permission for the action. */
 export function ActionButton ({ action }: { readonly action: Action }): JSX.Element | null {
-  const obstacle = obstacleOf(noticeOf(useCell(connection), useQuery(queries.status).value))
-  if (useQuery(queries.decision(action.right)).value?.allowed !== true) return null
+  const obstacle = obstacleOf(noticeOf(useCell(connection), useClusterQuery(queries.status).value))
+  if (!useMayDo(action)) return null
   const title = obstacle ?? action.question
   return <button type='button' disabled={obstacle !== null} title={title} onClick={() => asked.set(action)}>
     {action.label}
@@ -38,13 +40,19 @@ export function Confirmations (): JSX.Element {
   const [done, setDone] = useState('')
   useEffect(() => () => asked.set(null), [])
   useEffect(() => {
-    const timer = setTimeout(() => setDone(''), DONE_MS)
+    const timer = setTimeout(() => setDone(''), Math.max(DONE_MS.least, done.length * DONE_MS.perCharacter))
     return () => clearTimeout(timer)
   }, [done])
   return <>
     {action && <Confirmation action={action} onDone={setDone} />}
     <div aria-live='polite'>{done && <p class='toast'><Icon name='check' />{done}</p>}</div>
   </>
+}
+
+/** A role that rejects a value names its ask and the path in the input, which the form does not have. */
+function inFormWords (failure: Failure): Failure {
+  const [, expected] = /^\S+ \S+: \S+: expected (.+)$/.exec(failure.message) ?? []
+  return expected === undefined ? failure : { message: `Expected ${expected}.` }
 }
 
 interface ConfirmationProps { readonly action: Action, readonly onDone: (text: string) => void }
@@ -59,8 +67,8 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
     event.preventDefault()
     if (isRunning) return
     setProgress('running')
-    void action.run(reason.trim()).then(() => {
-      onDone(action.done)
+    void action.run(reason.trim()).then(reply => {
+      onDone(typeof action.done === 'string' ? action.done : action.done(reply))
       dialog.current?.close()
     }, setProgress).finally(() => readAgain('all'))
   }
@@ -69,13 +77,17 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
     <form class='stack' onSubmit={submit}>
       <h2 id='question'>{action.question}</h2>
       <p>{action.consequence}</p>
-      {action.choice && <Chooser choice={action.choice} />}
+      {action.choices?.map(choice =>
+        <div key={choice.label} class='field'>
+          <label for={choice.label}>{choice.label}</label>
+          <Chooser choice={choice} />
+        </div>)}
       {action.reason && <Reason isRequired={action.reason === 'required'} onInput={setReason} />}
       <div class='field'>
         The same on the command line
         <Command words={[...action.command, ...reasonWords(reason.trim())]} />
       </div>
-      {typeof progress === 'object' && <div role='alert'><FailureText failure={progress} /></div>}
+      {typeof progress === 'object' && <div role='alert'><FailureText failure={inFormWords(progress)} /></div>}
       <div class='line end'>
         <button type='button' disabled={isRunning} onClick={() => dialog.current?.close()}>Cancel</button>
         <button type='submit' class={action.isDisruptive ? 'danger' : 'primary'} aria-disabled={isRunning}>
@@ -86,18 +98,21 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
   </dialog>
 }
 
+/** A browser must not correct a secret, remember it, or send it to a spelling service. */
+const VERBATIM = { autocomplete: 'off', autocapitalize: 'off', spellcheck: false } as const
+
 function Chooser ({ choice }: { readonly choice: Choice }): JSX.Element {
-  const { label, value, options } = choice
+  const { label: id, value, type, options } = choice
   const choose = (event: { readonly currentTarget: { readonly value: string } }): void =>
     asked.set(choice.with(event.currentTarget.value))
-  return <div class='field'>
-    <label for='choice'>{label}</label>
-    {options === undefined
-      ? <input id='choice' type='number' min={0} required value={value} onInput={choose} />
-      : <select id='choice' value={value} onChange={choose}>
-        {options.map(([value, text]) => <option key={value} value={value}>{text}</option>)}
-      </select>}
-  </div>
+  if (options !== undefined) {
+    return <select id={id} value={value} onChange={choose}>
+      {options.map(([value, text]) => <option key={value} value={value}>{text}</option>)}
+    </select>
+  }
+  const field = { id, value, required: true, onInput: choose }
+  if (type === undefined) return <input type='number' min={0} {...field} />
+  return type === 'name' ? <input {...VERBATIM} {...field} /> : <textarea rows={3} {...VERBATIM} {...field} />
 }
 
 const Reason = (

@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { useMayOpen } from '../agent/rights.ts'
 import { hrefOf } from '../model/address.ts'
 import { type Entry, eventOf, type LogEvent, requestersIn } from '../model/events.ts'
 import { toneOf } from '../model/states.ts'
@@ -43,13 +44,14 @@ interface WhyProps {
 
 export function Why ({ object, hasLogLink = true }: WhyProps): JSX.Element {
   const result = useQuery(queries.why(object))
-  return <Card title='Why' aside={hasLogLink && <a href={hrefOf('log', '', { object })}>Log entries</a>}>
+  const isLinked = useMayOpen('log') && hasLogLink
+  return <Card title='Why' aside={isLinked && <a href={hrefOf('log', '', { object })}>Log entries</a>}>
     {result.failure?.status === 404
       ? <Empty title='No explanation'>{result.failure.message}</Empty>
       : <Loaded result={result}>
         {all => <div class='body stack'>
           {all.map(one => <Stories key={one.object} explanation={one} isNamed={one.object !== object} />)}
-          <Command words={['why', object]} />
+          <Command words={['why', object.replace(/^hivemind-app\//, 'app/')]} />
         </div>}
       </Loaded>}
   </Card>

@@ -7,6 +7,7 @@ import * as queries from '../agent/queries.ts'
 import type { Query } from '../agent/query-cache.ts'
 import { clockText, countText, numberText } from '../model/format.ts'
 import { filterRows } from '../model/rows.ts'
+import { useParameter } from '../navigation.ts'
 import { Icon } from './icon.tsx'
 import { Card } from './layout.tsx'
 import { Empty, Loaded } from './results.tsx'
@@ -42,7 +43,7 @@ const lineText = ({ time, replica, text }: OutputLine): string =>
 function Lines ({ latest }: { readonly latest: readonly OutputLine[] }): JSX.Element {
   const box = useRef<HTMLPreElement>(null)
   const [paused, setPaused] = useState<readonly OutputLine[] | null>(null)
-  const [search, setSearch] = useState('')
+  const [search, setSearch] = useParameter('search')
   const lines = (paused ?? latest).map(lineText)
   const found = filterRows(lines, search, line => [line])
   const text = found.join('\n')
@@ -57,9 +58,10 @@ function Lines ({ latest }: { readonly latest: readonly OutputLine[] }): JSX.Ele
       <label class='search'>
         <Icon name='search' />
         <input
-          type='search' aria-label='Search the logs' placeholder='Search the logs' value={search}
+          type='search' aria-label='Search the logs' aria-keyshortcuts='/' placeholder='Search the logs' value={search}
           onInput={event => setSearch(event.currentTarget.value)}
         />
+        <kbd>/</kbd>
       </label>
       <span class='muted push'>
         {paused && 'Paused · '}{search && `${numberText(found.length)} of `}{countText(lines.length, 'line')}
@@ -69,7 +71,7 @@ function Lines ({ latest }: { readonly latest: readonly OutputLine[] }): JSX.Ele
     </div>
     {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it */}
     <pre ref={box} class='output' tabIndex={0} onPointerDown={pause} onScroll={one => noteScroll(one.currentTarget)}>
-      {text}
+      {found.length > 0 ? text : <span class='muted'>None of these lines has all your words.</span>}
     </pre>
   </>
 }

@@ -6,6 +6,7 @@ import { useState } from 'preact/hooks'
 import { mute, repairsOf, unmute } from '../agent/actions.ts'
 import { connection, useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { useClusterQuery, useScope } from '../agent/rights.ts'
 import { useCell } from '../cell.ts'
 import { countText, dateText } from '../model/format.ts'
 import { toneOf } from '../model/states.ts'
@@ -22,23 +23,34 @@ interface ProblemProps { readonly problem: ClusterProblem }
 
 /** Shows the same verdict as `hivemind status`, and none while the data is out of date. */
 export function Verdict (): JSX.Element {
-  const { value: status, failure } = useQuery(queries.status)
+  const { value: status, failure } = useClusterQuery(queries.status)
+  const scope = useScope()
   if (useCell(connection).state === 'lost') return <State state='offline' tone='warning' />
+  if (scope !== undefined) return <WorstProblem />
   if (status === undefined || failure !== undefined) return <State state='unknown' tone='idle' />
   const { state, level } = status.verdict
   return <State state={state} tone={level === 'ok' ? 'good' : toneOf(level)} />
 }
 
+/** A deployer sees only the problems of its applications, which do not tell whether the cluster is healthy. */
+function WorstProblem (): JSX.Element {
+  const { value: problems, failure, caveat } = useQuery(queries.problems)
+  if (problems === undefined || (failure ?? caveat) !== undefined) return <State state='unknown' tone='idle' />
+  const worst = ['critical', 'warning'].find(level => problems.some(({ severity }) => severity === level))
+  return worst === undefined ? <State state='no problems' tone='good' /> : <State state={worst} />
+}
+
 /** All that the verdict rests on. */
 export function ClusterProblems ({ aside }: { readonly aside?: JSX.Element }): JSX.Element {
-  const unlisted = useQuery(queries.status).value?.verdict.reasons.filter(({ listed }) => !listed) ?? []
+  const none = useScope() ? 'No problem is reported for your applications.' : 'No role and no node reports a problem.'
+  const unlisted = useClusterQuery(queries.status).value?.verdict.reasons.filter(({ listed }) => !listed) ?? []
   return <Card title='Present problems' aside={aside}>
     {unlisted.map(({ text, severity, remedy }) =>
       <p key={text} class={`note ${toneOf(severity)}`}><b>{text}</b><br />{remedy}</p>)}
     <Loaded result={useQuery(queries.problems)}>
       {problems => problems.length + unlisted.length > 0
         ? <Problems problems={problems} />
-        : <p class='body line well'><Icon name='check' />No role and no node reports a problem.</p>}
+        : <p class='body line well'><Icon name='check' />{none}</p>}
     </Loaded>
   </Card>
 }

@@ -1,8 +1,9 @@
 /** Small displays of one value. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { useMayOpen } from '../agent/rights.ts'
 import { Cell, useCell } from '../cell.ts'
-import { hrefOf, hrefOfProblem, type Section } from '../model/address.ts'
+import { hrefOf, hrefOfProblem, parseAddress, type Section } from '../model/address.ts'
 import { partsOfObject } from '../model/events.ts'
 import { ageText, commandText, dateText, nodeText } from '../model/format.ts'
 import { type Tone, toneOf, toneOfShare } from '../model/states.ts'
@@ -11,13 +12,18 @@ import { IconButton } from './icon.tsx'
 export const State = ({ state, tone = toneOf(state) }: { readonly state: string, readonly tone?: Tone }): JSX.Element =>
   <span class={`state ${tone}`} title={state}>{state}</span>
 
-export const Link = ({ to, name }: { readonly to: Section, readonly name: string }): JSX.Element | null =>
-  name === '' ? null : <a href={hrefOf(to, name)}>{to === 'nodes' ? nodeText(name) : name}</a>
+/** Only the name, for somebody who may not open its page. */
+export function Link ({ to, name }: { readonly to: Section, readonly name: string }): JSX.Element {
+  const text = to === 'nodes' ? nodeText(name) : name
+  return useMayOpen(to) && name !== '' ? <a href={hrefOf(to, name)}>{text}</a> : <span>{text}</span>
+}
 
 /** @param object - such as `vm/db` @param type - of the problem that names it */
 export function ObjectLink ({ object, type = '' }: { readonly object: string, readonly type?: string }): JSX.Element {
   const { kind, name } = partsOfObject(object)
-  return <a href={hrefOfProblem({ type, object })}><span class='kind'>{kind}</span> {name}</a>
+  const own = hrefOfProblem({ type, object })
+  const href = useMayOpen(parseAddress(own).section) ? own : hrefOf('problems', object)
+  return <a href={href}><span class='kind'>{kind}</span> {name}</a>
 }
 
 export const Tags = ({ tags }: { readonly tags: readonly string[] }): JSX.Element =>

@@ -1,16 +1,21 @@
-/** The address of each view, such as `#/nodes/px-1` or `#/log?object=vm/db`. Pure. */
+/** The address of each view, such as `#/nodes/px-1`, `#/applications/shop/logs` or `#/log?object=vm/db`. Pure. */
 
 export const SECTIONS = [
   '', 'problems', 'nodes', 'applications', 'guests', 'traffic', 'services', 'roles', 'pools', 'users', 'log'
 ] as const
 export type Section = typeof SECTIONS[number]
+/** The tabs of an application's page. */
+export const TABS = ['overview', 'logs', 'releases', 'jobs', 'data', 'variables'] as const
+export type Tab = typeof TABS[number]
 export type Parameters = Readonly<Record<string, string>>
 
 export interface Address {
-  /** Null if the address names a section that the console does not have. */
+  /** Null if the address names a section or a tab that the console does not have. */
   readonly section: Section | null
   /** The name of one object; empty for the section's list. */
   readonly name: string
+  /** Set for the page of an application. */
+  readonly tab?: Tab
   readonly parameters: Parameters
 }
 
@@ -18,17 +23,34 @@ export function parseAddress (hash: string): Address {
   const [, first = '', name = '', search = ''] = /^#?\/?([^/?]*)\/?([^?]*)\??(.*)$/s.exec(hash) ?? []
   const parameters = Object.fromEntries(new URLSearchParams(search))
   try {
+    if (first === 'applications' && name !== '') return parseApplication(name, parameters)
     return { section: SECTIONS.find(one => one === first) ?? null, name: decodeURIComponent(name), parameters }
   } catch {
     return { section: null, name: '', parameters }
   }
 }
 
-/** Empty parameters are left out. */
-export function hrefOf (section: Section, name = '', parameters: Parameters = {}): string {
-  const search = String(new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== '')))
-  return `#/${section}${name && `/${encodeURIComponent(name)}`}${search && `?${search}`}`
+function parseApplication (path: string, parameters: Parameters): Address {
+  const [name = '', ...rest] = path.split('/')
+  // Release 0.1.3 had no tabs, and its addresses of logs name only the replica.
+  const wanted = rest.join('/') || (parameters['replica'] ? 'logs' : 'overview')
+  const tab = TABS.find(one => one === wanted)
+  return tab === undefined
+    ? { section: null, name: '', parameters }
+    : { section: 'applications', name: decodeURIComponent(name), tab, parameters }
 }
+
+/** Empty parameters are left out. */
+function searchOf (parameters: Parameters): string {
+  const search = String(new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== '')))
+  return search && `?${search}`
+}
+
+export const hrefOf = (section: Section, name = '', parameters: Parameters = {}): string =>
+  `#/${section}${name && `/${encodeURIComponent(name)}`}${searchOf(parameters)}`
+
+export const hrefOfTab = (app: string, tab: Tab, parameters: Parameters = {}): string =>
+  `${hrefOf('applications', app)}${tab === 'overview' ? '' : `/${tab}`}${searchOf(parameters)}`
 
 const SECTION_OF_KIND: ReadonlyMap<string, Section> = new Map([
   ['node', 'nodes'], ['app', 'applications'], ['hivemind-app', 'applications'], ['vm', 'guests'], ['route', 'traffic'],

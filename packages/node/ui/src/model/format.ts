@@ -65,7 +65,12 @@ export const dateText = (time: number): string => `${day.format(time)}, ${clock.
 export const nodeText = (name: string): string => /^12D3Koo\w{45}$/.test(name) ? `…${name.slice(-6)} (removed)` : name
 
 /** @param author - such as `person:ann@a` */
-export const authorText = (author: string): string => author.replace(/^(person|account):|@[^@]*$/g, '')
+export const authorText = (author: string): string =>
+  author.replace(/^(person|account):|@[^@]*$/g, '').replace(/^token:/, 'the token ')
+
+/** @param commit - a hash, with `-dirty` if files had changed since */
+export const commitText = (commit: string): string =>
+  `${commit.slice(0, 7)}${commit.endsWith('-dirty') ? ' with uncommitted changes' : ''}`
 
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 

@@ -2,6 +2,9 @@
 import type { Kind, Role } from '@hivemind/api'
 import { SECTIONS, type Section } from './address.ts'
 
+/** The only sections that a deployer's token may read. */
+export const SCOPED_SECTIONS: readonly Section[] = ['applications', 'problems']
+
 interface Content {
   readonly kinds: ReadonlyArray<Pick<Kind, 'name' | 'resources'>>
   readonly roles: ReadonlyArray<Pick<Role, 'name'>>

@@ -1,11 +1,12 @@
 /** Where an application stands between its releases. Pure. */
-import type { AppStatus, ReplicaStatus } from '@hivemind/contracts'
-import { UNKNOWN } from './format.ts'
+import type { AppStatus, ReleaseStatus, ReplicaStatus } from '@hivemind/contracts'
+import { capitalised, UNKNOWN } from './format.ts'
 import { compareNames } from './rows.ts'
 
 type Progress = Pick<AppStatus, 'state' | 'serving' | 'wanted' | 'releases' | 'shadow'>
 
-const isUnderway = ({ state }: Pick<Progress, 'state'>): boolean => ['shadow', 'rolling', 'canary'].includes(state)
+export const isUnderway = ({ state }: Pick<Progress, 'state'>): boolean =>
+  ['shadow', 'rolling', 'canary'].includes(state)
 
 export function releaseText (app: Pick<Progress, 'state' | 'serving' | 'wanted'>): string {
   const serving = app.serving === 0 ? UNKNOWN : String(app.serving)
@@ -27,9 +28,26 @@ export function rolloutText ({ state, serving, wanted, releases, shadow }: Progr
 
 export const canRestart = (app: Progress): boolean => app.serving > 0 && !isUnderway(app) && app.state !== 'removing'
 
+/** The origins of releases that repeat the file of the release before them, each with its text. */
+const REPEATS: ReadonlyMap<string, string> =
+  new Map([['restart', 'Restarted'], ['restore', 'Data restored'], ['env', 'Variables changed']])
+const ROLLBACK = /^rollback to (\d+)$/
+
+export const originText = (origin: string): string => origin === 'apply'
+  ? 'Applied'
+  : REPEATS.get(origin) ?? capitalised(origin.replace(ROLLBACK, 'rolled back to release $1'))
+
+/** A rollback without a number needs a release whose file was applied before that of the serving release. */
+function hasEarlierFile (releases: readonly ReleaseStatus[]): boolean {
+  const served = releases.filter(({ state }) => state === 'serving' || state === 'retired')
+  const [present = 0, ...earlier] = served.filter(({ origin }, at) => !REPEATS.has(origin) || at === served.length - 1)
+    .map(({ origin, release }) => Number(ROLLBACK.exec(origin)?.[1] ?? release))
+  return earlier.some(applied => applied < present)
+}
+
 /** After a failed release, the previous release is already serving. */
-export const canRollBack = (app: Progress): boolean => app.serving > 0 &&
-  (isUnderway(app) || (app.wanted === app.serving && app.releases.some(({ state }) => state === 'retired')))
+export const canRollBack = (app: Progress): boolean => app.serving > 0 && app.state !== 'removing' &&
+  (isUnderway(app) || (app.wanted === app.serving && hasEarlierFile(app.releases)))
 
 /** @param text - such as `2/3` */
 export function readyShare (text: string): number {

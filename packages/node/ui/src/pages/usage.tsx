@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import type { GuestSample, GuestUsage } from '../agent/answers.ts'
 import { useQuery, useQueryOf } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { useClusterQuery } from '../agent/rights.ts'
 import { Chart, type Series } from '../components/chart.tsx'
 import { Card, Stat, Stats } from '../components/layout.tsx'
 import { Empty, Loaded } from '../components/results.tsx'
@@ -54,7 +55,7 @@ export const NodeChart = ({ node }: { readonly node: string }): JSX.Element =>
 
 /** All guests of a node share one request. @param node - empty to ask none */
 export const useGuestUsage = (node: string, name: string): GuestUsage | undefined =>
-  useQuery(node !== '' && queries.guestUsage(node)).value?.find(one => one.name === name)
+  useClusterQuery(node !== '' && queries.guestUsage(node)).value?.find(one => one.name === name)
 
 const RECENT = { slotMs: RECENT_SLOT_MS, height: 150 }
 const CPU: Series<GuestSample> = { label: 'CPU', colour: 'honey', look: 'blocks', value: one => one.cpuPercent }

@@ -3,6 +3,7 @@ import type { FunctionComponent, JSX } from 'preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
 import { connection, goLive, useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { useClusterQuery, useMayOpen, useScope } from '../agent/rights.ts'
 import { useCell } from '../cell.ts'
 import { Confirmations } from '../components/actions.tsx'
 import { Icon } from '../components/icon.tsx'
@@ -11,7 +12,8 @@ import { Empty } from '../components/results.tsx'
 import type { Address, Section } from '../model/address.ts'
 import { noticeOf } from '../model/notice.ts'
 import { address } from '../navigation.ts'
-import { ApplicationPage, ApplicationsPage } from '../pages/applications/applications.tsx'
+import { ApplicationPage } from '../pages/applications/application.tsx'
+import { ApplicationsPage } from '../pages/applications/applications.tsx'
 import { GuestPage, GuestsPage } from '../pages/guests.tsx'
 import { LogPage } from '../pages/log.tsx'
 import { NodePage } from '../pages/nodes/node.tsx'
@@ -41,12 +43,19 @@ const PAGES: Readonly<Record<Section, readonly [FunctionComponent, FunctionCompo
   'log': [LogPage]
 }
 
+/** It first asks who is signed in, because that decides what the pages may read. */
 export function Console (): JSX.Element {
-  const { section, name } = useCell(address)
+  useLayoutEffect(goLive, [])
+  const { value, failure } = useQuery(queries.caller)
+  return (value ?? failure) === undefined ? <main class='loading' aria-busy='true'>Loading…</main> : <Frame />
+}
+
+function Frame (): JSX.Element {
+  const { section: named, name } = useCell(address)
+  const section = useScope() !== undefined && named === '' ? 'applications' : named
   const main = useRef<HTMLElement>(null)
   const view = `${section}/${name}`
   const shown = useRef(view)
-  useLayoutEffect(goLive, [])
   useLayoutEffect(listenForSlash, [])
   useLayoutEffect(() => {
     if (shown.current === view) return
@@ -65,8 +74,10 @@ export function Console (): JSX.Element {
   </div>
 }
 
-function View ({ section, name }: Omit<Address, 'parameters'>): JSX.Element {
+function View ({ section, name }: Pick<Address, 'section' | 'name'>): JSX.Element {
   const [error] = useErrorBoundary(reportError) as [unknown, unknown]
+  if (!useMayOpen(section))
+    return <Page title='This page is closed to you' about="A deployer's token sees only its own applications." />
   if (error !== undefined) {
     return <Page title='This page cannot be shown'>
       <div class='card'><Empty title={String(error)}>After an upgrade, load the page again.</Empty></div>
@@ -79,7 +90,7 @@ function View ({ section, name }: Omit<Address, 'parameters'>): JSX.Element {
 }
 
 function Banner (): JSX.Element {
-  const notice = noticeOf(useCell(connection), useQuery(queries.status).value)
+  const notice = noticeOf(useCell(connection), useClusterQuery(queries.status).value)
   return <div class='banner' role='status'>
     {notice && <p class={notice.tone}><Icon name='alert' /><span><b>{notice.title}</b> {notice.text}</span></p>}
   </div>
@@ -89,7 +100,8 @@ function Banner (): JSX.Element {
 function listenForSlash (): () => void {
   const listener = (event: KeyboardEvent): void => {
     const field = document.querySelector<HTMLInputElement>('input[type=search]')
-    if (event.key !== '/' || event.target instanceof HTMLInputElement || field === null) return
+    const isTyping = event.target instanceof HTMLInputElement || event.target instanceof HTMLTextAreaElement
+    if (event.key !== '/' || isTyping || field === null) return
     event.preventDefault()
     field.focus()
   }

@@ -2,13 +2,14 @@
 import type { JSX } from 'preact'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { useClusterQuery, useScope } from '../agent/rights.ts'
 import { signOut } from '../agent/session.ts'
 import { useCell } from '../cell.ts'
 import { Icon, IconButton } from '../components/icon.tsx'
 import { Verdict } from '../components/problems.tsx'
 import { hrefOf, type Section } from '../model/address.ts'
 import { capitalised } from '../model/format.ts'
-import { menuOf } from '../model/menu.ts'
+import { menuOf, SCOPED_SECTIONS } from '../model/menu.ts'
 import { worstTone } from '../model/states.ts'
 import { theme, toggleTheme } from '../theme.ts'
 
@@ -17,21 +18,23 @@ export const Brand = (): JSX.Element => <span class='brand'><img src='icon.svg' 
 export function Sidebar (
   { section, onSkip }: { readonly section: Section | null, readonly onSkip: () => void }
 ): JSX.Element {
-  const { value: status } = useQuery(queries.status)
+  const scope = useScope()
+  const { value: status } = useClusterQuery(queries.status)
   const problems = useQuery(queries.problems).value?.filter(({ severity }) => severity !== 'info') ?? []
-  const menu = menuOf({
-    kinds: useQuery(queries.kinds).value ?? [], roles: useQuery(queries.roles).value ?? [],
-    services: useQuery(queries.services).value?.length ?? 0
-  }, section)
+  const content = {
+    kinds: useClusterQuery(queries.kinds).value ?? [], roles: useQuery(queries.roles).value ?? [],
+    services: useClusterQuery(queries.services).value?.length ?? 0
+  }
+  const menu = scope === undefined ? menuOf(content, section) : SCOPED_SECTIONS
   const waiting = status?.joinsWaiting ?? 0
   return <header class='sidebar'>
     <button type='button' class='skip' onClick={onSkip}>Skip to the page</button>
     <Brand />
     <div class='cluster'>
-      <b>{status?.cluster?.name}</b>
+      <b>{scope?.apps.join(', ') ?? status?.cluster?.name}</b>
       <Verdict />
     </div>
-    <nav aria-label='Sections'>
+    <nav class='menu' aria-label='Sections'>
       {menu.map(one =>
         <a key={one} href={hrefOf(one)} aria-current={one === section ? 'page' : undefined}>
           <Icon name={one || 'overview'} />{capitalised(one || 'overview')}
@@ -52,7 +55,7 @@ function Account (): JSX.Element {
   }
   return <div class='account'>
     {caller && <span class='who'>
-      <b>{caller.actor.replace(/^(person|account):/, '')}</b>
+      <b>{caller.actor.replace(/^(person|account|token):/, '')}</b>
       <small class='muted'>{caller.permission === 'viewer' ? 'read-only' : caller.permission} on {caller.node}</small>
     </span>}
     <IconButton icon='theme' label={other} onClick={toggleTheme} />

@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { backUp, restoreData } from '../../agent/actions.ts'
 import { useQuery } from '../../agent/live.ts'
 import * as queries from '../../agent/queries.ts'
+import { useScope } from '../../agent/rights.ts'
 import { ActionButton } from '../../components/actions.tsx'
 import { Card, Facts } from '../../components/layout.tsx'
 import { Empty, Loaded, WithRole } from '../../components/results.tsx'
@@ -23,17 +24,23 @@ const columnsOf = (app: string): ReadonlyArray<Column<BackupEntry>> => [
   { title: 'Action', value: () => '', cell: row => <ActionButton action={restoreData(app, row)} />, weight: 3 }
 ]
 
-const NOT_ENABLED = <Card title='Backups'>
-  <Empty title='Backups are not enabled' command={['backup', 'enable', '--help']} />
-</Card>
+const PHASES = { filling: 'Its data is being fetched', switching: 'Services are switching to its data', done: 'Done' }
+
+const NotEnabled = (): JSX.Element =>
+  <Card title='Backups'>
+    {useScope() === undefined
+      ? <Empty title='Backups are not enabled' command={['backup', 'enable', '--help']} />
+      : <Empty title='Backups are not enabled'>Ask an admin to enable them.</Empty>}
+  </Card>
 
 export const Backups = ({ app }: AppProps): JSX.Element =>
-  <WithRole name={queries.BACKUP} otherwise={NOT_ENABLED}><BackupList app={app} /></WithRole>
+  <WithRole name={queries.BACKUP} otherwise={<NotEnabled />}><BackupList app={app} /></WithRole>
 
 const BackupList = ({ app: { app, restore } }: AppProps): JSX.Element =>
   <Card title='Backups' aside={<ActionButton action={backUp(app)} />}>
-    {restore &&
-      <Facts facts={{ 'Last restore': restore.phase, 'Download': restore.progress, 'Problem': restore.obstacle }} />}
+    {restore && <Facts facts={{
+      'Last restore': PHASES[restore.phase], 'Download': restore.progress, 'Problem': restore.obstacle
+    }} />}
     <Loaded result={useQuery(queries.backups(app))}>
       {entries => {
         const rows = entries.filter(entry => volumesOf(entry).length > 0)

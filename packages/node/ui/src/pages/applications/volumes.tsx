@@ -6,7 +6,7 @@ import { useQuery, useQueryOf } from '../../agent/live.ts'
 import * as queries from '../../agent/queries.ts'
 import { Card } from '../../components/layout.tsx'
 import { Problems } from '../../components/problems.tsx'
-import { Caveat } from '../../components/results.tsx'
+import { Empty, Loaded, WithRole } from '../../components/results.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Link, State } from '../../components/values.tsx'
 
@@ -22,19 +22,27 @@ const COLUMNS: ReadonlyArray<Column<VolumeRow>> = [
   { title: 'Standby', value: row => row.copy ?? '', cell: Standby, weight: 3 }
 ]
 
-/**
- * Renders nothing for an application without volumes. External volumes are found through the replicas that mount them.
- */
-export function Volumes ({ app: { app, replicas } }: { readonly app: AppStatus }): JSX.Element | null {
+/** External volumes are found through the replicas that mount them. */
+export function useVolumes (status: AppStatus | undefined) {
+  const { app = '', replicas = [] } = status ?? {}
   const result = useQueryOf('placement', queries.volumes)
   const rows = result.value?.filter(({ application, containers }) =>
     application === app || replicas.some(({ name }) => containers.includes(name))) ?? []
   const problems = useQuery(queries.problems).value
     ?.filter(({ object }) => rows.some(({ name }) => object === `vm/volume.${name}`)) ?? []
-  if (rows.length === 0) return null
+  return { result, rows, problems }
+}
+
+const NONE = <Empty title='It has no volumes'>What a replica writes outside a volume ends with that replica.</Empty>
+
+export function Volumes ({ app }: { readonly app: AppStatus }): JSX.Element {
+  const { result, rows, problems } = useVolumes(app)
   return <Card title='Volumes'>
-    <Caveat of={result} />
-    <Table noun='volume' columns={COLUMNS} rows={rows} />
+    <WithRole name='placement' otherwise={<Empty title='Volumes cannot be listed while no node runs guests' />}>
+      <Loaded result={result}>
+        {() => rows.length === 0 ? NONE : <Table noun='volume' columns={COLUMNS} rows={rows} />}
+      </Loaded>
+    </WithRole>
     {problems.length > 0 && <Problems problems={problems} />}
   </Card>
 }
