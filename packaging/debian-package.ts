@@ -22,7 +22,7 @@ const UNITS = ['hivemind.service', 'hivemind-guests.service', 'hivemind-backup.s
 const DEBIAN = join(import.meta.dirname, 'debian')
 const DOC = 'usr/share/doc/hivemind'
 const LIB = 'usr/lib/hivemind'
-const PROGRAM = /\/bin\/(node|hivemind(-lite)?(\.c?js)?)$|^(postinst|prerm|postrm)$/
+const PROGRAM = /\/bin\/(node|hivemind(-lite)?(\.c?js)?)$|^(preinst|postinst|prerm|postrm)$/
 
 type Write = (path: string, content: string | Buffer) => void
 
@@ -65,7 +65,8 @@ function controlTree (version: string, architecture: Architecture, installed: Tr
   write('control', control(version, architecture, kibibytes))
   write('conffiles', settings.map(({ path }) => `/${path}\n`).join(''))
   write('md5sums', others.map(({ path, content }) => `${hash('md5', content)}  ${path}\n`).join(''))
-  for (const name of ['templates', 'postinst', 'prerm', 'postrm']) write(name, readFileSync(join(DEBIAN, name)))
+  for (const name of ['templates', 'preinst', 'postinst', 'prerm', 'postrm'])
+    write(name, readFileSync(join(DEBIAN, name)))
   return tree
 }
 

@@ -56,8 +56,8 @@ export const REPACK: string = `(
   while read -r file; do
     [ ! -e "tree$file" ] || echo "$file"
   done < /var/lib/dpkg/info/hivemind.conffiles > tree/DEBIAN/conffiles
-  for file in md5sums templates postinst prerm postrm; do
-    cp /var/lib/dpkg/info/hivemind.$file tree/DEBIAN/$file
+  for file in md5sums templates preinst postinst prerm postrm; do
+    [ ! -e /var/lib/dpkg/info/hivemind.$file ] || cp /var/lib/dpkg/info/hivemind.$file tree/DEBIAN/$file
   done
   dpkg-query --status hivemind | grep -Ev '^(Status:|Config-Version:|Conffiles:| /etc/)' > tree/DEBIAN/control
   dpkg-deb --root-owner-group -Zgzip -z1 --build tree repacked.deb > /dev/null
