@@ -80,5 +80,8 @@ admit_guests_beside_docker() {
   step 'let guests pass Docker' 3 sh -ec "systemctl daemon-reload; $rules"
 }
 
-join_cluster() { step 'join the cluster' 1 hivemind join "$@"; }
+# Rules of the firewall, links of services and what the scripts of packages write must survive a power cut.
+sync_system() { sync --file-system /etc /var/lib; }
+
+join_cluster() { sync_system; step 'join the cluster' 1 hivemind join "$@"; }
 `

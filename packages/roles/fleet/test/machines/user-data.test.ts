@@ -91,7 +91,7 @@ async function boot (t: Test, { locked = 0, network, processor = 'amd64', isSlow
   const home = t.testdir({ calls: '', reports: '' })
   for (const [name, text] of Object.entries(PROGRAMS))
     writeFileSync(join(home, name), `#!/bin/sh\n${text}`, { mode: 0o755 })
-  for (const name of ['mktemp', 'seq', 'sha256sum', 'rm', 'cp', 'grep', 'cat', 'head', 'tail', 'tr', 'sed'])
+  for (const name of ['mktemp', 'seq', 'sha256sum', 'rm', 'cp', 'grep', 'cat', 'head', 'tail', 'tr', 'sed', 'sync'])
     symlinkSync(`/usr/bin/${name}`, join(home, name))
   const sha256 = createHash('sha256').update('package').digest('hex')
   const { context } = contextOf(null, { package: { ...PACKAGE, sha256 } })

@@ -28,12 +28,14 @@ retries=4
 report() { (echo "${REPORT}$1" >&2) || :; }
 exec 9> ${LOCK}
 flock 9
-work=$(mktemp -d -p /var/tmp)
+rm -rf /var/tmp/hivemind-setup.* # A power cut leaves its copy of the package.
+work=$(mktemp -d /var/tmp/hivemind-setup.XXXXXXXX)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 (
 ${steps}
-) 9>&- 3>&1 >> /var/log/hivemind-setup.log`
+) 9>&- 3>&1 >> /var/log/hivemind-setup.log
+sync_system`
 
 const commandError = z.object({ error: z.object({ message: z.string() }) })
 
