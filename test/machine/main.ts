@@ -9,8 +9,9 @@ import { checkArm64 } from './arm64/check.ts'
 import { prepareImage } from './harness/images.ts'
 import { Machine } from './harness/machine.ts'
 import type { Given, Scenario } from './harness/scenario.ts'
+import { powerCuts } from './power-cuts/scenario.ts'
 
-const SCENARIOS: Readonly<Record<string, Scenario>> = { application }
+const SCENARIOS: Readonly<Record<string, Scenario>> = { application, 'power-cuts': powerCuts }
 
 const ROOT = join(import.meta.dirname, '../..')
 const FOLDER = join(ROOT, 'tmp/machine')
@@ -19,11 +20,12 @@ const ARM64 = 'arm64'
 const PARTS = Object.entries(SCENARIOS).flatMap(([name, { parts }]) =>
   Object.keys(parts).map(part => `${name}/${part}`)
 ).concat(ARM64)
-const USAGE = `usage: npm run test:machine -- [SCENARIO | SCENARIO/PART]... [--keep] [--package FILE] [--seed N]
+const USAGE = `usage: npm run test:machine -- [SCENARIO | SCENARIO/PART]... [OPTION]...
        npm run test:machine -- --remove
   --keep      leave the machines running, for later parts or for a look inside
   --package   install this Debian package instead of building one
   --seed      for random moments (default: 1)
+  --cuts      how often the scenario power-cuts cuts the power (default: 20)
   --remove    turn off the machines of earlier runs, and delete them
 parts:\n  ${PARTS.join('\n  ')}`
 
@@ -35,20 +37,22 @@ function refuse (reason: string): never {
 function readArguments (): { parts: string[], keeps: boolean, removes: boolean, given: Given } {
   const [flag, text] = [{ type: 'boolean', default: false }, { type: 'string' }] as const
   const { values, positionals } =
-    parseArgs({ allowPositionals: true, options: { keep: flag, remove: flag, package: text, seed: text } })
+    parseArgs({ allowPositionals: true, options: { keep: flag, remove: flag, package: text, seed: text, cuts: text } })
   const parts = positionals.flatMap(word => {
     const named = PARTS.filter(part => `${part}/`.startsWith(`${word}/`))
     return named.length > 0 ? named : refuse(`there is no scenario or part ${word}`)
   })
   const seed = Number(values.seed ?? 1)
   if (!Number.isSafeInteger(seed)) refuse(`--seed takes a whole number, found ${values.seed}`)
+  const cuts = Number(values.cuts ?? 20)
+  if (!Number.isSafeInteger(cuts) || cuts < 1) refuse(`--cuts takes a positive whole number, found ${values.cuts}`)
   let path = values.package && resolve(values.package)
   if (path !== undefined && !existsSync(path)) refuse(`there is no file ${path}`)
   const debianPackage = (): string => {
     path ??= buildDebianPackage('amd64')
     return path
   }
-  const given = { debianPackage, seed }
+  const given = { debianPackage, seed, cuts }
   return { parts: parts.length > 0 ? parts : PARTS, keeps: values.keep, removes: values.remove, given }
 }
 

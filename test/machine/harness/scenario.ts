@@ -7,6 +7,7 @@ export interface Given {
   /** The path of the Debian package, which is built at the first call. */
   readonly debianPackage: () => string
   readonly seed: number
+  readonly cuts: number
 }
 
 /** It gets a machine that is turned on, and throws if it finds a fault. */
