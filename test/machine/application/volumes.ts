@@ -1,0 +1,43 @@
+/** Volumes on the machine's loop devices: `data` has btrfs, and `files` has ext4. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Machine } from '../harness/machine.ts'
+import type { Part } from '../harness/scenario.ts'
+import { checkServes, exec, type, writePage } from './shop.ts'
+
+export const backUp: Part = async machine => {
+  await writePage(machine, 'saved')
+  const { recoveryKey } = JSON.parse(await type(machine, 'secret rotate -o json')).item
+  writeFileSync(join(machine.folder, 'recovery.key'), recoveryKey, { mode: 0o600 })
+  await machine.run('mkdir -p /srv/backups')
+  await type(machine, 'backup enable /srv/backups --recovery-key-file recovery.key')
+  assert.match(await type(machine, 'app backup shop'), /backed up shop_data/)
+}
+
+export const restore: Part = async machine => {
+  await writePage(machine, 'later')
+  await checkServes(machine, 'later')
+  await type(machine, 'app restore shop --yes --wait 15m')
+  await checkServes(machine, 'saved')
+  await type(machine, 'vm discard volume.shop_data --name volume.shop_data')
+}
+
+/** Each volume begins with 2 GiB, and doubles when half is used. A restart of the replica would end the script. */
+export const grow: Part = async machine => {
+  await exec(machine, `for volume in /data /files; do
+    cd $volume; before=$(stat -fc %b .); fallocate -l 1200M first; sync -f .
+    until [ $(stat -fc %b .) -gt $((before * 18 / 10)) ]; do sleep 1; done
+    rm first; sync -f .
+  done`)
+  const list = await type(machine, 'volume list')
+  for (const name of ['data', 'files']) assert.match(list, new RegExp(`^shop_${name} +\\S+ +a +4\\.0 GiB`, 'm'))
+}
+
+export async function checkTrim (machine: Machine): Promise<void> {
+  assert.match(await machine.run('fstrim --all --verbose'), /^\/: .* trimmed/m, "the node's own disk is trimmed")
+  const files = (await machine.run('stat -c "%b %s %n" $(losetup --noheadings --output BACK-FILE)')).split('\n')
+  assert.equal(files.length, 3, `two volumes and the disk of the replica: ${files}`)
+  const withHoles = files.map(line => line.split(' ')).filter(([blocks, bytes]) => Number(blocks) * 512 < Number(bytes))
+  assert.deepEqual(withHoles, [])
+}
