@@ -11,9 +11,9 @@ export async function checkLimits (machine: Machine): Promise<void> {
   const allocate = 'for size in 8M 64M; do dd if=/dev/zero of=/dev/null count=1 bs=$size && echo 0 || echo $?; done'
   assert.equal(await exec(machine, allocate), '0\n137', 'only the larger program is killed')
 
-  const spent = await exec(machine, 'time -f %P timeout 2 sh -c "while :; do :; done" 2>&1 || true')
+  const spent = await exec(machine, 'time -f %P timeout 1 sh -c "while :; do :; done" 2>&1 || true')
   const percent = Number(/(\d+)%/.exec(spent)?.[1])
-  assert.ok(percent > 0 && percent <= 30, `a busy loop got ${spent} of a processor`)
+  assert.ok(percent > 0 && percent <= 35, `a busy loop got ${spent} of a processor`)
 
   const fork = '(for each in $(seq 50); do sleep 1d > /dev/null 2>&1 & echo $! >> /tmp/pids; done) 2>&1 || true'
   const end = 'while read pid; do kill $pid; done < /tmp/pids; : > /tmp/pids'

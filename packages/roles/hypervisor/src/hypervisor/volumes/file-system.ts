@@ -136,6 +136,8 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
         'as with: hivemind app restart APP SERVICE'
     }
     await format.grow(file, device)
+    // ext4 zeroes its new inode tables, which makes holes in the file. If this fails, the next mount tries again.
+    await reserve(file, (await stat(file)).size).catch(() => {})
     return ''
   } catch (error) {
     return `it cannot grow: ${(error as Error).message}`

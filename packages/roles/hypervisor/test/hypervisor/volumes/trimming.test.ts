@@ -1,4 +1,4 @@
-/** The real `fstrim` takes no reserved space from a mounted volume. */
+/** Neither the real `fstrim` nor growth takes reserved space from a volume. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -48,6 +48,24 @@ for (const [name, format] of Object.entries({ ext4: EXT4, btrfs: BTRFS })) {
     t.ok(survivesTrim())
   })
 }
+
+t.test('a volume takes back the space that its growth has zeroed', { skip }, async t => {
+  const directory = mkdtempSync('/var/tmp/hm-')
+  const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+  t.teardown(async () => {
+    await unmountAt(point)
+    rmSync(directory, { recursive: true })
+  })
+  await makeFileSystem(file, { sizeMiB: SIZE_MIB, format: EXT4 }, point, async () => {})
+  // Only the growth of a mounted ext4 makes such holes, which not every sandbox allows.
+  const { grow } = EXT4
+  t.capture(EXT4, 'grow', async (...given: Parameters<typeof grow>) => {
+    await grow(...given)
+    execFileSync('fallocate', ['--punch-hole', '--offset=100M', '--length=2M', file])
+  })
+  t.equal(await mountFileSystem(file, point, 2 * SIZE_MIB), '')
+  t.ok(statSync(file).blocks * 512 >= 2 * SIZE_MIB * 2 ** 20)
+})
 
 t.test('a standby keeps its space', { skip }, async t => {
   const volume = await createVolume(t, BTRFS)
