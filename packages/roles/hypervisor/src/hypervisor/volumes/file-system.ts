@@ -136,7 +136,7 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
         'as with: hivemind app restart APP SERVICE'
     }
     await format.grow(file, device)
-    // ext4 zeroes its new inode tables, which makes holes in the file. If this fails, the next mount tries again.
+    // ext4 zeroes its new inode tables, which makes holes unless the device refuses discards. Each mount tries again.
     await reserve(file, (await stat(file)).size).catch(() => {})
     return ''
   } catch (error) {
