@@ -1,11 +1,15 @@
 /** The profile of containers, as a real AppArmor enforces it. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Machine } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'
 import { apply, CAT, exec, type } from './shop.ts'
 
 const PROFILE = 'hivemind-container'
 const LABELS = 'cat /proc/1/attr/current /proc/self/attr/current'
+/** Debian 13 has profiles without rules that only give a name to runc and BusyBox. */
+const UNCONFINED = /^((unconfined|\w+ \(unconfined\))\n?){2}$/
 /** Docker's default profile denies these. None changes the machine, since files are only opened. */
 const DENIED = [
   'mount -t tmpfs none /mnt && umount /mnt',
@@ -57,8 +61,11 @@ export const confine: Part = async machine => {
 }
 
 export const grantRights: Part = async machine => {
-  await apply(machine, 'rights.yaml')
-  assert.equal(await exec(machine, LABELS, 'rights', 'free'), 'unconfined\nunconfined')
-  assert.equal(await exec(machine, `mount -t tmpfs none /tmp; ${LABELS}`, 'rights', 'mounter'), 'unconfined\nunconfined')
+  // Only an image that is named by its digest gets rights on the node.
+  const { sha256 } = JSON.parse(await type(machine, 'image show tiny -o json')).item
+  writeFileSync(join(machine.folder, 'rights.env'), `DIGEST=${sha256}\n`)
+  await apply(machine, 'rights.yaml', '--env-file', 'rights.env')
+  assert.match(await exec(machine, LABELS, 'rights', 'free'), UNCONFINED)
+  assert.match(await exec(machine, `mount -t tmpfs none /tmp; ${LABELS}`, 'rights', 'mounter'), UNCONFINED)
   await type(machine, 'app remove rights --yes')
 }

@@ -1,4 +1,5 @@
 name: rights
+x-idle: &idle { image: "tiny@sha256:${DIGEST}", command: sleep 1d, init: true, network_mode: none }
 services:
-  mounter: { image: tiny, command: sleep 1d, init: true, network_mode: none, cap_add: [SYS_ADMIN] }
-  free: { image: tiny, command: sleep 1d, init: true, network_mode: none, security_opt: ["apparmor:unconfined"] }
+  mounter: { <<: *idle, cap_add: [SYS_ADMIN] }
+  free: { <<: *idle, security_opt: ["apparmor:unconfined"] }

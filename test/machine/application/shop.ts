@@ -15,8 +15,8 @@ export const CURL = ['curl', '--silent', '--show-error', '--fail', '--max-time',
 
 export const type = async (machine: Machine, line: string): Promise<string> => await machine.hivemind(...line.split(' '))
 
-export const apply = async (machine: Machine, file: string): Promise<string> =>
-  await machine.hivemind('apply', '-f', join(import.meta.dirname, file), '--yes', '--wait', '15m')
+export const apply = async (machine: Machine, file: string, ...words: readonly string[]): Promise<string> =>
+  await machine.hivemind('apply', '-f', join(import.meta.dirname, file), '--yes', '--wait', '15m', ...words)
 
 /** Run a script in a replica. */
 export const exec = async (machine: Machine, script: string, app = 'shop', service = 'web'): Promise<string> =>
