@@ -15,8 +15,8 @@ export async function checkLimits (machine: Machine): Promise<void> {
   const percent = Number(/(\d+)%/.exec(spent)?.[1])
   assert.ok(percent > 0 && percent <= 35, `a busy loop got ${spent} of a processor`)
 
-  const fork = '(for each in $(seq 50); do sleep 1d > /dev/null 2>&1 & echo $! >> /tmp/pids; done) 2>&1 || true'
-  const end = 'while read pid; do kill $pid; done < /tmp/pids; : > /tmp/pids'
+  const fork = '(for each in $(seq 50); do sleep 1d > /dev/null 2>&1 & echo $! >> /pids; done) 2>&1 || true'
+  const end = 'while read pid; do kill $pid; done < /pids; : > /pids'
   assert.match(await exec(machine, `${fork}; ${end}`), /can't fork/)
 }
 

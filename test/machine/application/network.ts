@@ -32,5 +32,8 @@ export const tunnel: Part = async machine => {
   assert.equal(await machine.run(`${get}/large | wc -c`), String(bytes))
   const [device, , , sent] = (await machine.run('wg show all transfer')).split('\t')
   assert.ok(Number(sent) > bytes, `the tunnel has sent ${sent} bytes`)
-  assert.equal(JSON.parse(await machine.run(`ip -json -details link show ${device}`))[0].linkinfo.info_kind, 'wireguard')
+  assert.equal(
+    JSON.parse(await machine.run(`ip -json -details link show ${device}`))[0].linkinfo.info_kind,
+    'wireguard'
+  )
 }

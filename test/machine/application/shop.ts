@@ -13,7 +13,8 @@ import type { Part } from '../harness/scenario.ts'
 export const CAT = '/opt/cat'
 export const CURL = ['curl', '--silent', '--show-error', '--fail', '--max-time', '60', '-HHost:shop.example.com']
 
-export const type = async (machine: Machine, line: string): Promise<string> => await machine.hivemind(...line.split(' '))
+export const type = async (machine: Machine, line: string): Promise<string> =>
+  await machine.hivemind(...line.split(' '))
 
 export const apply = async (machine: Machine, file: string, ...words: readonly string[]): Promise<string> =>
   await machine.hivemind('apply', '-f', join(import.meta.dirname, file), '--yes', '--wait', '15m', ...words)
