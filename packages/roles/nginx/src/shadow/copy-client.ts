@@ -18,8 +18,22 @@ export interface Delivery {
   readonly timeoutMs: number
 }
 
-/** `ms` is the time until the headers of the answer arrived. */
-export interface TimedAnswer extends Answer { readonly ms: number }
+export interface TimedAnswer extends Answer {
+  /** The time until this process read the headers of the answer. It can be compared only with that of another copy. */
+  readonly ms: number
+  /** The part of it that the instance has certainly taken. Only this can be compared with a time from nginx. */
+  readonly instanceMs: number
+}
+
+/**
+ * Measures how long an answer may have waited for this process, which is also busy with comparisons. Node polls its
+ * sockets between any two ticks of a timer, so an answer that is read now was not there at the last tick but one.
+ */
+async function withReadDelay<Result> (pending: Promise<Result>): Promise<readonly [Result, delayMs: number]> {
+  let [earlierMs, lastMs] = [performance.now(), performance.now()]
+  const timer = setInterval(() => { [earlierMs, lastMs] = [lastMs, performance.now()] }, 1)
+  try { return [await pending, performance.now() - earlierMs] } finally { clearInterval(timer) }
+}
 
 export class CopyClient {
   readonly #pool = new ConnectionPool({ idleMs: IDLE_MS })
@@ -49,9 +63,9 @@ export class CopyClient {
     const fresh = { ...pooled, agent: undefined }
     const body = Buffer.from(copy.body, 'latin1')
     const headers = isRead && body.length === 0 ? copy.headers : { ...copy.headers, 'content-length': body.length }
-    const response = await sendRequest(isRead ? pooled : fresh, { ...copy, headers, body }, {
+    const [response, delayMs] = await withReadDelay(sendRequest(isRead ? pooled : fresh, { ...copy, headers, body }, {
       signal, headerBytesMax: HEAD_BYTES_MAX, retry: () => signal.aborted ? null : fresh
-    })
+    }))
     const received = response.message.headersDistinct
     const answer = readAnswer({
       status: response.status,
@@ -59,6 +73,6 @@ export class CopyClient {
       cookies: received['set-cookie'] ?? [],
       body: await readBody(response, BODY_BYTES_MAX) ?? TOO_LARGE
     })
-    return { ...answer, ms: response.totalMs }
+    return { ...answer, ms: response.totalMs, instanceMs: Math.max(0, response.responseMs - delayMs) }
   }
 }

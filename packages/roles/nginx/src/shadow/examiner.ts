@@ -101,7 +101,8 @@ export class Examiner {
       ? await this.#weighClone(request, answers) : this.#weigh(request, answers, true)
     const finding = {
       ...plain, ...weighed, ...before.body === TOO_LARGE && { noise: [...weighed.noise, '(body) (too large)'] },
-      isSlower: isSlower(after.status === candidate.status ? after.ms : request.endMs - request.startMs, candidate.ms),
+      isSlower: after.status === candidate.status
+        ? isSlower(after.ms, candidate.ms) : isSlowerThanOriginal(request, candidate),
       // An answer that is taken now may have writes that the clone has yet to get.
       mayHaveRaced: plain.mayHaveRaced || (definition.isolated && before !== original)
     }
@@ -135,7 +136,7 @@ export class Examiner {
     if (isIgnored) return null
     const odd = this.#withoutKnownNoise(this.#withoutPairs(found, request))
     const confirmed = [...odd.keys()].filter(field => isIndependentOfOrder(field, odd))
-    const finding = { ...plain, odd, confirmed, isSlower: isSlower(request.endMs - request.startMs, candidate.ms) }
+    const finding = { ...plain, odd, confirmed, isSlower: isSlowerThanOriginal(request, candidate) }
     return this.#withoutOwnData(finding, request, original, candidate)
   }
 
@@ -294,6 +295,9 @@ export class Examiner {
  * Whether the candidate took twice as long. A few milliseconds do not count, because the balancer's load adds as much.
  */
 const isSlower = (oldMs: number, candidateMs: number): boolean => candidateMs > Math.max(2 * oldMs, oldMs + 5)
+
+const isSlowerThanOriginal = ({ startMs, endMs }: TappedRequest, { instanceMs }: TimedAnswer): boolean =>
+  isSlower(endMs - startMs, instanceMs)
 
 const noAnswer = ({ status }: Answer, why: string): Differences =>
   new Map([[NO_ANSWER_FIELD, { old: String(status), candidate: why }]])

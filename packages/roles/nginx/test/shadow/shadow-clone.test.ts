@@ -20,7 +20,7 @@ const DEFINITION = readDefinition(SHADOW, {
 
 const textOf = ({ body = '' }: Reply): string => typeof body === 'string' ? body : JSON.stringify(body)
 const answerOf = (reply: Reply) => ({
-  ms: 1,
+  ms: 1, instanceMs: 1,
   ...readAnswer({
     status: reply.status ?? 200, headers: { location: reply.location }, cookies: [], body: Buffer.from(textOf(reply))
   })
