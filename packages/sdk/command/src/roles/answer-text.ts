@@ -41,7 +41,9 @@ function listIn (answer: unknown, field: string | undefined): readonly unknown[]
 export const refusedIn = ({ problems }: Command, answer: unknown): readonly unknown[] => listIn(answer, problems)
 
 /** A line of a program's output. */
-export const outputLine = (value: unknown): string => escapeControls(String(isRow(value) ? value['text'] : value), '\t')
+export const outputLine = (value: unknown): string => escapeControls(
+  isRow(value) ? `${value['text']}${value['partial'] === true ? ' [line continues]' : ''}` : String(value), '\t'
+)
 
 export function answerTextOf (command: Command): AnswerText {
   const { name, columns, notes, format = name.endsWith(' show') ? 'fields' : 'json' } = command

@@ -48,6 +48,8 @@ export interface LogLine {
   /** In the form of `logTime`. */
   readonly time: string
   readonly text: string
+  /** Set if the line was too long, and goes on in the replica's next one. */
+  readonly partial?: true
 }
 
 /** With `follow`, this row separates the old lines from the new ones. It has the time of the node. */

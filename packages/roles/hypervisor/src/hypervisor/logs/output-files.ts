@@ -5,8 +5,8 @@ import type { OutputFiles, OutputPiece } from '../driver.ts'
 
 /** Of a larger file, only the end is read. */
 const FILE_BYTES_MAX = 4_194_304
-/** A longer line is cut into several. */
-export const LINE_BYTES_MAX = 16_384
+/** A longer line is cut, and marked as `partial`. As JSON it can be six times as long, and must fit into an answer. */
+export const LINE_BYTES_MAX = 32_768
 const POLL_MS = 200
 /** Text is split into lines in pieces of this size, because a file can have millions of lines. */
 const PIECE_BYTES = 16_384
@@ -19,7 +19,7 @@ const [ESCAPE, BELL] = ['\u001b', '\u0007']
 const SEQUENCES = new RegExp(String.raw`${ESCAPE}(?:\][^${ESCAPE}${BELL}]*${BELL}?|\[[0-?]*[ -/]*[@-~]|[ -/]*[0-~])`, 'g')
 
 /** `time` is absent if the driver does not note it. */
-export interface OutputLine { readonly time?: string, readonly text: string }
+export interface OutputLine { readonly time?: string, readonly text: string, readonly partial?: true }
 
 export interface OutputRequest {
   /** How many of the last existing lines to return; all if absent. */
@@ -135,16 +135,24 @@ export class LineJoiner {
   end (): OutputLine[] { return this.#line === '' ? [] : this.#join({ text: '', isComplete: true }) }
 
   #join ({ time, text, isComplete }: OutputPiece): OutputLine[] {
-    const texts: string[] = []
-    for (this.#line += text; this.#line.length > LINE_BYTES_MAX; this.#line = this.#line.slice(LINE_BYTES_MAX))
-      texts.push(this.#line.slice(0, LINE_BYTES_MAX))
+    const lines: OutputLine[] = []
+    this.#line += text
+    while (this.#line.length > LINE_BYTES_MAX) {
+      const end = characterStart(this.#line, LINE_BYTES_MAX)
+      lines.push({ text: this.#line.slice(0, end), partial: true })
+      this.#line = this.#line.slice(end)
+    }
     if (isComplete) {
-      texts.push(this.#line)
+      lines.push({ text: this.#line })
       this.#line = ''
     }
-    return texts.map(text => ({ ...time !== undefined && { time }, text }))
+    return lines.map(line => ({ ...time !== undefined && { time }, ...line }))
   }
 }
+
+/** Where the character of UTF-8 begins to which a byte belongs. */
+const characterStart = (bytes: string, offset: number): number =>
+  offset - ([0, 1, 2, 3].find(back => (bytes.charCodeAt(offset - back) & 0xC0) !== 0x80) ?? 0)
 
 /** A line as a terminal would show it, without colors: after a carriage return, a line is written again. */
 export function textOf (line: OutputLine): OutputLine {

@@ -15,7 +15,7 @@ const CHUNK_BYTES = 32_768
 const TIME_BYTES_MAX = 40
 
 export type Window = Pick<LogRequest, 'since' | 'until' | 'tail'>
-export type TimedLine = Required<OutputLine>
+export type TimedLine = OutputLine & { readonly time: string }
 interface Range { readonly start: number, readonly end: number }
 
 /** What no segment has, or has no longer, reads as line breaks. */

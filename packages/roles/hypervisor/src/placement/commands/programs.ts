@@ -61,7 +61,8 @@ export const programCommands: Commands = {
     details: 'For a virtual machine, that is its serial port. With -o ndjson, the lines of a container have their ' +
       'time. A node keeps the last 1 to 4 MiB of stdout and stderr of a container, merged; each line takes 46 bytes more ' +
       'than its text. For a virtual machine it keeps up to 2 MiB of this run and the previous one, and enforces ' +
-      'that limit only while the role runs. Colors are removed, and lines longer than 16 KiB are split. ' +
+      'that limit only while the role runs. Colors are removed. A line longer than 32 KiB is split, and all its ' +
+      'parts but the last are marked. ' +
       'Of the replicas of applications it keeps more: see "hivemind app logs".',
     arguments: ['name'], options: { follow: { short: 'f' }, tail: { short: 'n' } }, format: 'lines',
     examples: ['hivemind vm logs web --tail 50', 'hivemind vm logs web -f'],

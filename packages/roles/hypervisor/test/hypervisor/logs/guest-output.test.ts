@@ -44,6 +44,13 @@ t.test('a line without an end does not fill the memory', async t => {
   t.same(joiner.end(), [{ text: 'x' }])
 })
 
+t.test('a line of 20 kB stays whole, and a longer one is cut between characters and marked', async t => {
+  const [long, start] = ['x'.repeat(20_000), 'x'.repeat(LINE_BYTES_MAX - 1)]
+  const paths = [`${t.testdir({ 'console.log': `${long}\n${start}€ end\n` })}/console.log`]
+  t.strictSame(await Readable.from(readOutput({ paths }, {})).toArray(),
+    [{ text: long }, { text: start, partial: true }, { text: '€ end' }])
+})
+
 t.test('sequences for a terminal are left out, also those without an end', async t => {
   const link = '\u001b]8;;http://a\u001b\\link\u001b]8;;\u001b\\'
   const directory = t.testdir({
