@@ -1,7 +1,6 @@
 /** Finds the files of a project, its variables and its name, and compiles it. */
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
-import { applicationName } from '@hivemind/contracts'
-import { labelOf } from './compile/definitions.ts'
+import { applicationName, dockerNameOf, labelOf } from '@hivemind/contracts'
 import { compileServices } from './compile/services.ts'
 import { unsetVariableOf } from './compile/unset-variables.ts'
 import { Value } from './compile/value.ts'
@@ -85,7 +84,7 @@ function nameOf (
   const tree = documents.findLast(({ entries }) => entries.has('name'))?.entries.get('name')
   const written = tree && new Value(withVariables(tree, scope), tree, scope.sources, ['name']).text()
   const chosen = options.name || scope.lookup('COMPOSE_PROJECT_NAME') || written || basename(directory)
-  const dockerName = chosen.toLowerCase().replace(/[^a-z0-9_-]/g, '').replace(/^[_-]+/, '')
+  const dockerName = dockerNameOf(chosen)
   const name = labelOf(dockerName)
   if (!applicationName.safeParse(name).success) {
     refuse(chosen === written && tree ? tree : { file: scope.sources.shown(directory), line: 0 },

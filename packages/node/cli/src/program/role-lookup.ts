@@ -11,6 +11,7 @@ import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
 import {
   type AnyCommand, type CommandIo, type Context, type Environment, errorOf, readContexts, usageError
 } from '@hivemind/command'
+import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import {
   allTeamCommands, type Enabled, type Location, listTeamCommands, NO_COMMANDS, type TeamCommands, withEnabledRoles
 } from '../role-commands/team-commands.ts'
@@ -103,8 +104,9 @@ function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: Hi
     if (doubt !== undefined) context.progress.hint(`(${doubt.message})`)
     if (enabled?.team.includes(role) === true)
       throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
+    const operands = await ROLE_CLIENTS.operandsFor(command, given.operands)
     // The role may have been enabled a moment ago on another node, so the agent is asked in any case.
-    return await command.run(given, context).catch((error: unknown) => {
+    return await command.run({ ...given, operands }, context).catch((error: unknown) => {
       const isOff = role !== '' && enabled?.shipped.includes(role) === false
       if (!isOff || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
       throw usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,

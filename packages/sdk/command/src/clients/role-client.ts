@@ -27,6 +27,8 @@ export interface RoleClient {
   readonly overrides?: Readonly<Record<string, CommandOverride>>
   /** The role's part of commands of the core, such as its checks in `doctor`. */
   readonly extends?: { readonly [Point in keyof Extensions]?: Lazy<Extensions[Point]> }
+  /** Rewrites the operands of all shipped commands that begin with a word, whichever role answers them. */
+  readonly operands?: Readonly<Record<string, Lazy<(command: AnyCommand, given: readonly string[]) => string[]>>>
   /** Matches the names of secrets that the role creates itself. `export` does not list them as needed. */
   readonly generatedSecrets?: RegExp
 }
@@ -67,6 +69,12 @@ export class RoleClients {
 
   overrideOf (role: string, ask: string): CommandOverride | undefined {
     return this.#clients.flatMap(({ overrides }) => overrides?.[`${role} ${ask}`] ?? [])[0]
+  }
+
+  async operandsFor (command: AnyCommand, given: readonly string[]): Promise<readonly string[]> {
+    const [word = ''] = command.name.split(' ')
+    const [load] = this.#clients.flatMap(({ operands }) => operands?.[word] ?? [])
+    return load === undefined ? given : (await load())(command, given)
   }
 
   /** Load what all roles add at one point, in the order of the list. */

@@ -1,6 +1,6 @@
 /** The networks, volumes, secrets and configs that a file defines at its top level, and how names become DNS labels. */
 import { createHash } from 'node:crypto'
-import { APPLICATION_LIMITS, applicationName } from '@hivemind/contracts'
+import { APPLICATION_LIMITS, applicationName, labelOf } from '@hivemind/contracts'
 import type { Lookup, Sources } from '../loading/sources.ts'
 import type { Value } from './value.ts'
 
@@ -69,9 +69,6 @@ export class Definitions {
     }
   }
 }
-
-/** Make a DNS label of a name. Compose also allows capitals, dots and underscores. */
-export const labelOf = (name: string): string => name.toLowerCase().replace(/[._]/g, '-').replace(/^-+|(?<!-)-+$/g, '')
 
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 

@@ -4,7 +4,7 @@ import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
   backupSchedule,
   type ContainerSpec,
-  containerSpec,
+  containerSpec,labelOf,
   parseStandby,
   type ServiceDraft,
   STANDBY_EXPECTED,
@@ -12,10 +12,10 @@ import {
   serviceRights,
   TMPFS_OPTION,
   volumeNameAt
-} from '@hivemind/contracts'
+ } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/short-forms.ts'
-import { externalNameOf, isExternal, labelOf, type ProjectContext, sha256 } from './definitions.ts'
+import { externalNameOf, isExternal, type ProjectContext, sha256 } from './definitions.ts'
 import { OWN_NAME } from './other-keys.ts'
 import type { SecretFiles } from './private-part.ts'
 import { present, type Value } from './value.ts'

@@ -20,6 +20,7 @@ import {
 import { formatSize } from '@hivemind/system'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
+import { applicationNameOf } from '../names.ts'
 import { planText } from '../rollout/result.ts'
 import { fileOptions, restoreFiles } from './restore-files.ts'
 
@@ -111,7 +112,8 @@ const VERIFY_WAIT_MS = 86_400_000
  * Restore the newest backup into an isolated copy, which must pass its health checks, and remove the copy. If the
  * command is interrupted, the deployer removes the copy itself.
  */
-export async function verifyApplication (context: Context, name: string): Promise<ExitCode> {
+export async function verifyApplication (context: Context, given: string): Promise<ExitCode> {
+  const name = applicationNameOf(given)
   const { output } = context
   const suffix = `-verify-${randomBytes(3).toString('hex')}`
   const as = name.slice(0, APPLICATION_LIMITS.nameLengthMax - suffix.length) + suffix
