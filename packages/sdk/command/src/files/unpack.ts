@@ -1,6 +1,5 @@
 /**
- * Unpacks one file or folder from the tar archive of a stranger. The package `tar` reads the archive, and this file
- * decides what reaches the disk:
+ * Unpacks one file or folder from the tar archive of a stranger. These rules decide what reaches the disk:
  *
  * - Everything is written into a private folder beside the target, and gets its name only when the archive is complete.
  * - Nothing is replaced, not even by a later entry whose name a disk takes for the same one, as that of a Mac may.
@@ -14,9 +13,10 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { Parser, type ReadEntry } from 'tar'
+import type { ReadEntry } from 'tar'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
+import { FILE_TYPES, LEFT_OUT, PERMISSIONS, pathBelow, readArchive, staysInside } from '@hivemind/system/copy'
 
 export interface UnpackOptions {
   /** The name of the file or folder in the archive. An entry that is not below it is an error. */
@@ -34,9 +34,6 @@ export interface Unpacked {
   readonly leftOut: Array<{ readonly path: string, readonly why: string }>
 }
 
-/** Permissions without setuid, setgid and the sticky bit. The umask applies too. */
-const PERMISSIONS = 0o777
-const FILE_TYPES: readonly string[] = ['File', 'OldFile', 'ContiguousFile']
 const NAME_PROBLEMS: Readonly<Record<string, string>> = {
   EEXIST: 'this disk takes its name for that of another file',
   ENOTDIR: 'this disk takes the name of its folder for that of a file',
@@ -80,23 +77,12 @@ export async function unpackArchive (archive: AsyncIterable<Buffer>, options: Un
   }
 }
 
-const namesIn = (path: string): string[] => path.split('/').filter(name => name !== '' && name !== '.')
-
-/** A link may go up only at its start, since a later `..` could follow another link, and so lead anywhere. */
-function staysInside (path: string, destination: string): boolean {
-  const names = namesIn(destination)
-  const upward = names.slice(0, names.lastIndexOf('..') + 1)
-  return !destination.startsWith('/') && upward.every(name => name === '..') && upward.length < namesIn(path).length
-}
-
 class Unpacker {
   readonly #content: string
   readonly #options: UnpackOptions
   readonly #result: Unpacked = { files: 0, bytes: 0, leftOut: [] }
   readonly #links: Array<{ readonly path: string, readonly destination: string }> = []
   #openFile: number | undefined
-  /** The extended header of the next entry. */
-  #header = ''
 
   constructor (content: string, options: UnpackOptions) {
     this.#content = content
@@ -104,43 +90,15 @@ class Unpacker {
   }
 
   async read (archive: AsyncIterable<Buffer>): Promise<Unpacked> {
-    let isComplete = false
-    // Without a listener for errors, the parser throws them from `write`.
-    const parser = new Parser({ strict: true })
-      .on('meta', (header: string) => { this.#header = header })
-      .on('entry', (entry: ReadEntry) => this.#take(entry))
-      .on('ignoredEntry', (entry: ReadEntry) => this.#take(entry))
-      .on('eof', () => { isComplete = true })
     try {
-      for await (const chunk of archive) if (!isComplete) parser.write(chunk)
+      await readArchive(archive, this.#options.root, (path, entry, isMisread) => {
+        if (this.#options.select?.(path) === false) return
+        if (isMisread) this.#leaveOut(path, LEFT_OUT.misread)
+        else this.#write(path, entry)
+      })
     } finally { this.#closeFile() }
-    if (!isComplete) throw new Error('the transfer has ended too early')
     for (const { path, destination } of this.#links) this.#create(path, place => symlinkSync(destination, place))
     return this.#result
-  }
-
-  #take (entry: ReadEntry): void {
-    // `tar` drops a name that it cannot decode, and uses the shortened one of the plain header instead.
-    const isMisread = (['path', 'linkpath'] as const).some(field => entry[field]?.includes('\uFFFD') === true ||
-      (new RegExp(`^\\d+ ${field}=`, 'm').test(this.#header) && entry.extended?.[field] === undefined))
-    // The extended header still shows where the undecodable bytes are.
-    const [, fullName = entry.path] = /^\d+ path=(.*\uFFFD.*)$/m.exec(this.#header) ?? []
-    this.#header = ''
-    const path = isMisread
-      ? namesIn(fullName).slice(namesIn(this.#options.root).length).join('/')
-      : this.#below(entry.path)
-    if (this.#options.select?.(path) !== false) {
-      if (isMisread) this.#leaveOut(path, 'its name has a line break, or is not UTF-8')
-      else this.#write(path, entry)
-    }
-    entry.resume()
-  }
-
-  #below (name: string): string {
-    const [names, root] = [namesIn(name), namesIn(this.#options.root)]
-    if (name.startsWith('/') || names.includes('..') || root.some((one, at) => names[at] !== one))
-      throw new Error(`the archive has ${JSON.stringify(name)}, which was not asked for`)
-    return names.slice(root.length).join('/')
   }
 
   #write (path: string, entry: ReadEntry): void {
@@ -150,10 +108,9 @@ class Unpacker {
     else if (type === 'Directory')
       this.#create(path, place => mkdirSync(place, { recursive: true, mode: mode & PERMISSIONS | 0o700 }))
     else if (type === 'Link')
-      this.#create(path, place => linkSync(join(this.#content, this.#below(destination)), place))
-    else if (type !== 'SymbolicLink') this.#leaveOut(path, 'it is a special file')
-    else if (!staysInside(path, destination))
-      this.#leaveOut(path, `it is a link to ${destination}, which may be outside`)
+      this.#create(path, place => linkSync(join(this.#content, pathBelow(this.#options.root, destination)), place))
+    else if (type !== 'SymbolicLink') this.#leaveOut(path, LEFT_OUT.special)
+    else if (!staysInside(path, destination)) this.#leaveOut(path, LEFT_OUT.link(destination))
     // The folder of the link is made now, so that no other link can take its place.
     else this.#create(path, () => this.#links.push({ path, destination }))
   }

@@ -1,0 +1,43 @@
+/** How a copy reaches files: those of this machine, or those of a container that may change them at any moment. */
+import { existsSync, lstatSync, realpathSync, type Stats } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { getSystemErrorMessage } from 'node:util'
+
+export interface FileTree {
+  /** Follows the links in a path that the user has named. Its last name need not exist. @returns an absolute path */
+  readonly resolve: (path: string) => string
+  /**
+   * Calls `use` with a path of this process that leads to the file or folder at a resolved path.
+   *
+   * @throws if a link is on the way, and with the code ENOTSUP for what must not be opened
+   */
+  readonly pin: <Result>(path: string, use: (pinned: string) => Result) => Result
+}
+
+/** No stranger changes the user's own files during a copy, so it is enough to look for links before each use. */
+export const localTree: FileTree = {
+  resolve: path =>
+    existsSync(path) ? realpathSync.native(path) : join(realpathSync.native(dirname(path)), basename(path)),
+  pin (path, use) {
+    for (let part = path; part !== dirname(part); part = dirname(part))
+      if (lstatSync(part).isSymbolicLink()) throw new Error(`${part} is a link`)
+    return use(path)
+  }
+}
+
+/** Work with a name in its pinned folder. `use` must not follow a link of that name. */
+export const atEntry = <Result>(tree: FileTree, path: string, use: (place: string) => Result): Result =>
+  tree.pin(dirname(path), folder => use(`${folder}/${basename(path)}`))
+
+export const statusOf = (tree: FileTree, path: string): Stats | undefined =>
+  atEntry(tree, path, place => lstatSync(place, { throwIfNoEntry: false }))
+
+/** Make the errors of system calls name the path that the user knows, instead of a pinned or temporary one. */
+export function naming<Result> (path: string, work: () => Result): Result {
+  try { return work() } catch (error) {
+    const { errno, code } = error as NodeJS.ErrnoException
+    if (errno === undefined) throw error
+    const why = code === 'EBUSY' ? 'a mounted file cannot be replaced' : getSystemErrorMessage(errno)
+    throw Object.assign(new Error(`${path}: ${why}`), { code })
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * Writes the archive of a stranger to the path that the user has named. It also adds to folders that
+ * exist, in which other disks may be mounted. So it works file by file:
+ *
+ * - A file is written under a temporary name, and replaces an existing file only when it is complete.
+ * - No link is followed below the target, whether it was there before or came with the archive.
+ * - Neither a folder nor a special file is replaced, and a folder replaces nothing.
+ */
+import { randomUUID } from 'node:crypto'
+import {
+  closeSync, fsyncSync, futimesSync, mkdirSync, openSync, renameSync, symlinkSync, unlinkSync, writeFileSync
+} from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import type { ReadEntry } from 'tar'
+import { type Archive, FILE_TYPES, LEFT_OUT, PERMISSIONS, readArchive, staysInside } from './archive-reader.ts'
+import { atEntry, type FileTree, naming, statusOf } from './file-tree.ts'
+import { findTarget, ROOT } from './path-rules.ts'
+
+/** The list of entries that were left out must fit into one message. */
+const [LISTED_MAX, LISTED_LENGTH_MAX] = [20, 400]
+
+export interface ReceiveOptions {
+  readonly tree: FileTree
+  /** The destination as the user has written it. */
+  readonly path: string
+  /** From `nameOfCopy`. */
+  readonly name: string
+  /** Whether a link may point to something outside the copy. */
+  readonly allowsAnyLink: boolean
+  /** Is called before a temporary file is made, so that another process can remove it if this one is killed. */
+  readonly onPartial?: (path: string) => void
+}
+
+export interface Copied {
+  files: number
+  bytes: number
+  leftOutCount: number
+  /** The first entries that were left out, by their paths below the source. */
+  readonly leftOut: Array<{ readonly path: string, readonly why: string }>
+}
+
+/** @throws and leaves only the files that were complete by then */
+export const receiveFiles = async (archive: Archive, options: ReceiveOptions): Promise<Copied> =>
+  await new Receiver(options).read(archive)
+
+class Receiver {
+  readonly #options: ReceiveOptions
+  readonly #tree: FileTree
+  readonly #partialName = `.hivemind-partial-${randomUUID()}`
+  readonly #result: Copied = { files: 0, bytes: 0, leftOutCount: 0, leftOut: [] }
+  #target: string | undefined
+  #partial: string | undefined
+  #openFile: number | undefined
+
+  constructor (options: ReceiveOptions) {
+    this.#options = options
+    this.#tree = options.tree
+  }
+
+  async read (archive: Archive): Promise<Copied> {
+    try {
+      await readArchive(archive, ROOT, (path, entry, isMisread) => {
+        const why = isMisread ? LEFT_OUT.misread : this.#whyLeftOut(path, entry)
+        if (why === undefined) this.#write(this.#locate(path, entry), entry)
+        else if (path === '') throw new Error(entry.type === 'SymbolicLink' ? `${why}; -L follows it` : why)
+        else if (++this.#result.leftOutCount <= LISTED_MAX)
+          this.#result.leftOut.push({ path: path.slice(0, LISTED_LENGTH_MAX), why })
+      })
+    } finally { this.#discardPartial() }
+    if (this.#target === undefined) throw new Error('the archive is empty')
+    return this.#result
+  }
+
+  #whyLeftOut (path: string, { type, linkpath = '' }: ReadEntry): string | undefined {
+    if (type === 'SymbolicLink')
+      return this.#options.allowsAnyLink || staysInside(path, linkpath) ? undefined : LEFT_OUT.link(linkpath)
+    return type === 'Directory' || FILE_TYPES.includes(type) ? undefined : LEFT_OUT.special
+  }
+
+  #locate (below: string, { type }: ReadEntry): string {
+    const { path, name } = this.#options
+    if ((below === '') !== (this.#target === undefined)) throw new Error('the archive is not one file or folder')
+    this.#target ??= naming(path, () => findTarget(this.#tree, path, name, type === 'Directory'))
+    return join(this.#target, below)
+  }
+
+  #write (path: string, entry: ReadEntry): void {
+    const mode = (entry.mode ?? 0o600) & PERMISSIONS
+    naming(path, () => {
+      const found = statusOf(this.#tree, path)
+      if (entry.type === 'Directory') {
+        if (found === undefined) atEntry(this.#tree, path, place => mkdirSync(place, mode | 0o700))
+        else if (!found.isDirectory()) throw new Error(`${path} exists, and is no folder`)
+      } else if (found !== undefined && !found.isFile() && !found.isSymbolicLink())
+        throw new Error(`${path} exists, and is no plain file`)
+      else if (entry.type === 'SymbolicLink') {
+        this.#createPartial(path, place => symlinkSync(entry.linkpath ?? '', place))
+        this.#renamePartial(path)
+      } else this.#writeFile(path, entry, mode, found !== undefined)
+    })
+  }
+
+  #writeFile (path: string, entry: ReadEntry, mode: number, isReplacement: boolean): void {
+    const file = this.#createPartial(path, place => openSync(place, 'wx', mode))
+    this.#openFile = file
+    entry.on('end', () => naming(path, () => {
+      if (entry.mtime !== undefined) futimesSync(file, entry.mtime, entry.mtime)
+      if (isReplacement) fsyncSync(file) // Otherwise a power cut could leave neither the old content nor the new.
+      this.#openFile = undefined
+      closeSync(file)
+      this.#renamePartial(path)
+      this.#result.files++
+      this.#result.bytes += entry.size
+    }))
+    entry.on('data', bytes => naming(path, () => writeFileSync(file, bytes)))
+  }
+
+  #createPartial<Result> (path: string, create: (place: string) => Result): Result {
+    this.#partial = join(dirname(path), this.#partialName)
+    this.#options.onPartial?.(this.#partial)
+    return atEntry(this.#tree, this.#partial, create)
+  }
+
+  #renamePartial (path: string): void {
+    this.#tree.pin(dirname(path), folder => renameSync(join(folder, this.#partialName), join(folder, basename(path))))
+    this.#partial = undefined
+  }
+
+  #discardPartial (): void {
+    try {
+      if (this.#openFile !== undefined) closeSync(this.#openFile)
+      if (this.#partial !== undefined) atEntry(this.#tree, this.#partial, unlinkSync)
+    } catch { /* The error that has ended the copy says more. */ }
+  }
+}
