@@ -67,7 +67,7 @@ const WAITING: readonly string[] = [
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),
   ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images
-    hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks
+    hypervisor/containers/copy hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks
     hypervisor/guests/node-trouble hypervisor/volumes/volume-moves hypervisor/volumes/volumes
     hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers
     hypervisor/standbys/forged-streams`),

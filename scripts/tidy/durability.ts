@@ -31,7 +31,7 @@ const MADE_ANEW: readonly string[] = [
   ...hypervisor(`archives/archive-file archives/containers drivers/qemu/capabilities drivers/qemu/driver
     drivers/qemu/migration/connection images/demo-guest networks/links os/cgroups os/systemd-cgroups volumes/freeze
     volumes/mounts`),
-  ...container('bundle exec/idle-process network/etc-files pause runtime spec/systemd')
+  ...container('bundle copy/copier exec/idle-process network/etc-files pause runtime spec/systemd')
 ]
 
 /** The files may lose their last lines. */

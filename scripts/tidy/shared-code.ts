@@ -36,6 +36,7 @@ const SHARED: readonly SharedCode[] = [
       'packages/roles/hypervisor/src/hypervisor/drivers/container/health/check-shell.ts',
       'packages/roles/hypervisor/src/hypervisor/drivers/container/exec/exec.ts',
       'packages/roles/hypervisor/src/hypervisor/drivers/container/network/dial.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/copy/copy.ts',
       'packages/roles/hypervisor/src/hypervisor/drivers/container/runtime.ts',
       'packages/roles/hypervisor/src/hypervisor/drivers/qemu/qemu-process.ts',
       'packages/roles/hypervisor/src/hypervisor/os/holder.ts',

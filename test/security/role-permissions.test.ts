@@ -74,6 +74,7 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hypervisor app-logs': { app: 'other' },
   'hypervisor attach': { vm: 'other', key: '' },
   'hypervisor attach-input': null,
+  'hypervisor copy': { vm: 'other', direction: 'out', path: '/', followsLink: false },
   'hypervisor exec': { vm: 'other', command: ['id'] },
   'hypervisor exec-input': null,
   'hypervisor forward': { vm: 'other', port: 80 },

@@ -129,6 +129,11 @@ export const errors = defineErrors({
     hint: 'Discard what has arrived. Check the program that reads it, or the free space, and run the command again.',
     exit: 1, status: 500, changed: 'no', retry: 'yes'
   },
+  HIVE_CLI_COPY: {
+    about: 'A copy into or out of a replica has failed. Each file has either its old content or all of the new one.',
+    hint: 'Correct what the message names, and run the command again. Only complete files have replaced others.',
+    exit: 1, status: 500, changed: 'unknown', retry: 'yes'
+  },
   HIVE_CLI_UNPACK: {
     about: 'A file or folder did not arrive completely, or could not be written. No part of it is left.',
     hint: 'Correct what the message names, and run the command again.',

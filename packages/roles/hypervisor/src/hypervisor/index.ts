@@ -26,6 +26,7 @@ import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { VM_KIND } from '../shared/vm.ts'
 import { archiveAsks, exportAction } from './commands/archives.ts'
 import { consoleAsks } from './commands/console.ts'
+import { copyAsk } from './commands/copy.ts'
 import { discardAsk, snapshotAsks } from './commands/disks.ts'
 import { attachAsks, execAsks } from './commands/exec.ts'
 import { forwardAsk } from './commands/forward.ts'
@@ -94,6 +95,7 @@ export const role = defineRole({
   asks: {
     discard: discardAsk(id => hypervisor.lookup.workerOf(id)),
     'volume-confirm': confirmAsk(hypervisor.confirmations),
+    copy: copyAsk(id => hypervisor.lookup.findContainer(id)),
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...execAsks(id => hypervisor.lookup.findExecutor(id)),
     ...logAsks(hypervisor.logs, id => hypervisor.lookup.findOutput(id)),

@@ -31,6 +31,7 @@ export const hypervisor: ShippedRole = {
   asks: [
     {"name":"discard","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"volume-confirm","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"copy","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"exec"}}},
     {"name":"console","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"console-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"exec","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"exec"}}},

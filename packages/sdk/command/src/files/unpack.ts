@@ -13,10 +13,10 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { FILE_TYPES, LEFT_OUT, PERMISSIONS, pathBelow, readArchive, staysInside } from '@hivemind/system/copy'
 import type { ReadEntry } from 'tar'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
-import { FILE_TYPES, LEFT_OUT, PERMISSIONS, pathBelow, readArchive, staysInside } from '@hivemind/system/copy'
 
 export interface UnpackOptions {
   /** The name of the file or folder in the archive. An entry that is not below it is an error. */

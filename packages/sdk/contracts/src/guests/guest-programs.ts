@@ -1,4 +1,4 @@
-/** What `vm exec` and `app exec` take, and what they ask of the hypervisor of a container. Pure. */
+/** What `vm exec`, `app exec` and `app cp` take, and what they ask of the hypervisor of a container. Pure. */
 import * as z from 'zod'
 
 export const execOptions = {
@@ -9,7 +9,29 @@ export const execOptions = {
 }
 
 /** Names of users are not looked up: the files of a running container can change while they are read. */
-export function execRequestOf ({ command, user }: z.output<z.ZodObject<typeof execOptions>>): object {
-  const [uid = 0, gid = uid] = user === 'root' ? [] : user?.split(':').map(Number) ?? []
-  return { command, ...user !== undefined && { user: { uid, gid } } }
+export function idsOfUser (user: string): { readonly uid: number, readonly gid: number } {
+  const [uid = 0, gid = uid] = user === 'root' ? [] : user.split(':').map(Number)
+  return { uid, gid }
 }
+
+export const execRequestOf = ({ command, user }: z.output<z.ZodObject<typeof execOptions>>): object =>
+  ({ command, ...user !== undefined && { user: idsOfUser(user) } })
+
+const id = z.int().min(0).max(4_294_967_294)
+const copy = z.strictObject({
+  vm: z.string().max(63), path: execOptions.command.element.min(1),
+  user: z.strictObject({ uid: id, gid: id }).optional()
+})
+
+export const copyRequest = z.discriminatedUnion('direction', [
+  copy.extend({ direction: z.literal('out'), followsLink: z.boolean() }),
+  // The copy gets `name` if `path` is a folder.
+  copy.extend({
+    direction: z.literal('in'),
+    name: z
+      .string()
+      .max(255)
+      .regex(/^(?!\.\.$)[^/\0]+$/, 'expected a file name')
+  })
+])
+export type CopyRequest = z.output<typeof copyRequest>

@@ -1,5 +1,13 @@
 /** The two ends of `hivemind app cp`. The command line runs one of them, and the node of the container the other. */
-export { BLOCK_BYTES, FILE_TYPES, LEFT_OUT, PERMISSIONS, pathBelow, readArchive, staysInside } from './archive-reader.ts'
+export {
+  BLOCK_BYTES,
+  FILE_TYPES,
+  LEFT_OUT,
+  PERMISSIONS,
+  pathBelow,
+  readArchive,
+  staysInside
+} from './archive-reader.ts'
 export { type FileTree, localTree } from './file-tree.ts'
 export { nameOfCopy } from './path-rules.ts'
 export { type Copied, receiveFiles } from './receiver.ts'

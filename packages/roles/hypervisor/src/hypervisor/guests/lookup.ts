@@ -102,6 +102,13 @@ export class GuestLookup {
     throw new Error(`the driver ${driver} runs no programs in its guests; use ssh, or: hivemind vm console ${name}`)
   }
 
+  /** @throws unless the guest is a container that runs on this node */
+  findContainer (id: string): GuestPlace {
+    const { place } = this.#running(id)
+    if (place.vm.driver !== 'container') throw new Error(`${place.vm.name} is no container`)
+    return place
+  }
+
   /** @throws when the guest is not on this node, or its output is not kept */
   findOutput (id: string): OutputFiles {
     const { self } = this.#node.context()

@@ -80,6 +80,15 @@ export const isFrozen = (group: string): boolean => isVersion2()
 export const processesOf = (group: string): readonly number[] =>
   read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
 
+/** The file by which another process joins the group that counts the memory of a process. */
+export function memberFileOf (pid: number): string {
+  const [, group] =
+    (isVersion2() ? /(?:^|\n)0::([^\n]+)/ : /(?:^|\n)\d+:memory:([^\n]+)/).exec(readOrEmpty(`/proc/${pid}/cgroup`)) ??
+    []
+  if (group === undefined) throw new Error(`process ${pid} has no control group for memory`)
+  return join(directoryOf(group), 'cgroup.procs')
+}
+
 /** A guest may end at any time. */
 export function readOrEmpty (path: string): string {
   try { return readFileSync(path, 'utf8') } catch { return '' }

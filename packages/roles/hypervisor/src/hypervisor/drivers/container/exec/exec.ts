@@ -17,6 +17,7 @@ import type { GuestPlace } from '../../../own-driver.ts'
 import { bundleOf, containerIdOf } from '../paths.ts'
 import { expectStarted, runcOptions } from '../runtime.ts'
 import { configText, TERM } from '../spec/runtime-config.ts'
+import type { Ids } from '../spec/users.ts'
 
 /** Time between SIGHUP and SIGKILL. */
 const HANG_UP_MS = 2_000
@@ -99,6 +100,7 @@ function hangUp (child: ChildProcess, findRunc: () => readonly number[]): void {
 interface MainProgram {
   readonly args: readonly string[]
   readonly cwd: string
+  readonly user: Ids
   readonly env: readonly string[]
   readonly capabilities: { readonly bounding: readonly string[] }
 }

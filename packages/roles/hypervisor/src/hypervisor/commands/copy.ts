@@ -1,0 +1,27 @@
+/** The node's end of `hivemind app cp`. The tunnel carries a tar archive in one direction. */
+import { copyRequest } from '@hivemind/contracts'
+import { type Ask, type AskContext, defineAsk } from '@hivemind/role'
+import { copyFiles } from '../drivers/container/copy/copy.ts'
+import type { GuestPlace } from '../own-driver.ts'
+import type { View } from '../view.ts'
+import { ENTERS, requireEntry } from './entry.ts'
+import { offerTunnel } from './tunnels.ts'
+
+/** For each application. A copy is a process of the node, and the container's limit counts little of its memory. */
+const COPIES_MAX = 4
+
+/** @param find - throws unless the guest is a container that runs here */
+export function copyAsk (find: (vm: string) => GuestPlace): Ask<unknown, View> {
+  const copies = new Set<{ readonly owner: string }>()
+  return defineAsk(copyRequest, async (request, context: AskContext<unknown, View>) => {
+    requireEntry(request.vm, context)
+    const place = find(request.vm)
+    const copy = { owner: place.vm.replica?.application ?? place.vm.name }
+    return await offerTunnel(context, async tunnel => {
+      if ([...copies].filter(({ owner }) => owner === copy.owner).length >= COPIES_MAX)
+        throw new Error(`${copy.owner} has ${COPIES_MAX} copies under way on this node, the maximum`)
+      copies.add(copy)
+      return await copyFiles(place, request, tunnel).finally(() => copies.delete(copy))
+    })
+  }, { ...ENTERS, audit: ({ vm, direction, path }) => `${vm} ${direction} ${path}` })
+}

@@ -1,0 +1,65 @@
+/**
+ * The program that reads or writes the files of a container for `app cp`. The archive is its stdin or stdout.
+ *
+ * It enters neither the root nor a namespace of the container. So it loads no library from there (CVE-2019-14271), and
+ * the container cannot see or trace it. It takes on the container's user, so that the kernel checks every permission.
+ */
+import { readSync, writeFileSync } from 'node:fs'
+import type { CopyRequest } from '@hivemind/contracts'
+import { BLOCK_BYTES, type Copied, receiveFiles, sendFiles } from '@hivemind/system/copy'
+import type { Ids } from '../spec/users.ts'
+import { containerTree } from './container-tree.ts'
+
+const [STDIN, STDOUT, ROOT, REPORTS] = [0, 1, 3, 4]
+const CHUNK_BYTES = 262_144
+
+export interface CopierOrder {
+  readonly request: CopyRequest
+  readonly ids: Ids
+  /** The `cgroup.procs` of the group that limits the container's memory. */
+  readonly group: string
+}
+
+/** It writes one in each line. */
+export interface CopierReport { readonly partial?: string, readonly copied?: Copied, readonly error?: string }
+
+const report = (value: CopierReport): void => writeFileSync(REPORTS, `${JSON.stringify(value)}\n`)
+
+/**
+ * Reuses one buffer, since garbage would count as memory of the container. The parser keeps no part of whole blocks.
+ */
+function * readInput (): Generator<Buffer, void, void> {
+  const buffer = Buffer.alloc(CHUNK_BYTES)
+  for (let length = 0; ;) {
+    const bytes = readSync(STDIN, buffer, length, CHUNK_BYTES - length, null)
+    if (bytes === 0) return
+    length += bytes
+    if (length % BLOCK_BYTES > 0) continue
+    yield buffer.subarray(0, length)
+    length = 0
+  }
+}
+
+function confine ({ request, ids, group }: CopierOrder): void {
+  writeFileSync('/proc/self/oom_score_adj', '1000') // Without memory, the kernel ends the copy and not the service.
+  // Files in a tmpfs count as memory of the process that writes them.
+  if (request.direction === 'in') writeFileSync(group, String(process.pid))
+  process.umask(0)
+  process.setgroups?.(ids.additionalGids)
+  process.setgid?.(ids.gid)
+  process.setuid?.(ids.uid)
+}
+
+try {
+  const order = JSON.parse(process.argv[2] ?? '') as CopierOrder
+  const [{ request }, tree] = [order, containerTree(ROOT)]
+  confine(order)
+  if (request.direction === 'in') {
+    const onPartial = (partial: string): void => report({ partial })
+    report({ copied: await receiveFiles(readInput(), { ...request, tree, allowsAnyLink: true, onPartial }) })
+  } else for (const chunk of sendFiles(tree, request.path, request.followsLink)) writeFileSync(STDOUT, chunk)
+} catch (error) {
+  const { code, message } = error as NodeJS.ErrnoException
+  report({ error: code === 'EACCES' ? `${message} for user ${process.getuid?.()}; --user names another` : message })
+  process.exitCode = 1
+}

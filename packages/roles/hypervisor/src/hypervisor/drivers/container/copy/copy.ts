@@ -1,0 +1,87 @@
+/** Copies files into or out of a running container: starts `copier.ts`, watches it, and cleans up after it. */
+import { type ChildProcessByStdio, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, constants, openSync } from 'node:fs'
+import { unlink } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { Duplex, Readable, Writable } from 'node:stream'
+import { fileURLToPath } from 'node:url'
+import type { CopyRequest } from '@hivemind/contracts'
+import type { Copied } from '@hivemind/system/copy'
+import { memberFileOf } from '../../../os/cgroups.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
+import { readMainProgram } from '../exec/exec.ts'
+import { isAlive, readRun } from '../run-record.ts'
+import { containerTree } from './container-tree.ts'
+import type { CopierOrder, CopierReport } from './copier.ts'
+
+const IS_SOURCE = import.meta.url.endsWith('.ts')
+const COPIER = [
+  process.execPath, '--max-semi-space-size=1', '--max-old-space-size=256',
+  ...IS_SOURCE ? ['--conditions=hivemind-src'] : [],
+  fileURLToPath(new URL(IS_SOURCE ? './copier.ts' : './copier.js', import.meta.url))
+]
+/** The capabilities that let root pass the permissions of files. */
+const FILE_CAPABILITIES = ['dac_override', 'dac_read_search', 'fowner']
+const WATCH_MS = 200
+
+type Copier = ChildProcessByStdio<Writable, Readable, null>
+interface Client { readonly data: Duplex, readonly signal: AbortSignal }
+
+/** @returns what the container has received; null for a copy out of it */
+export async function copyFiles (place: GuestPlace, request: CopyRequest, client: Client): Promise<Copied | null> {
+  const run = readRun(place)
+  const stopped = new Error(`${place.vm.name} has stopped`)
+  if (run === null || !isAlive(run)) throw stopped
+  const group = memberFileOf(run.pid)
+  const root = openSync(`/proc/${run.pid}/root`, constants.O_DIRECTORY)
+  try {
+    if (!isAlive(run)) throw stopped // Another process may have got the pid since the first check.
+    const copier = startCopier(place, { request, group }, root)
+    const { code, partial, copied = null, error } =
+      await supervise(copier, client.data, () => isAlive(run) && !client.signal.aborted)
+    // If the container has moved the file, it is the container's to remove.
+    if (code === null && partial !== undefined) await removeFile(root, partial).catch(() => {})
+    // The mounts of a container end with it, so the copier may have seen empty folders instead of volumes.
+    if (!isAlive(run)) throw stopped
+    if (code === 0) return copied
+    throw new Error(error ?? (code === null
+      ? 'the copy was killed, probably for lack of memory; files in a tmpfs count as memory of the container'
+      : `the copy has ended with exit code ${code}; the log of the node says why`))
+  } finally { closeSync(root) }
+}
+
+function startCopier (place: GuestPlace, order: Omit<CopierOrder, 'ids'>, root: number): Copier {
+  const { user, capabilities: { bounding } } = readMainProgram(place)
+  const ids = { additionalGids: [], ...order.request.user ?? user }
+  // Any other user than root loses all capabilities when the copier changes to it.
+  const kept = FILE_CAPABILITIES.filter(name => ids.uid !== 0 || bounding.includes(`CAP_${name.toUpperCase()}`))
+  const limits = ['--inh-caps=-all', `--bounding-set=${['-all', 'setuid', 'setgid', ...kept].join(',+')}`]
+  return spawn('setpriv', [...limits, ...COPIER, JSON.stringify({ ...order, ids })], {
+    env: { PATH: process.env['PATH'] }, stdio: ['pipe', 'pipe', 'inherit', root, 'pipe']
+  }) as Copier
+}
+
+/** @returns its last reports, and its exit code, which is null after a signal */
+async function supervise (copier: Copier, archive: Duplex, isWanted: () => boolean) {
+  const reports: CopierReport = {}
+  createInterface(copier.stdio[4] as Readable).on('line', line => {
+    try { Object.assign(reports, JSON.parse(line)) } catch { /* It was killed in the middle of a line. */ }
+  })
+  archive.pipe(copier.stdin).on('error', () => {}) // It has ended early, and reports why.
+  copier.stdout.pipe(archive, { end: false })
+  const watch = setInterval(() => {
+    if (isWanted()) return
+    copier.kill('SIGKILL')
+    copier.stdout.destroy()
+  }, WATCH_MS)
+  const [code] = await once(copier, 'close').finally(() => clearInterval(watch)) as [number | null]
+  return { ...reports, code }
+}
+
+/** Deleting a large file takes long, so its folder stays open while the role does other work. */
+async function removeFile (root: number, path: string): Promise<void> {
+  const folder = containerTree(root).pin(dirname(path), pinned => openSync(pinned, constants.O_DIRECTORY))
+  await unlink(`/proc/self/fd/${folder}/${basename(path)}`).finally(() => closeSync(folder))
+}
