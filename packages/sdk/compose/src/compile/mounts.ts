@@ -4,7 +4,7 @@ import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
   backupSchedule,
   type ContainerSpec,
-  containerSpec,labelOf,
+  containerSpec, labelOf,
   parseStandby,
   type ServiceDraft,
   STANDBY_EXPECTED,
