@@ -4,7 +4,8 @@ import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
   backupSchedule,
   type ContainerSpec,
-  containerSpec, labelOf,
+  containerSpec,
+  labelOf,
   parseStandby,
   type ServiceDraft,
   STANDBY_EXPECTED,
@@ -12,7 +13,7 @@ import {
   serviceRights,
   TMPFS_OPTION,
   volumeNameAt
- } from '@hivemind/contracts'
+} from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/short-forms.ts'
 import { externalNameOf, isExternal, type ProjectContext, sha256 } from './definitions.ts'
