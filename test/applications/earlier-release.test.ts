@@ -8,6 +8,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, run } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { oldRelease, RELEASES } from '../support/old-release.ts'
 import { MarkedShop } from './marked-shop.ts'
@@ -49,4 +50,16 @@ t.test('its release is protected as soon as the node is upgraded', async t => {
 t.test('a release that records its variables can be ordered before the upgrade is finished', async t => {
   writeFileSync(shop.pathOf('.env'), 'STRIPE_KEY=rotated\n')
   t.match(await shop.apply(), { code: 0, stdout: /release 2 of shop serves/ })
+})
+
+t.test('variables are stored after the upgrade, reach the release with one apply, and shut older clients out', async t => {
+  const store = async () => await shop.type(['app', 'env', 'set', 'shop', '--file', shop.pathOf('.env')])
+  t.match(await store(), { code: 6, stderr: /hivemind upgrade finish/ })
+  expectOk(await shop.type(['upgrade', 'finish']))
+  t.match(await shop.apply(), { code: 0, stdout: /release 2: nothing changes/ })
+  t.match(await store(), { code: 0, stdout: /one hivemind apply is needed/ })
+  const older = ['apply', '-f', shop.pathOf('compose.yaml'), '--data-dir', cluster.living.dataDir]
+  t.match(await run(older, old?.hivemind), { code: 6, stderr: /has stored variables/ })
+  rmSync(shop.pathOf('.env'))
+  t.match(await shop.apply(), { code: 0, stdout: /^db +keep .*release 3 of shop serves/ms })
 })

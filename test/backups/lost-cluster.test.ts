@@ -85,6 +85,7 @@ t.test('no hypervisor may read a password while it has no job, and no log has a 
 })
 
 t.test('after a rotation and the loss of all, two commands bring the site back on new machines', async t => {
+  expectOk(await cluster.run(['app', 'env', 'set', 'bank', 'KEY'], 'a', 'kept'))
   await rotate()
   await cluster.lose('a')
   fleet.agent('a').client.close()
@@ -108,6 +109,9 @@ t.test('after a rotation and the loss of all, two commands bring the site back o
   await fleet.join('c', 'b')
   await cluster.hivemind('app', 'restore', APP, '--yes')
   t.same(await until('the site', async () => await migrationsAt(network.ip('b'))), ['1', 'kept'])
+  const bank = 'services: { web: { image: bank, environment: [KEY] } }'
+  t.match(await cluster.run(['plan', '-p', 'bank', '-f', '-'], 'b', bank),
+    { code: 0, stdout: /these variables are stored.*: KEY$/m }, 'a stored variable can be read again')
 
   t.match(await cluster.run(['app', 'backup', APP]), { stderr: /only reads the repository/ })
   t.match(await enable(newKeysFile), { stderr: /add --yes/ })

@@ -6,7 +6,7 @@
  */
 import {
   APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT,
-  REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, withoutAppArmor
+  REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, STORED_VARIABLES, withoutAppArmor
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -104,3 +104,9 @@ export const snapshotNotes = (backups: object, view: View): string[] =>
   Object.keys(backups).length === 0 || ordersSnapshots(view)
     ? []
     : ['volumes get no snapshot before a release until you run: hivemind upgrade finish']
+
+export const NO_STORED_VARIABLES =
+  'release 0.1.3 knows no stored variables; upgrade all nodes, and run: hivemind upgrade finish'
+
+/** A deployer of release 0.1.3 would not fill them in, and would never remove the secret of a release's templates. */
+export const supportsVariables = capability(STORED_VARIABLES)

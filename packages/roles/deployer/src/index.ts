@@ -9,7 +9,8 @@ import {
   JOBS,
   RELEASE_SNAPSHOT_SUPPORT,
   REPLICA_SECRET_FIELD,
-  ROUTE_GROUPS
+  ROUTE_GROUPS,
+  STORED_VARIABLES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
@@ -35,7 +36,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
   holders: 'one',
   degraded: 'stop',
   stallMs: 300_000,
-  performs: [JOBS, RELEASE_SNAPSHOT_SUPPORT.orders],
+  performs: [JOBS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES],
   watches: {
     members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name], feeds: READ_TOPICS
   },

@@ -1,12 +1,12 @@
 /**
  * What the deployer keeps in the log. Pure.
  *
- * An *application* has numbered *releases*, one for each `apply`, rollback or restart. A release names a *revision* of
- * each service, and shares it with other releases for as long as that service does not change. A *run* is one
- * execution of a scheduled job or of `app run`.
+ * An *application* has numbered *releases*, one for each `apply`, rollback, restart or change of a variable. A release
+ * names a *revision* of each service, and shares it with other releases for as long as that service does not change. A
+ * *run* is one execution of a scheduled job or of `app run`.
  */
 import {type DefinitionOf, defineKind, type Kind,
-  RELEASE_SNAPSHOT, RUN_STATES, serviceSpec, shadowOrder, variableNames
+  RELEASE_SNAPSHOT, RUN_STATES, serviceSpec, shadowOrder, VARIABLES_KIND, variableNames
 } from '@hivemind/contracts'
 import * as z from 'zod'
 
@@ -97,12 +97,18 @@ export const APP = defineKind('hivemind-app', {
 })
 export type App = DefinitionOf<typeof APP>
 
+const secretUse = z.object({
+  secret: z.string().describe('Name of the secret with its values; empty if it has none.'),
+  secretBytes: count('Size of that secret.')
+})
+export type SecretUse = z.output<typeof secretUse>
+
 /** A release is never changed after it was written. */
 export const RELEASE = defineKind('hivemind-release', {
   app,
   number: count('Counts the releases of the application.'),
-  origin: z.enum(['apply', 'rollback', 'restart', 'restore']).describe('The command that made it.'),
-  restores: z.int().min(1).optional().describe('For a rollback or restart, the applied release that it repeats.'),
+  origin: z.enum(['apply', 'rollback', 'restart', 'restore', 'env']).describe('The command that made it.'),
+  restores: z.int().min(1).optional().describe('Unless it was applied, the applied release that it repeats.'),
   author: z.string().describe('Who ordered it.'),
   commit: z.string().optional().describe('The Git commit of its files, as the client named it.'),
   message: z.string().optional().describe('The reason that its author gave.'),
@@ -114,6 +120,7 @@ export const RELEASE = defineKind('hivemind-release', {
     .record(z.string(), z.int())
     .optional()
     .describe('By volume, the seconds between transfers to its standby.'),
+  templates: secretUse.optional().describe('The secret that tells where stored variables go in its services.'),
   variables: variableNames.optional().describe('The names of the variables in its files, with and without a value.')
 })
 export type Release = DefinitionOf<typeof RELEASE>
@@ -163,7 +170,20 @@ export const RUN = defineKind('hivemind-run', {
 })
 export type Run = DefinitionOf<typeof RUN>
 
-export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT] as const
+/** All stored variables of an application after one change. Only its `state` changes. See `state/variable-sets.ts`. */
+export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
+  app,
+  number: count('Counts the changes of its variables. The highest set that is stored holds.'),
+  state: z.enum(['pending', 'stored', 'ended'])
+    .describe('It is `pending` until it is complete and its release has passed, and `ended` with its preview.'),
+  release: z.int().min(1).optional().describe('Number of the release that tries it; absent if no service changes.'),
+  changes: z.array(z.object({ names: z.array(z.string()), author: z.string(), isAdmin: z.boolean(), at: time('When') }))
+    .describe('The names of the variables, grouped by who has last set them and when.'),
+  ...secretUse.shape
+})
+export type VariableSet = DefinitionOf<typeof VARIABLE_SET>
+
+export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET] as const
 
 export const releaseName = ({ app, number }: Pick<Release, 'app' | 'number'>): string => `${app}.${number}`
 export const revisionName = ({ app, service, number }: Pick<Revision, 'app' | 'service' | 'number'>): string =>

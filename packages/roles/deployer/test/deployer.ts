@@ -7,7 +7,8 @@ import {
   type Plan,
   PROTECTED_VOLUMES,
   RELEASE_SNAPSHOT_SUPPORT,
-  RUNTIME_OPTIONS
+  RUNTIME_OPTIONS,
+  STORED_VARIABLES
 } from '@hivemind/contracts'
 import type { ResourceRow, Role } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
@@ -43,7 +44,9 @@ export class Deployer {
   }
 
   finishUpgrade (): this {
-    this.role.apply({ capabilities: [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, RELEASE_SNAPSHOT_SUPPORT.orders] })
+    this.role.apply({
+      capabilities: [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES]
+    })
     return this
   }
 
@@ -112,3 +115,29 @@ export const changesIn = ({ services }: Plan): string[] =>
   services.map(
     ({ service, action, changes }) => `${service} ${action}${changes.length > 0 ? `: ${changes.join(', ')}` : ''}`
   )
+
+/** A deployer whose writes fail after `fuse.left` of them, as if it had died. */
+export function fused (fuse: { left: number }): (role: Role) => Role {
+  const guarded = <Value extends object>(value: Value, names: readonly string[]): Value => new Proxy(value, {
+    get (target, name: string) {
+      const found = Reflect.get(target, name)
+      if (name === 'resources') return guarded(found as object, ['create', 'change'])
+      if (!names.includes(name)) return found
+      return async (...input: unknown[]) => {
+        if (fuse.left-- <= 0) throw new Error('the holder has died')
+        return await (found as (...input: unknown[]) => unknown)(...input)
+      }
+    }
+  })
+  const WRITES = ['propose', 'proposeAll', 'writeSecret', 'removeSecret']
+  return role => {
+    const prune = role.timedWork?.find(({ name }) => name === 'every.prune')
+    if (prune === undefined) throw new Error('expected a timer')
+    const asks = Object.entries(role.asks).map(([name, ask]): [string, typeof ask] =>
+      [name, { ...ask, answer: (input, context) => ask.answer(input, guarded(context, WRITES)) }])
+    return {
+      ...role, asks: Object.fromEntries(asks),
+      timedWork: [{ ...prune, run: async context => await prune.run(guarded(context, WRITES)) }]
+    }
+  }
+}

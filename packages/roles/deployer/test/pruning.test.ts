@@ -1,9 +1,8 @@
 /** Goal: what no release needs goes away with its secrets and images, and nothing else does. */
-import type { Role } from '@hivemind/role'
 import t from 'tap'
 import { UPLOAD_GRACE_MS } from '../src/pruning/pruner.ts'
 import { HISTORY_BUDGET } from '../src/state/inventory.ts'
-import { Deployer, imageOf, type Services } from './deployer.ts'
+import { Deployer, fused, imageOf, type Services } from './deployer.ts'
 
 const version = (number: number): Services =>
   ({ web: { content: `v${number}`, environment: { N: String(number) } }, db: { environment: { PASSWORD: 'x' } } })
@@ -80,39 +79,11 @@ t.test('fewer releases are kept if they would use up the secrets of the cluster'
   t.equal(deployer.role.secrets.length, 80)
 })
 
-/** A deployer whose writes fail after `fuse.left` of them, as if it had died. */
-function fused (fuse: { left: number }): Deployer {
-  const guarded = <Value extends object>(value: Value, names: readonly string[]): Value => new Proxy(value, {
-    get (target, name: string) {
-      const found = Reflect.get(target, name)
-      if (name === 'resources') return guarded(found as object, ['create', 'change'])
-      if (!names.includes(name)) return found
-      return async (...input: unknown[]) => {
-        if (fuse.left-- <= 0) throw new Error('the holder has died')
-        return await (found as (...input: unknown[]) => unknown)(...input)
-      }
-    }
-  })
-  const WRITES = ['propose', 'proposeAll', 'writeSecret', 'removeSecret']
-  return new Deployer((role): Role => {
-    const [ask, prune] = [role.asks['app-apply'], role.timedWork?.find(({ name }) => name === 'every.prune')]
-    if (ask === undefined || prune === undefined) throw new Error('expected an ask and a timer')
-    return {
-      ...role,
-      asks: {
-        ...role.asks,
-        'app-apply': { ...ask, answer: (input, context) => ask.answer(input, guarded(context, WRITES)) }
-      },
-      timedWork: [{ ...prune, run: async context => await prune.run(guarded(context, WRITES)) }]
-    }
-  })
-}
-
 t.test('an order that is interrupted at any write leaves nothing behind after pruning', async t => {
   for (const [releases, wanted] of [[0, [0, 0, 0, 0]], [1, [1, 2, 1, 2]]] as const) {
     for (let writes = 0; ; writes++) {
       const fuse = { left: Infinity }
-      const deployer = await after(releases, fused(fuse))
+      const deployer = await after(releases, new Deployer(fused(fuse)))
       fuse.left = writes
       if (await deployer.apply(version(2)).then(() => true, () => false)) {
         t.ok(writes >= 4, 'it has died at each of its steps')
@@ -127,7 +98,7 @@ t.test('an order that is interrupted at any write leaves nothing behind after pr
 
 t.test('the leftovers of an interrupted order neither block the next order nor enter the history', async t => {
   const fuse = { left: Infinity }
-  const deployer = await after(1, fused(fuse))
+  const deployer = await after(1, new Deployer(fused(fuse)))
   fuse.left = 3
   await t.rejects(deployer.apply(version(2)))
   fuse.left = Infinity
@@ -140,7 +111,7 @@ t.test('the leftovers of an interrupted order neither block the next order nor e
 t.test('pruning that is interrupted at any write is finished by the next holder', async t => {
   for (let writes = 0; writes < 6; writes++) {
     const fuse = { left: Infinity }
-    const deployer = await after(2, fused(fuse))
+    const deployer = await after(2, new Deployer(fused(fuse)))
     deployer.put('hivemind-app', 'shop', null)
     fuse.left = writes
     await t.rejects(deployer.prune())

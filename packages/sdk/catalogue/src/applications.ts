@@ -3,7 +3,8 @@
 interface Row { readonly kind: string, readonly name: string, readonly tags: Readonly<Record<string, string>> }
 
 /** Their names begin with that of the application, which has no dot. */
-const NAMED: ReadonlySet<string> = new Set(['hivemind-app', 'hivemind-release', 'hivemind-revision', 'hivemind-run'])
+const NAMED: ReadonlySet<string> =
+  new Set(['hivemind-app', 'hivemind-release', 'hivemind-revision', 'hivemind-run', 'hivemind-variables'])
 /** A pool has the tag too, but an application only borrows it. */
 const TAGGED: ReadonlySet<string> = new Set(['vm', 'network', 'route', 'hivemind-shadow'])
 

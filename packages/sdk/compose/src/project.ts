@@ -1,5 +1,5 @@
 /** What reading the Compose files of a project gives. */
-import type { PrivatePart, Safeguards, ServiceDraft } from '@hivemind/contracts'
+import type { PrivatePart, Safeguards, ServiceDraft, ServiceTemplates } from '@hivemind/contracts'
 import type { Remark } from './remarks.ts'
 
 export interface ReadOptions {
@@ -84,7 +84,12 @@ export interface ProjectService {
   readonly pack: readonly PackedPath[]
   /** With `image`, `imageSource` and, if there is something to pack, `filesImage`, it is a `ServiceSpec`. */
   readonly spec: ServiceDraft
+  /** It has only the variables of this machine. */
   readonly private: PrivatePart
+  /** How the deployer makes the private part; absent if no variable goes into it. */
+  readonly templates?: ServiceTemplates
+  /** Whether the stored variables stand in for a `.env` that its `env_file` requires. */
+  readonly lacksDotEnv?: boolean
 }
 
 export interface Project extends Readonly<Omit<Safeguards, 'empty'>> {
@@ -95,6 +100,8 @@ export interface Project extends Readonly<Omit<Safeguards, 'empty'>> {
   /** Absolute paths of the files of variables and secrets. They must not get into an image. */
   readonly privateFiles: readonly string[]
   readonly services: readonly ProjectService[]
+  /** The names of the variables whose values were left to the cluster. */
+  readonly stored: readonly string[]
   /** Remarks about keys that are accepted, but do not work as with Docker. */
   readonly notes: readonly Remark[]
 }

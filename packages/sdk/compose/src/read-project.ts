@@ -5,7 +5,7 @@ import { compileServices } from './compile/services.ts'
 import { unsetVariableOf } from './compile/unset-variables.ts'
 import { Value } from './compile/value.ts'
 import { Loader, readDocuments, withVariables } from './loading/load.ts'
-import { Boundary, isFile, type Lookup, Sources } from './loading/sources.ts'
+import { Boundary, type EnvFile, isFile, type Lookup, Sources } from './loading/sources.ts'
 import type { Project, ReadOptions } from './project.ts'
 import { refuse } from './remarks.ts'
 import type { Mapping } from './yaml/tree.ts'
@@ -25,7 +25,16 @@ export function findComposeFiles (directory: string): string[] {
 }
 
 /** @throws {RefusedFile} with every reason that it has found */
-export function readProject (options: ReadOptions): Project {
+export const readProject = (options: ReadOptions): Project => openProject(options).compile([])
+
+export interface OpenedProject {
+  readonly name: string
+  /** @param stored - the names of the variables that the cluster has for it. @throws {RefusedFile} */
+  readonly compile: (stored: readonly string[]) => Project
+}
+
+/** Read a project as far as its name, under which the cluster may have variables. @throws {RefusedFile} */
+export function openProject (options: ReadOptions): OpenedProject {
   const sources = new Sources(options.directory, boundaryOf(options), options.isConfined === true)
   const files = filesOf(options, sources)
   const [first = refuse({ file: options.directory, line: 0 }, 'there is no compose.yaml here; name a file with -f')] =
@@ -35,18 +44,37 @@ export function readProject (options: ReadOptions): Project {
   const documents = files.flatMap(path => readDocuments(path, { sources }))
   const given = nameOf(documents, options, directory, { sources, lookup: outer })
   const lookup: Lookup = name => name === 'COMPOSE_PROJECT_NAME' ? given.dockerName : outer(name)
-  const tree = new Loader().load(documents, { sources, lookup, directory, projectDirectory: directory }) ??
-    refuse({ file: sources.shown(first), line: 0 }, 'it is empty; expected "services:"')
-  const root = new Value(tree, tree, sources)
-  root.get('name')
-  const named = options.profiles ?? []
-  const profiles = named.length > 0 ? named : (lookup('COMPOSE_PROFILES') ?? '').split(',').map(one => one.trim())
-  const compiled = compileServices(root, profiles, { sources, directory, lookup })
-  return {
-    name: given.name, directory, files, privateFiles: [...sources.privateFiles], ...compiled, notes: sources.notes,
-    variables: sources.variables.names, unset: sources.variables.usedGaps.map(unsetVariableOf)
+  const compile = (stored: readonly string[]): Project => {
+    sources.stored = new Set(stored)
+    const tree = new Loader().load(documents, { sources, lookup, directory, projectDirectory: directory }) ??
+      refuse({ file: sources.shown(first), line: 0 }, 'it is empty; expected "services:"')
+    const root = new Value(tree, tree, sources)
+    root.get('name')
+    const named = options.profiles ?? []
+    const profiles = named.length > 0 ? named : (lookup('COMPOSE_PROFILES') ?? '').split(',').map(one => one.trim())
+    const compiled = compileServices(root, profiles, { sources, directory, lookup })
+    return {
+      name: given.name, directory, files, privateFiles: [...sources.privateFiles], ...compiled, notes: sources.notes,
+      variables: sources.variables.names, unset: sources.variables.usedGaps.map(unsetVariableOf), stored
+    }
   }
+  return { name: given.name, compile }
 }
+
+/**
+ * Read one env file as Compose reads those of `env_file`; `-` is stdin.
+ *
+ * @throws {RefusedFile}
+ */
+export function readEnvFile (
+  file: string, options: Pick<ReadOptions, 'directory' | 'environment'>
+): EnvFile {
+  const sources = new Sources(options.directory, boundaryOf(options), false)
+  return sources.envFile(file === '-' ? file : resolve(options.directory, file), lookupIn(options.environment))
+}
+
+const lookupIn = (environment: ReadOptions['environment']): Lookup => name =>
+  Object.hasOwn(environment, name) ? environment[name] : undefined
 
 /** The boundary follows only from what the user has typed, since a `.env` could name any folder in COMPOSE_FILE. */
 function boundaryOf ({ directory, files = [], envFiles = [], environment }: ReadOptions): Boundary {
@@ -75,7 +103,7 @@ function variablesOf (
   // The .env that names a file in another folder, with COMPOSE_FILE, counts for that file too.
   const defaults = [...new Set(files.length > 0 ? [directory] : [directory, here])].map(one => join(one, '.env'))
   const paths = envFiles.length > 0 ? envFiles.map(path => resolve(here, path)) : defaults.filter(isFile)
-  return sources.withEnvFiles(name => (Object.hasOwn(environment, name) ? environment[name] : undefined), paths)
+  return sources.withEnvFiles(lookupIn(environment), paths)
 }
 
 function nameOf (

@@ -1,16 +1,20 @@
 /** Seeded properties of our own parsers: they read back what was written, and refuse all else with a reason. */
 import { draw, prng, type RandomSource } from '@hivemind/base'
+import { fillTemplate } from '@hivemind/contracts'
 import t from 'tap'
 import { parseEnvFile } from '../src/syntax/env-file.ts'
 import { parseMiB, parseMount, parsePorts, parseSeconds, splitWords } from '../src/syntax/short-forms.ts'
-import { interpolate } from '../src/syntax/template.ts'
+import { interpolate, parseTemplate } from '../src/syntax/template.ts'
 import { refusal } from './project.ts'
 
 const SIGNS = [...'ab1 \n\t$$\'"\\{}:-#=/;ä[]']
 const pick = <Item>(random: RandomSource, items: readonly Item[]): Item => items[draw(random, items.length)] as Item
 const textOf = (random: RandomSource): string =>
   Array.from({ length: draw(random, 12) }, () => pick(random, SIGNS)).join('')
-const variables = { lookup: () => undefined, onUnset () {}, onRead () {}, onEntry () {}, file: '.env' }
+const variables = {
+  lookup: () => undefined, onUnset () {}, onRead () {}, onEntry () {}, file: '.env', isStored: () => false,
+  refer: (name: string) => ({ name })
+}
 
 /** @param trial - returns what was read, and what was expected */
 function property (title: string, trial: (random: RandomSource) => readonly [unknown, unknown], rounds = 1_000): void {
@@ -24,6 +28,28 @@ function property (title: string, trial: (random: RandomSource) => readonly [unk
 property('a text with doubled dollar signs reads as itself, and a value is never expanded again', random => {
   const [text, value] = [textOf(random), textOf(random)]
   return [interpolate(`${text.replaceAll('$', '$$$$')}\${A}`, { ...variables, lookup: () => value }), text + value]
+})
+
+const NAMES = ['A', 'B', 'C']
+
+const drawTemplate = (random: RandomSource, depth: number): string => Array.from({ length: draw(random, 4) }, () => {
+  if (depth === 0 || draw(random, 2) === 0) return pick(random, ['.', '$$', '{}', `$${pick(random, NAMES)}`])
+  return `\${${pick(random, NAMES)}${pick(random, ['-', ':-', '+', ':+', '?', ':?'])}${drawTemplate(random, depth - 1)}}`
+}).join('')
+
+property('a template that is filled with stored values gives what the shell would give with them', random => {
+  const drawValues = () => new Map(NAMES.map(name => [name, pick(random, [undefined, '', textOf(random)])]))
+  const [text, local, stored] = [drawTemplate(random, 3), drawValues(), drawValues()]
+  const template = parseTemplate(text, name => {
+    const value = local.get(name)
+    return value === undefined ? { name } : { name, given: [value] }
+  })
+  const lookup = (name: string) => stored.get(name) ?? local.get(name)
+  const [later, now]: [string[], string[]] = [[], []]
+  return [
+    [fillTemplate(template, { stored: name => stored.get(name), onUnset: name => later.push(name) }), later],
+    [interpolate(text, { lookup, isStored: () => true, onUnset: name => now.push(name) }), now]
+  ]
 })
 
 property('quoted words are split into those words', random => {

@@ -1,6 +1,7 @@
 /** What the command line asks the role `hivemind-deployer`, and what that answers. Pure. */
 import * as z from 'zod'
 import { applicationName, compiledApplication, portHostOf, type ServiceDraft } from './applications/application.ts'
+import { releaseTemplates } from './applications/templates.ts'
 import type { RestoreStatus } from './guests/replacement.ts'
 import { restoreOptions } from './guests/restore.ts'
 import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadows/shadow.ts'
@@ -76,6 +77,17 @@ const safeguards = z.strictObject({
 })
 export type Safeguards = z.output<typeof safeguards>
 
+/** What the deployer needs to fill in stored variables. Clients before 0.1.4 do not send it. */
+const templating = z.strictObject({
+  /** These replace the environment of their services, and the contents of the secrets that they name. */
+  templates: releaseTemplates,
+  /** The variables that were stored when the files were read. */
+  stored: variableList,
+  /** The services that need `.env` under `env_file`, if that file is missing. */
+  lackingDotEnv: z.array(applicationName)
+})
+export type Templating = z.output<typeof templating>
+
 /** The input of the ask `app-apply`. In a dry run, the images need not exist yet. */
 export const applyRequest = z.strictObject({
   application: compiledApplication,
@@ -92,6 +104,7 @@ export const applyRequest = z.strictObject({
    * could replace an image that is not in use yet.
    */
   hashes: z.record(z.string().max(63), z.string().regex(/^[0-9a-f]{64}$/)).optional(),
+  templating: templating.optional(),
   safeguards: safeguards.optional()
 })
 export type ApplyRequest = z.input<typeof applyRequest>

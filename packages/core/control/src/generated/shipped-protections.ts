@@ -3,8 +3,8 @@ import type { Protections } from '../entries/protections.ts'
 
 export const SHIPPED_PROTECTIONS: Protections = {
   reserved: ["address","certificate","dns-record","hivemind-load","hivemind-shadow","network","network-address","route","spending"],
-  privileged: ["fence","hivemind-app","hivemind-backup-job","hivemind-backup-record","hivemind-backup-repository","hivemind-notice","hivemind-release","hivemind-release-snapshot","hivemind-revision","hivemind-run","machine","pool","ssh-usage","user","vm"],
-  admin: ["fence.verified","hivemind-app","hivemind-backup-job","hivemind-backup-record","hivemind-backup-repository","hivemind-release","hivemind-release-snapshot","hivemind-revision","hivemind-run","hivemind-shadow.adminTargets","hivemind-shadow.credentials","image.format","image.parameters","image.sha256","package","pool.firewall","pool.image","pool.network","pool.ports","pool.provider","pool.sshKeys","route.adminTargets","route.inheritedTargets","vm.command","vm.entrypoint","vm.environment","vm.healthCheck","vm.imported","vm.replaced","vm.restored","vm.runAs","vm.userData","vm.workdir"],
+  privileged: ["fence","hivemind-app","hivemind-backup-job","hivemind-backup-record","hivemind-backup-repository","hivemind-notice","hivemind-release","hivemind-release-snapshot","hivemind-revision","hivemind-run","hivemind-variables","machine","pool","ssh-usage","user","vm"],
+  admin: ["fence.verified","hivemind-app","hivemind-backup-job","hivemind-backup-record","hivemind-backup-repository","hivemind-release","hivemind-release-snapshot","hivemind-revision","hivemind-run","hivemind-shadow.adminTargets","hivemind-shadow.credentials","hivemind-variables","image.format","image.parameters","image.sha256","package","pool.firewall","pool.image","pool.network","pool.ports","pool.provider","pool.sshKeys","route.adminTargets","route.inheritedTargets","vm.command","vm.entrypoint","vm.environment","vm.healthCheck","vm.imported","vm.replaced","vm.restored","vm.runAs","vm.userData","vm.workdir"],
   data: ["vm.installed"],
   managed: ["network.isolated","network.sealed","vm.copy","vm.follows","vm.replaces","vm.replica","vm.secret"]
 }

@@ -11,6 +11,7 @@ export const client: RoleClient = {
     'app check': async () => (await import('./commands/compose-files.ts')).appCheck,
     'app forward': async () => (await import('./commands/forward.ts')).appForward,
     'app cp': async () => (await import('./commands/copy.ts')).appCopy,
+    'app env': async () => (await import('./commands/env.ts')).appEnv,
     'app logs': async () => (await import('./commands/logs.ts')).appLogs,
     'app run': async () => (await import('./commands/run.ts')).appRun,
     'app restore': async () => (await import('./commands/restore.ts')).appRestore,

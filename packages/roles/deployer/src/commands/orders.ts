@@ -1,11 +1,19 @@
 /** The asks that change an application. Their commands run in the client, which follows the rollout. */
-import { APPLICATION_LIMITS, applicationName, applyRequest, restoreRequest } from '@hivemind/contracts'
+import {
+  APPLICATION_LIMITS,
+  applicationName,
+  applyRequest,
+  envSetRequest,
+  envUnsetRequest,
+  restoreRequest
+} from '@hivemind/contracts'
 import { type Ask, defineAsk, type RoleState, type ScopeGrant } from '@hivemind/role'
 import * as z from 'zod'
 import { apply, promote, removeApplication, restart, rollBack, scale } from '../orders/applications.ts'
 import type { OrderContext } from '../orders/order.ts'
 import type { OrderQueue } from '../orders/queue.ts'
 import { restore } from '../orders/restore.ts'
+import { setVariables, unsetVariables } from '../orders/variables.ts'
 
 const { servicesMax, replicasMax } = APPLICATION_LIMITS
 const named = z.strictObject({ name: applicationName })
@@ -34,6 +42,8 @@ export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unkno
     ),
     'app-scale': order(named.extend({ replicas: counts }), name, scale),
     'app-restore': order(restoreRequest, name, restore, 'restores'),
+    'app-env-set': order(envSetRequest, name, setVariables),
+    'app-env-unset': order(envUnsetRequest, name, unsetVariables),
     'app-promote': order(named, name, promote),
     'app-remove': order(named, name, removeApplication)
   }

@@ -18,6 +18,7 @@ import { currentRelease, historyOf, releaseState } from '../state/history.ts'
 import { inventoryOf } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { listVariables, setsOf } from '../state/variable-sets.ts'
 
 export const appInput = z.strictObject({ name: applicationName.describe('Name of the application.') })
 /** Lets a deployer token use an ask that has `appInput`, if the token covers that application. */
@@ -130,6 +131,12 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
     appInput.extend({ release: z.int().min(1) }),
     ({ name: app, release }, { view }: OrderContext) =>
       ({ record: findBackupBefore({ app, release }, new Snapshot(view)) }),
+    { fromLog: true, scoped }
+  ),
+  'app-env-list': defineAsk(
+    appInput,
+    ({ name }, { view: { resources } }: OrderContext) =>
+      listVariables(setsOf(name, readApplications(resources).get(name)?.app, resources)),
     { fromLog: true, scoped }
   ),
   'app-history': defineAsk(

@@ -23,6 +23,8 @@ import {
 import { inventoryOf } from '../state/inventory.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { namesIn, setsOf } from '../state/variable-sets.ts'
+import { readTemplates } from '../variables/storage.ts'
 import { orderRelease, presentServices, type ReleaseRequest, withReplicas } from './new-release.ts'
 import { changeApp, commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
 import { previewAfter } from './previews.ts'
@@ -73,7 +75,7 @@ export async function rollBack (
   if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
   const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'rollback', at: now }
-  return await orderRelease(request, inventory, context)
+  return await orderRelease(await withTemplates(request, release, context), inventory, context)
 }
 
 export async function restart (
@@ -90,17 +92,27 @@ export async function restart (
   const chosen = new Set(names)
   const services = all.map(one => ({ ...one, restarts: !one.spec.job && (names.length === 0 || chosen.has(one.name)) }))
   const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'restart', at: now }
-  return await orderRelease(request, inventory, context)
+  return await orderRelease(await withTemplates(request, release, context), inventory, context)
 }
 
 /** The request for a release that repeats an earlier one. */
-function repeating (
+export function repeating (
   release: Release, services: readonly WantedService[], application: Application
 ): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules' | 'variables' | 'commit'> {
   const present = servicesOf(application, currentRelease(application.app))
   const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
   const { app, variables, commit } = release
   return { app, restores: originalRelease(release), services, schedules, variables, ...commit && { commit } }
+}
+
+/** A repeated release gets today's stored variables. */
+async function withTemplates (
+  request: ReleaseRequest,
+  release: Release,
+  context: OrderContext
+): Promise<ReleaseRequest> {
+  const templates = await readTemplates(release, context)
+  return { ...request, templating: templates && { templates } }
 }
 
 function refuseJob ({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>): void {
@@ -187,12 +199,15 @@ export async function removeApplication ({ name }: { readonly name: string }, co
   const { deleted, kept: volumes } = volumesAtRemoval(name, snapshot)
   const refusals = new SharedNetworks(name, snapshot, context.caller.scope).refusals([], inventory.running)
   const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
+  const variables = namesIn(setsOf(name, application.app, context.view.resources).current)
+  const fate = application.app.preview === undefined ? `stay until hivemind app env unset ${name} NAME` : 'end with it'
   return await commitOrder({
     ...plan, exposed: [], refusals,
     services: plan.services.map(({ service }) => ({ service, action: 'remove', replicas: 0, changes: [] })),
     notes: [
       ...listed('it is a preview, so these volumes are deleted with it', deleted),
-      ...volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME']
+      ...volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME'],
+      ...listed(`these stored variables ${fate}`, variables)
     ]
   }, context, async () => await changeApp(application, app => ({ ...ordered(app), removing: true }), context))
 }

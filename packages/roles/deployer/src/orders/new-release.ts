@@ -1,6 +1,6 @@
 /**
- * The one way to a new release, for `apply`, `rollback`, `restart` and `restore --as`: complete the services, draft the
- * release, collect the refusals and notes for its plan, and write it.
+ * The one way to a new release, for `apply`, `rollback`, `restart`, `env` and `restore --as`: complete the services,
+ * draft the release, collect the refusals and notes for its plan, and write it.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -41,6 +41,7 @@ import { currentRelease, isUnderway, pastAfter, releaseState } from '../state/hi
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { fillVariables, type ReleaseVariables, type VariablesRequest } from '../variables/release-variables.ts'
 import { changeApp, commitOrder, conflictMessage, type OrderContext, REFUSALS_MAX, stateRefusals } from './order.ts'
 import { type Preview, previewNotes } from './previews.ts'
 import { readPrivateParts, SecretNames } from './private-parts.ts'
@@ -48,10 +49,10 @@ import { readPrivateParts, SecretNames } from './private-parts.ts'
 /** How a release is tried. */
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
 
-export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at' | 'variables' | 'commit'>, Terms {
+export interface ReleaseRequest
+  extends Pick<Release, 'restores' | 'at' | 'variables' | 'commit'>, VariablesRequest, Terms {
   /** The new lifetime of a preview. */
   readonly preview?: Preview | undefined
-  readonly services: readonly WantedService[]
   readonly schedules: Schedules
   readonly safeguards?: Safeguards | undefined
   /** The version of the application against which the caller has planned. */
@@ -75,30 +76,42 @@ const servicesIn = (application: Application | undefined, releasesOf: (app: App)
 export const presentServices = (application: Application | undefined) =>
   servicesIn(application, app => [currentRelease(app), app.serving])
 
+/** Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks. */
+function completed (
+  { app, origin, preview, schedules: asked }: ReleaseRequest, filed: readonly WantedService[], inventory: Inventory,
+  { view, caller: { scope, isAdmin } }: OrderContext
+) {
+  const application = inventory.applications.get(app)
+  const present = presentServices(application)
+  const confined = origin === 'apply' ? withAppArmor(filed, present, isAdmin, view) : undefined
+  const mounted = confined?.services.map(one => withImageVolumes(one, present, inventory)) ?? filed
+  const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
+  // New limits would also replace the services that do not use a changed variable, so that order has its own admission.
+  const isLimited = origin !== 'env' && (scope !== undefined || application?.app.limited === true)
+  const limited = isLimited ? withDefaultLimits(app, mounted, present, new Snapshot(view)) : mounted
+  const marks = { ...preview && { preview }, ...isLimited && { limited: true } }
+  const networks = new SharedNetworks(app, new Snapshot(view), scope)
+  const services = limited.map(one => networks.resolve({ ...one, spec: withSchedules(one.spec, schedules) }))
+  return { services, schedules, marks, networks, notes: limitNotes(mounted, limited), warnings: confined?.warnings }
+}
+
 export async function orderRelease (
   request: ReleaseRequest, inventory: Inventory, context: OrderContext
 ): Promise<Plan> {
-  const { services: filed, version, canaryPercent, shadow, preview, schedules: asked, safeguards, ...head } = request
+  const { services: _filed, templating: _templating, change: _change, ...rest } = request
+  const { version, canaryPercent, shadow, preview, schedules: asked, safeguards, ...head } = rest
   const { view, caller: { scope, isAdmin } } = context
   const application = inventory.applications.get(head.app)
   const { app } = application ?? {}
-
-  // Complete the services with what their file leaves open: volumes for images, standbys, limits and shared networks.
   const present = presentServices(application)
-  const confined = head.origin === 'apply' ? withAppArmor(filed, present, isAdmin, view) : undefined
-  const mounted = confined?.services.map(one => withImageVolumes(one, present, inventory)) ?? filed
-  const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
-  const isLimited = scope !== undefined || app?.limited === true
-  const limited = isLimited ? withDefaultLimits(head.app, mounted, present, new Snapshot(view)) : mounted
-  const marks = { ...preview && { preview }, ...isLimited && { limited: true } }
-  const networks = new SharedNetworks(head.app, new Snapshot(view), scope)
-  const services = limited.map(one => networks.resolve({ ...one, spec: withSchedules(one.spec, schedules) }))
+  const stored = await fillVariables(request, inventory, context)
+  const { services, schedules, marks, networks, ...added } = completed(request, stored.services, inventory, context)
 
   // Compare them with the present release. The same services with another canary percentage need no new release.
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
-  const draft = draftFor({ ...request, services, schedules }, application, parts)
+  const draft = stored.complete(draftFor({ ...request, services, schedules }, application, parts))
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
-  const writes = writesFor({ ...head, number, ...authorshipOf(context) }, draft, parts, request, marks)
+  const writes = writesFor({ ...head, ...stored.fields, number, ...authorshipOf(context) }, draft, parts, request, marks)
   const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
     (app.canaryPercent ?? canaryPercent) !== canaryPercent
   const changed = draft.changed || movesCanary
@@ -110,10 +123,10 @@ export async function orderRelease (
   const findings = dataFindings(head.app, mayChange ? scaledServices(draft) : [], new Snapshot(view), head.at)
   const refusals = [
     ...stateRefusals(head.app, inventory), ...draft.changed || app?.removing ? findings.refusals : [],
-    ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
+    ...draft.changed && head.origin !== 'env' ? scopeRefusals(scope, request, draft, view) : [],
     ...draft.changed ? networks.refusals(services, inventory.running) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
-    ...volumes.refusals(services, safeguards),
+    ...volumes.refusals(services, safeguards), ...mayChange ? stored.refusals(parts, needsAdmin.length > 0) : [],
     ...mayChange ? unsetVariableRefusals(safeguards?.unset ?? [], services, application, parts) : [],
     ...head.origin === 'apply' && !isAdmin ? journalTagRefusals(head.app, draft, application) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
@@ -125,7 +138,8 @@ export async function orderRelease (
   const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
   const warnings = [
     ...draft.changed ? volumes.warnings(services, safeguards?.empty) : findings.refusals, ...findings.warnings,
-    ...endedBackupWarnings(services, schedules, presentSchedules(application)), ...confined?.warnings ?? []
+    ...endedBackupWarnings(services, schedules, presentSchedules(application)),
+    ...added.warnings ?? [], ...stored.warnings
   ].slice(0, REFUSALS_MAX)
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
@@ -133,15 +147,15 @@ export async function orderRelease (
     exposed: exposuresOf(services), needsAdmin, ...warnings.length > 0 && { warnings },
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
-      ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),
+      ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...added.notes,
       ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
       ...draft.changed ? snapshotNotes(presentSchedules(application).backups, view) : [],
       ...networks.notes(services), ...safeguards === undefined ? [] : volumes.notes(services, safeguards),
-      ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
+      ...notesOf(draft, application, context.view.members, canaryPercent !== undefined), ...stored.notes
     ]
   }, context, async () => {
-    if (draft.changed || application === undefined) return await writeRelease(writes, application, context)
+    if (draft.changed || application === undefined) return await writeRelease(writes, stored, application, context)
     await changeApp(application, app => ({ ...app, ...marks, version: app.version + 1, canaryPercent }), context)
   })
 }
@@ -232,14 +246,16 @@ const created = (kind: string, name: string, definition: Revision | Release): Ro
 /**
  * Only the last write, that of the application, has an effect. If it never comes, the pruner removes the others. A
  * revision is written before its secret, because a role cannot list secrets and would not find an orphan. The release
- * comes after both, so that it is always complete.
+ * comes after both, so that it is always complete, and before the secret of its templates.
  */
 async function writeRelease (
-  { release, revisions, secrets, revise }: ReleaseWrites, application: Application | undefined, context: OrderContext
+  { release, revisions, secrets, revise }: ReleaseWrites, stored: ReleaseVariables,
+  application: Application | undefined, context: OrderContext
 ): Promise<void> {
   await writeAll(context, revisions.map(revision => created(REVISION.name, revisionName(revision), revision)))
   await inBatches([...secrets], async ([name, text]) => await context.writeSecret(name, text))
   const cause = await context.propose(created(RELEASE.name, releaseName(release), release))
+  await stored.write(release.number, context)
   const grounds = { cause, reason: `release ${release.number} (${release.origin})` }
   if (application === undefined)
     await context.resources.create(APP.name, release.app, { definition: revise(undefined) }, grounds)

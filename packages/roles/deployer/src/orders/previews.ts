@@ -6,6 +6,7 @@ import { listed } from '../lists.ts'
 import { type Application, readApplications } from '../state/applications.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { namesIn, setsOf } from '../state/variable-sets.ts'
 import { changeApp } from './order.ts'
 
 export type Preview = NonNullable<App['preview']>
@@ -35,7 +36,8 @@ export const previewNotes = (app: string, { expiresAt }: Preview, view: RoleStat
   `${app} is a preview, without backups or standbys. Unless it is applied again, it is removed at ` +
   `${new Date(expiresAt).toISOString()}, and the volumes that it has created are deleted`,
   ...listed('these volumes will stay, because they are older or others use them',
-    volumesAtRemoval(app, new Snapshot(view)).kept)
+    volumesAtRemoval(app, new Snapshot(view)).kept),
+  ...listed('these stored variables will end with it', namesIn(setsOf(app, undefined, view.resources).current))
 ]
 
 type Rows = Pick<RoleState, 'resources'>

@@ -1,24 +1,26 @@
 /**
- * Which releases, revisions and images nobody needs any more. Pure.
+ * Which releases, revisions, sets of variables and images nobody needs any more. Pure.
  *
  * Built and pulled images are named `app-APPLICATION.HASH`. They are removed with the last release that uses them, or
  * after an hour if none does.
  */
 import { appOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName } from '../kinds.ts'
+import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName, VARIABLE_SET } from '../kinds.ts'
 import { type Application, readRow, servicesOf } from '../state/applications.ts'
-import { HISTORY_BUDGET, type Inventory, Usage } from '../state/inventory.ts'
+import { HISTORY_BUDGET, type Inventory, secretsOf, Usage } from '../state/inventory.ts'
+import { obsoleteSets, setsIn, setsOf } from '../state/variable-sets.ts'
 
 export interface Garbage {
   readonly releases: readonly ResourceRow[]
   readonly revisions: readonly ResourceRow[]
+  readonly variables: readonly ResourceRow[]
   /** Images of applications that are used by no guest, and by no revision that stays. */
   readonly images: readonly ResourceRow[]
 }
 
 export function garbageOf (inventory: Inventory): Garbage {
-  const { rows, images, running, guestImages } = inventory
+  const { rows, applications, images, running, guestImages } = inventory
   const kept = keptOf(inventory)
   // An unreadable row, of a later version or damaged by hand, may need anything of its application.
   const unreadable = new Set(KINDS.flatMap(kind => rows(kind.name).filter(row => readRow(kind, row) === undefined))
@@ -27,9 +29,12 @@ export function garbageOf (inventory: Inventory): Garbage {
     kept.has(name) || running.has(name) || unreadable.has(name.split('.')[0])
   const used = new Set(rows(REVISION.name).filter(isNeeded)
     .flatMap(row => Object.keys(readRow(REVISION, row)?.images ?? {})))
+  const sets = rows(VARIABLE_SET.name)
   return {
     releases: rows(RELEASE.name).filter(row => !isNeeded(row)),
     revisions: rows(REVISION.name).filter(row => !isNeeded(row)),
+    variables: [...setsIn(sets).keys()].filter(app => !unreadable.has(app))
+      .flatMap(app => obsoleteSets(setsOf(app, applications.get(app)?.app, sets))).map(({ row }) => row),
     images: [...images.values()].filter(({ name }) => {
       const app = appOfImage(name)
       return app !== undefined && !unreadable.has(app) && !used.has(name) && !guestImages.has(name)
@@ -38,15 +43,17 @@ export function garbageOf (inventory: Inventory): Garbage {
 }
 
 /** The names of the releases and revisions that stay. Over the budget, each application loses its oldest first. */
-function keptOf ({ applications }: Inventory): ReadonlySet<string> {
-  const [kept, usage] = [new Set<string>(), new Usage()]
+function keptOf ({ applications, rows }: Inventory): ReadonlySet<string> {
+  const [kept, usage] = [new Set<string>(), new Usage().addSecrets(secretsOf(rows(VARIABLE_SET.name)))]
+  const count = (application: Application, number: number): Usage =>
+    usage.add(revisionsOf(application, number)).addSecrets([application.releases.get(number)?.templates ?? []].flat())
   const keep = (application: Application, number: number): void => {
     kept.add(releaseName({ app: application.row.name, number }))
     for (const revision of revisionsOf(application, number)) kept.add(revisionName(revision))
   }
   for (const application of applications.values()) {
     for (const number of [application.app.wanted, application.app.serving]) {
-      usage.add(revisionsOf(application, number))
+      count(application, number)
       keep(application, number)
     }
   }
@@ -55,7 +62,7 @@ function keptOf ({ applications }: Inventory): ReadonlySet<string> {
     .flatMap(application => application.app.past.map(({ release }, age) => ({ application, release, age })))
     .sort((one, other) => one.age - other.age || (one.application.row.name < other.application.row.name ? -1 : 1))
   for (const { application, release } of earlier) {
-    if (usage.add(revisionsOf(application, release)).excess(HISTORY_BUDGET, needed) !== null) break
+    if (count(application, release).excess(HISTORY_BUDGET, needed) !== null) break
     keep(application, release)
   }
   return kept

@@ -1,13 +1,13 @@
 /**
- * Removes old releases, and what interrupted orders have left behind. A role cannot list secrets, so a revision must
- * name each secret for as long as that exists. The pruner therefore removes in the reverse order of writing: releases,
- * then secrets, then revisions.
+ * Removes old releases, and what interrupted orders have left behind. A role cannot list secrets, so a resource must
+ * name each secret for as long as that exists. The pruner therefore removes in the reverse order of writing: releases
+ * before revisions, and each of them after its secret.
  */
 import type { Context, ResourceRow, RoleState } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
 import { REVISION, type Revision } from '../kinds.ts'
 import { readRow } from '../state/applications.ts'
-import { type Inventory, inventoryOf } from '../state/inventory.ts'
+import { type Inventory, inventoryOf, secretOwners, secretsOf } from '../state/inventory.ts'
 import { type Garbage, garbageOf } from './garbage.ts'
 
 type PrunerContext = Context<unknown, RoleState>
@@ -35,13 +35,14 @@ export class Pruner {
     if (Object.values(this.#due(inventoryOf(context.view))).every(rows => rows.length === 0)) return
     await context.refresh()
     const inventory = inventoryOf(context.view)
-    const { releases, revisions, images } = this.#due(inventory)
-    const leaving = new Set(revisions)
-    const staying = new Set(revisionsIn(inventory.rows(REVISION.name).filter(row => !leaving.has(row)))
-      .map(({ secret }) => secret))
-    const secrets = new Set(revisionsIn(revisions).map(({ secret }) => secret))
-    await removeAll(releases, inventory, context)
-    await inBatches([...secrets].filter(name => name !== '' && !staying.has(name)), context.removeSecret)
+    const { releases, revisions, variables, images } = this.#due(inventory)
+    const leaving = new Set([...releases, ...revisions, ...variables])
+    const namesOf = (rows: readonly ResourceRow[]) => new Set(secretsOf(rows).map(({ secret }) => secret))
+    const staying = namesOf(secretOwners(inventory).filter(row => !leaving.has(row))).add('')
+    const unshared = (rows: readonly ResourceRow[]): string[] => [...namesOf(rows)].filter(name => !staying.has(name))
+    await inBatches(unshared([...releases, ...variables]), context.removeSecret)
+    await removeAll([...releases, ...variables], inventory, context)
+    await inBatches(unshared(revisions), context.removeSecret)
     await removeAll([...images, ...revisions], inventory, context)
   }
 
@@ -55,6 +56,7 @@ export class Pruner {
     const released = new Set(revisionsIn(revisions).flatMap(({ images }) => Object.keys(images)))
     return {
       releases: garbage.releases.filter(hasWaited(GRACE_MS)), revisions,
+      variables: garbage.variables.filter(hasWaited(GRACE_MS)),
       images: garbage.images.filter(row => hasWaited(released.has(row.name) ? GRACE_MS : UPLOAD_GRACE_MS)(row))
     }
   }

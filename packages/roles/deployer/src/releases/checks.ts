@@ -13,12 +13,22 @@ import {
   type ShadowOrder,
   UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import { APP, type App, RELEASE, REVISION, type Release, type Revision } from '../kinds.ts'
+import {
+  APP,
+  type App,
+  RELEASE,
+  REVISION,
+  type Release,
+  type Revision,
+  type SecretUse,
+  VARIABLE_SET
+} from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { routesToShadow } from '../rollout/shadows/comparisons.ts'
 import { type Application, type NamedSpec, ownValue, predecessorsOf, readRow } from '../state/applications.ts'
 import { isUnderway, releaseState } from '../state/history.ts'
-import { BUDGET, type Inventory, Usage } from '../state/inventory.ts'
+import { BUDGET, type Inventory, secretOwners, secretsOf, Usage } from '../state/inventory.ts'
+import { setsIn } from '../state/variable-sets.ts'
 import type { View } from '../view.ts'
 import type { Content, Draft } from './draft.ts'
 
@@ -96,12 +106,19 @@ export function fittedRelease (release: Release): Release {
   return variables === undefined || bytesOf(release) > DEFINITION_BYTES_MAX ? bare : release
 }
 
-export function sizeRefusals (
-  release: Release, revisions: readonly Revision[], { rows, applications }: Inventory
+export const fitsDefinition = (definition: object): boolean => bytesOf(definition) <= DEFINITION_BYTES_MAX
+
+export function budgetRefusals (
+  revisions: readonly Revision[], secrets: readonly SecretUse[], inventory: Inventory
 ): string[] {
-  const usage = new Usage().add(rows(REVISION.name).flatMap(row => readRow(REVISION, row) ?? []))
-  const before = usage.amounts
-  const excess = usage.add(revisions).excess(BUDGET, before)
+  const usage = new Usage().add(inventory.rows(REVISION.name).flatMap(row => readRow(REVISION, row) ?? []))
+  const before = usage.addSecrets(secretsOf(secretOwners(inventory))).amounts
+  const excess = usage.add(revisions).addSecrets(secrets).excess(BUDGET, before)
+  return excess === null ? [] : [`all applications would have ${excess}: remove one, or wait until old releases are pruned`]
+}
+
+export function sizeRefusals (release: Release, revisions: readonly Revision[], inventory: Inventory): string[] {
+  const { rows, applications } = inventory
   const isOneMore = !applications.has(release.app) && rows(APP.name).length >= APPLICATIONS_MAX
   return [
     ...isOneMore ? [`there are ${APPLICATIONS_MAX} applications, and no more are possible`] : [],
@@ -109,7 +126,7 @@ export function sizeRefusals (
       ? [`the list of its services has ${bytesOf(release)} bytes, and at most ${DEFINITION_BYTES_MAX} are possible: ` +
         'shorten their names, or split the application']
       : [],
-    ...excess === null ? [] : [`all applications would have ${excess}: remove one, or wait until old releases are pruned`]
+    ...budgetRefusals(revisions, release.templates === undefined ? [] : [release.templates], inventory)
   ]
 }
 
@@ -123,7 +140,8 @@ export function nextNumber (app: string, { rows, applications }: Inventory): num
   const saved = [...rows(RELEASE_SNAPSHOT.name), ...rows(BACKUP_RECORD.name)]
     .filter(({ definition }) => definition['app'] === app || definition['subject'] === `app/${app}`)
     .map(({ definition }) => Number(definition['release'] ?? definition['beforeRelease'] ?? 0))
-  return 1 + Math.max(applications.get(app)?.app.wanted ?? 0, ...numbers, ...saved)
+  const tried = setsIn(rows(VARIABLE_SET.name)).get(app)?.map(({ release = 0 }) => release) ?? []
+  return 1 + Math.max(applications.get(app)?.app.wanted ?? 0, ...numbers, ...saved, ...tried)
 }
 
 /** The answer of `app show` must have room for all their reports. */

@@ -2,8 +2,8 @@
  * Refuses a release that would lose a value because a variable is not set, as when CI lacks the `.env` of a laptop.
  *
  * A release records which variables had a value. It may not know a variable: release 0.1.3 recorded none, and moving a
- * value from the file into `.env` makes no new release. Such a variable is taken to have had a value if the field that
- * it goes into would get shorter. Only lengths are compared, so that dry runs cannot spell out a secret. Pure.
+ * value from the file into `.env` may make no new release. Such a variable is taken to have had a value if the field
+ * that it goes into would get shorter. Only lengths are compared, so that dry runs cannot spell out a secret. Pure.
  */
 import type { UnsetVariable } from '@hivemind/contracts'
 import { someOf } from '../lists.ts'
@@ -36,6 +36,7 @@ export function unsetVariableRefusals (
   const names = [...new Set(lost.map(({ name }) => name))].sort()
   return names.length === 0 ? [] : [
     `release ${release.number} has values that would be lost, because these variables are not set: ${someOf(names)}. ` +
-    `Set them in your shell, in .env or with --env-file. To empty one on purpose, set it to nothing: ${names[0]}=`
+    `Store them with hivemind app env set ${release.app} ${names[0]}, or set them in your shell, in .env or with ` +
+    `--env-file. To empty one on purpose, set it to nothing: ${names[0]}=`
   ]
 }

@@ -20,6 +20,7 @@ import {
 } from './resources/provisions.ts'
 import { awaitsData, deleteVolume, planRestores } from './resources/restores.ts'
 import { planRoutes } from './resources/routes.ts'
+import { planVariables } from './resources/variables.ts'
 import { planRuns, type RunsPlan } from './runs/runs-plan.ts'
 import { planServices, type ServicePlan } from './services/service-plan.ts'
 import { planShadow, type ShadowPlan } from './shadows/shadow-plan.ts'
@@ -68,7 +69,9 @@ export function planApplication (
   const shadow = planShadow(rollout, [...reserved, ...networksCreatedBy(networks.operations)])
   const restores = planRestores(rollout)
   const snapshots = planSnapshots(services, rollout)
-  const operations = operationsOf([networks, volumes, workload, runs, routes, pools, shadow, restores, snapshots])
+  const variables = planVariables(rollout)
+  const operations =
+    operationsOf([networks, volumes, workload, runs, routes, pools, shadow, restores, snapshots, variables])
   const plan = { rollout, services, shadow, runs, operations, newNetworks: networksCreatedBy(operations) }
   if (application === undefined) return plan
 

@@ -5,8 +5,8 @@
  */
 import { appOfImage, GUEST_KINDS } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
-import { type Revision, revisionName } from '../kinds.ts'
-import { type Application, readApplications } from './applications.ts'
+import { RELEASE, REVISION, type Revision, revisionName, type SecretUse, VARIABLE_SET } from '../kinds.ts'
+import { type Application, readApplications, readRow } from './applications.ts'
 
 export interface Inventory {
   readonly rows: (kind: string) => readonly ResourceRow[]
@@ -31,6 +31,14 @@ export function inventoryOf ({ resources }: Pick<RoleState, 'resources'>): Inven
   }
 }
 
+/** The secrets that these revisions, releases and sets of variables name. */
+export const secretsOf = (rows: readonly ResourceRow[]): SecretUse[] =>
+  rows.flatMap(row => readRow(REVISION, row) ?? readRow(RELEASE, row)?.templates ?? readRow(VARIABLE_SET, row) ?? [])
+
+/** All rows that may name a secret. */
+export const secretOwners = ({ rows }: Inventory): ResourceRow[] =>
+  [REVISION, RELEASE, VARIABLE_SET].flatMap(({ name }) => rows(name))
+
 export interface Budget {
   readonly revisions: number
   readonly secrets: number
@@ -48,18 +56,23 @@ export const HISTORY_BUDGET: Budget = { revisions: 2_500, secrets: 500, secretBy
 const WORDS: Readonly<Record<keyof Budget, string>> =
   { revisions: 'revisions of services', secrets: 'secrets', secretBytes: 'bytes of secrets', images: 'images' }
 
-/** Adds up what revisions use. A secret or an image that several revisions share counts once. */
+/** Adds up what revisions, releases and variables use. A secret or an image that several share counts once. */
 export class Usage {
   readonly #revisions = new Set<string>()
   readonly #secrets = new Set<string>()
   readonly #images = new Set<string>()
   #secretBytes = 0
 
-  add (revisions: Iterable<Revision>): this {
+  add (revisions: readonly Revision[]): this {
     for (const revision of revisions) {
-      const { secret, secretBytes, images } = revision
       this.#revisions.add(revisionName(revision))
-      for (const name of Object.keys(images)) if (appOfImage(name) !== undefined) this.#images.add(name)
+      for (const name of Object.keys(revision.images)) if (appOfImage(name) !== undefined) this.#images.add(name)
+    }
+    return this.addSecrets(revisions)
+  }
+
+  addSecrets (uses: readonly SecretUse[]): this {
+    for (const { secret, secretBytes } of uses) {
       if (secret === '' || this.#secrets.has(secret)) continue
       this.#secrets.add(secret)
       this.#secretBytes += secretBytes

@@ -1,11 +1,16 @@
 /** What only the replicas of a service may read: its environment, and the contents of its secrets and configs. */
 import { existsSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
-import { APPLICATION_LIMITS, type ServiceDraft, serviceDraft } from '@hivemind/contracts'
+import {
+  APPLICATION_LIMITS, type ServiceDraft, type ServiceTemplates, serviceDraft, type Template
+} from '@hivemind/contracts'
 import type { Gaps } from '../loading/variable-uses.ts'
+import { NEEDS_VALUE } from '../syntax/template.ts'
 import { readBytes } from '../text-file.ts'
 import type { ProjectContext } from './definitions.ts'
 import { present, type Value } from './value.ts'
+
+const STORE_ADVICE = '; plan and apply need none after: hivemind app env set APP --file .env'
 
 /** Docker reads a value without quotes as a number or a truth value, and prints that: `1.10` becomes `1.1`. */
 function variableText (value: Value): string | undefined {
@@ -23,31 +28,59 @@ export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string
     const text = variableText(value)
     if (text === undefined) values.delete(name)
     else values.set(name, text)
-    if (value.isGiven) continue
-    value.lacks([name])
-    value.note('it has no value here, in your shell or in .env, and is left out')
+    if (!value.isGiven) value.lacksAll(name)
   }
   return Object.fromEntries([...values].sort(([one], [other]) => one < other ? -1 : 1))
 }
 
-export function compileEnvironment (service: Value, project: ProjectContext): Record<string, string> {
+const hasVariables = (template: Template): boolean => template.some(part => typeof part !== 'string')
+
+/** Whether a stored variable could change the environment or a secret. */
+export const usesVariables = ({ environment, secrets }: ServiceTemplates): boolean => Object.keys(secrets).length > 0 ||
+  environment.some(({ entries, isDotEnv }) => isDotEnv ?? Object.values(entries).some(hasVariables))
+
+function entryTemplate (name: string, value: Value): Template {
+  const text = variableText(value)
+  return text === undefined ? [{ name, operator: 'alone' }] : value.scalar()?.template ?? [text]
+}
+
+export interface Environment {
+  readonly values: Record<string, string>
+  readonly layers: ServiceTemplates['environment']
+  /** Whether the stored variables stand in for a `.env` that the service requires. */
+  readonly lacksDotEnv: boolean
+}
+
+export function compileEnvironment (service: Value, project: ProjectContext): Environment {
   const { sources, directory, lookup } = project
   const own = new Map(service.get('environment').entries())
   const [values, gaps] = [new Map<string, string>(), new Map<string, Gaps>()]
-  const known = (name: string): string | undefined => lookup(name) ?? own.get(name)?.text() ?? values.get(name)
+  const ownText = (name: string): string | undefined => {
+    const { text, template } = own.get(name)?.scalar() ?? {}
+    if (text !== undefined) sources.variables.define(name, text, [], template ?? [text])
+    return text
+  }
+  const known = (name: string): string | undefined => lookup(name) ?? ownText(name) ?? values.get(name)
+  const layers: Environment['layers'] = []
+  let lacksDotEnv = false
   for (const item of service.get('env_file').items()) {
     const name = item.get('path').text() ?? item.reject('expected the path of a file')
     const [isRequired = true, isRaw] = [item.get('required').flag(), item.get('format').choice({ raw: true })]
     if (name === undefined) continue
     const path = resolve(directory, name)
-    if (existsSync(path)) {
-      const file = sources.envFile(path, known, item.place, isRaw)
+    const isDotEnv = path === resolve(directory, '.env')
+    const file = existsSync(path) ? sources.envFile(path, known, item.place, isRaw) : undefined
+    const entries = Object.fromEntries([...file?.templates ?? []].filter(([key]) => !own.has(key)))
+    layers.push({ entries, ...isDotEnv && { isDotEnv } })
+    if (file !== undefined) {
       for (const pair of file.values) values.set(...pair)
       for (const [key, names] of file.gaps) if (file.values.has(key) || !values.has(key)) gaps.set(key, names)
-    } else if (isRequired) item.reject(`there is no file ${sources.shown(path)}`)
+    } else if (isRequired && isDotEnv && sources.stored.size > 0) lacksDotEnv = true
+    else if (isRequired) item.reject(`there is no file ${sources.shown(path)}${isDotEnv ? STORE_ADVICE : ''}`)
   }
   for (const [key, names] of gaps) if (!own.has(key)) service.get('environment').lacks(names, key)
-  return variablesOf(service.get('environment'), values)
+  layers.push({ entries: Object.fromEntries([...own].map(([name, value]) => [name, entryTemplate(name, value)])) })
+  return { values: variablesOf(service.get('environment'), values), layers, lacksDotEnv }
 }
 
 /** @returns the content of a secret or config, in Base64 */
@@ -58,8 +91,8 @@ function contentOf (definition: Value, { sources, directory, lookup }: ProjectCo
   const value = definition.get(key)
   const text = value.text() ?? ''
   const path = resolve(directory, text)
-  const given = key === 'environment' ? lookup(text) : text
-  if (given === undefined) return value.reject('this variable needs a value, in your shell or in .env')
+  const given = key === 'environment' ? lookup(text) ?? (sources.stored.has(text) ? '' : undefined) : text
+  if (given === undefined) return value.reject(`this variable ${NEEDS_VALUE}`)
   if (key === 'environment') value.lacks(sources.variables.read(text, given))
   const bytes = key === 'file' ? readBytes(path, APPLICATION_LIMITS.privateBytesMax) : Buffer.from(given)
   if (typeof bytes === 'string') return value.reject(`cannot read ${sources.shown(path)}: ${bytes}`)
@@ -69,6 +102,14 @@ function contentOf (definition: Value, { sources, directory, lookup }: ProjectCo
   }
   sources.spend(bytes.length, value.place)
   return bytes.toString('base64')
+}
+
+/** @returns undefined unless the content of a secret or config is made of variables */
+function contentTemplate (definition: Value, { sources, lookup }: ProjectContext): Template | undefined {
+  const name = definition.get('environment').text()
+  if (name !== undefined) return [{ ...sources.variables.refer(name, lookup(name)), operator: '?' }]
+  const template = definition.pattern === 'configs.*' ? definition.get('content').scalar()?.template : undefined
+  return template !== undefined && hasVariables(template) ? template : undefined
 }
 
 /** YAML 1.2 would read `0440` as a decimal number. */
@@ -103,12 +144,13 @@ function grantsOf (service: Value, project: ProjectContext): ReadonlyMap<string,
 export interface SecretFiles {
   readonly secrets: ServiceDraft['secrets']
   readonly contents: Record<string, string>
+  readonly templates: ServiceTemplates['secrets']
   /** Configs that are plain files. They may be larger than a secret, so they are packed. */
   readonly plainFiles: Array<{ readonly file: Value, readonly path: string }>
 }
 
 export function compileSecrets (service: Value, project: ProjectContext): SecretFiles {
-  const found: SecretFiles = { secrets: [], contents: {}, plainFiles: [] }
+  const found: SecretFiles = { secrets: [], contents: {}, templates: {}, plainFiles: [] }
   for (const [path, { item, name, definition, access }] of grantsOf(service, project)) {
     const file = definition.get('file')
     if (definition.pattern === 'configs.*' && file.isGiven && Object.keys(access).length === 0) {
@@ -122,6 +164,8 @@ export function compileSecrets (service: Value, project: ProjectContext): Secret
       item.reject(`a secret and a config both have the name ${name} here; rename one`)
     found.contents[name] = content
     found.secrets.push(secret)
+    const template = contentTemplate(definition, project)
+    if (template !== undefined) found.templates[name] = template
   }
   return found
 }

@@ -15,7 +15,7 @@ import { compileExposure } from './exposure.ts'
 import { compileImage } from './image.ts'
 import { MountCompiler } from './mounts.ts'
 import { remarkOnUnread } from './other-keys.ts'
-import { compileEnvironment, compileSecrets } from './private-part.ts'
+import { compileEnvironment, compileSecrets, usesVariables } from './private-part.ts'
 import { Relations } from './relations.ts'
 import { compileRuntime } from './runtime.ts'
 import { firstGiven, present, type Value } from './value.ts'
@@ -79,7 +79,7 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const image = compileImage(service, project)
   const { job: isJob, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
   const { job, ...timing } = compileJob(service, isJob)
-  const { secrets, contents, plainFiles } = compileSecrets(service, project)
+  const { secrets, contents, templates: ofSecrets, plainFiles } = compileSecrets(service, project)
   const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
@@ -94,11 +94,13 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
     secrets, ...timing, ...compileExposure(service, runtime.hostNetwork === true),
     ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
   }
-  const environment = compileEnvironment(service, project)
+  const { values: environment, layers, lacksDotEnv } = compileEnvironment(service, project)
+  const templates = { environment: layers, secrets: ofSecrets }
+  const variables = usesVariables(templates) && { templates, lacksDotEnv }
   const hidden = service.get('environment').checked(privatePart, { environment, secrets: contents })
   const { data: spec, error } = serviceDraft.safeParse(draft)
   if (error !== undefined) originOf(service, error.issues[0]?.path[0] as Field).checked(serviceDraft, draft)
-  return image && spec && hidden && { name: label, image, pack, spec, private: hidden }
+  return image && spec && hidden && { name: label, image, pack, spec, private: hidden, ...variables }
 }
 
 function countOf (

@@ -5,6 +5,7 @@
  * A value remembers which of its keys the compiler has read. `other-keys.ts` later notes or refuses all the others, so
  * no key is ever ignored silently.
  */
+import { referencesIn } from '@hivemind/contracts'
 import type * as z from 'zod'
 import type { Sources } from '../loading/sources.ts'
 import type { Gaps } from '../loading/variable-uses.ts'
@@ -13,6 +14,11 @@ import { parseMiB, parseSeconds } from '../syntax/short-forms.ts'
 import { childOf, isNull, type Scalar, type Tree } from '../yaml/tree.ts'
 
 const KEY_SHOWN_MAX = 80
+/**
+ * The values into which the deployer fills stored variables. All others are needed here, or every viewer reads them.
+ */
+const TEMPLATED = /^(services\.\*\.environment(\.\*)?|(secrets|configs)\.\*\.(environment|content))$/
+const ONLY_TEMPLATED = 'stored variables reach only "environment", "env_file", secrets and configs'
 
 export interface Unread {
   readonly value: Value
@@ -59,7 +65,19 @@ export class Value {
   uses (path: string): void { this.#sources.use(path, this.place, this.key) }
 
   /** Declare that variables which are not set are missing from the value, or from one of its entries. */
-  lacks (gaps: Gaps, ...entry: readonly string[]): void { this.#sources.variables.use([...this.#path, ...entry], gaps) }
+  lacks (gaps: Gaps, ...entry: readonly string[]): void {
+    const { stored, variables } = this.#sources
+    variables.use([...this.#path, ...entry], gaps.filter(name => !stored.has(name)))
+    const needed = gaps.find(name => stored.has(name))
+    if (needed !== undefined && !TEMPLATED.test(this.pattern))
+      this.reject(`set ${needed} in your shell or in .env, because ${ONLY_TEMPLATED}`)
+  }
+
+  /** Declare that the value is missing altogether, because it only names a variable that is not set. */
+  lacksAll (name: string): void {
+    this.lacks([name])
+    if (!this.#sources.stored.has(name)) this.note('it has no value here, in your shell or in .env, and is left out')
+  }
 
   reject (message: string): undefined {
     this.#sources.reject(this.place, message, this.key)
@@ -99,6 +117,9 @@ export class Value {
   scalar (): Scalar | undefined {
     if (!this.#is('scalar', 'a text or a number') || this.#tree?.kind !== 'scalar') return undefined
     this.lacks(this.#tree.gaps ?? [])
+    const { name } = referencesIn(this.#tree.template).find(({ name }) => this.#sources.stored.has(name)) ?? {}
+    if (name !== undefined && !TEMPLATED.test(this.pattern))
+      this.note(`this does not get the stored value of ${name}, because ${ONLY_TEMPLATED}`)
     return this.#tree
   }
 

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { APPLICATION_LIMITS } from '@hivemind/contracts'
 import { type Place, refuse } from '../remarks.ts'
-import { interpolate } from '../syntax/template.ts'
+import { interpolate, parseTemplate } from '../syntax/template.ts'
 import { parseDocuments } from '../yaml/parse.ts'
 import { childOf, isNull, type Mapping, mappingAt, plainOf, type Tree } from '../yaml/tree.ts'
 import { isRemote, longForms, type Scope } from './long-forms.ts'
@@ -49,8 +49,9 @@ export function withVariables (tree: Tree, scope: Pick<Scope, 'sources' | 'looku
     gaps = joinGaps(gaps, [name])
   }
   try {
-    const text = interpolate(tree.value, { lookup, onUnset })
-    return { ...tree, value: text, text, variables, gaps }
+    const text = interpolate(tree.value, { lookup, onUnset, isStored: name => scope.sources.stored.has(name) })
+    const template = parseTemplate(tree.value, name => scope.sources.variables.refer(name, scope.lookup(name)))
+    return { ...tree, value: text, text, variables, gaps, template }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     scope.sources.reject(tree, error.message)

@@ -5,6 +5,7 @@
 import { isAbsolute, relative, resolve } from 'node:path'
 import { splitAssignment } from '../syntax/env-file.ts'
 import { parseMount } from '../syntax/short-forms.ts'
+import { assignedTemplate } from '../syntax/template.ts'
 import { childOf, isNull, listAt, type Mapping, mappingAt, type Scalar, scalarAt, type Tree } from '../yaml/tree.ts'
 import type { Lookup, Sources } from './sources.ts'
 
@@ -58,7 +59,8 @@ const listAsMapping = (entryOf: (item: Scalar) => readonly [string, Tree]): Rewr
 
 const assignments = listAsMapping(item => {
   const [name, value = null] = splitAssignment(item.text)
-  return [name, scalarAt(item, value)]
+  const template = value !== null && item.template && assignedTemplate(item.template, value)
+  return [name, { ...scalarAt(item, value), ...template && { template } }]
 })
 
 /** A variable without a value gets the value from the user's shell or from `.env`. */
@@ -67,7 +69,8 @@ const variables = inTurn(assignments, eachEntry(name => (tree, { lookup, sources
   const value = lookup(name)
   const gaps = sources.variables.read(name, value)
   sources.spend(value?.length ?? 0, tree)
-  return value === undefined ? tree : { ...scalarAt(tree, value), gaps }
+  if (value === undefined) return tree
+  return { ...scalarAt(tree, value), gaps, template: [{ ...sources.variables.refer(name, value), operator: 'alone' }] }
 }))
 
 const path: Rewrite = (tree, { directory, projectDirectory }) => {

@@ -4,6 +4,7 @@
  */
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import type { Template } from '@hivemind/contracts'
 import { type Place, RefusedFile, type Remark, refuse } from '../remarks.ts'
 import { parseEnvFile, parseRawEnvFile } from '../syntax/env-file.ts'
 import { readText } from '../text-file.ts'
@@ -12,8 +13,12 @@ import { type Gaps, joinGaps, VariableUses } from './variable-uses.ts'
 
 export type Lookup = (name: string) => string | undefined
 
-/** Both maps have the names of its entries as their keys. */
-export interface EnvFile { readonly values: ReadonlyMap<string, string>, readonly gaps: ReadonlyMap<string, Gaps> }
+/** All maps have the names of its entries as their keys. */
+export interface EnvFile {
+  readonly values: ReadonlyMap<string, string>
+  readonly gaps: ReadonlyMap<string, Gaps>
+  readonly templates: ReadonlyMap<string, Template>
+}
 
 /** Files name other files, and variables repeat other variables: both could multiply without end. */
 const CHARACTERS_MAX = 8 * 1_048_576
@@ -23,7 +28,11 @@ const REMARKS_MAX = 10_000
 
 export const isFile = (path: string): boolean => existsSync(path) && !statSync(path).isDirectory()
 
+const unsetMessage = (name: string): string => `the variable ${name} is not set, and counts as empty`
+
 export class Sources {
+  /** The names of the variables that the cluster stores. They are known only once the project has its name. */
+  stored: ReadonlySet<string> = new Set()
   /** The files that have variables or secrets. */
   readonly privateFiles = new Set<string>()
   readonly variables = new VariableUses()
@@ -42,7 +51,10 @@ export class Sources {
     this.#isConfined = isConfined
   }
 
-  get notes (): readonly Remark[] { return inOrder(this.#notes) }
+  get notes (): readonly Remark[] {
+    const untrue = new Set([...this.stored].map(unsetMessage))
+    return inOrder(this.#notes).filter(({ message }) => !untrue.has(message))
+  }
 
   shown (path: string): string {
     const near = relative(this.#directory, path) || '.'
@@ -74,7 +86,7 @@ export class Sources {
   }
 
   noteUnset (name: string, place: Place): void {
-    if (!this.#unset.has(name)) this.note(place, `the variable ${name} is not set, and counts as empty`)
+    if (!this.#unset.has(name)) this.note(place, unsetMessage(name))
     this.#unset.add(name)
   }
 
@@ -94,10 +106,12 @@ export class Sources {
 
   envFile (path: string, lookup: Lookup, from?: Place, isRaw = false): EnvFile {
     this.privateFiles.add(path)
-    const gaps = new Map<string, Gaps>()
+    const [gaps, templates] = [new Map<string, Gaps>(), new Map<string, Template>()]
     let ofEntry: Gaps = []
     const values = (isRaw ? parseRawEnvFile : parseEnvFile)(this.text(path, from), {
       file: this.shown(path), lookup,
+      isStored: name => this.stored.has(name),
+      refer: (name, value) => this.variables.refer(name, value),
       onUnset: (name, place) => {
         this.noteUnset(name, place)
         ofEntry = joinGaps(ofEntry, [name])
@@ -106,13 +120,14 @@ export class Sources {
         this.spend(value?.length ?? 0, place)
         ofEntry = joinGaps(ofEntry, this.variables.read(name, value))
       },
-      onEntry: (name, value) => {
-        if (value !== undefined) this.variables.define(name, value, ofEntry)
+      onEntry: (name, value, template) => {
+        if (value !== undefined) this.variables.define(name, value, ofEntry, template)
+        templates.set(name, template)
         gaps.set(name, value === undefined ? [name] : ofEntry)
         ofEntry = []
       }
     })
-    return { values, gaps }
+    return { values, gaps, templates }
   }
 
   /** The variables of `outer` take precedence, and then those of later files. */

@@ -2,7 +2,7 @@
  * Follows the variables of a project to the values that they go into. A variable that is not set and has no default
  * leaves a *gap* in a value. The deployer refuses a release that has a gap where the serving one has a value. Pure.
  */
-import { VARIABLE_LIMITS, type VariableNames } from '@hivemind/contracts'
+import { type Reference, referencesIn, type Template, VARIABLE_LIMITS, type VariableNames } from '@hivemind/contracts'
 
 /** The names of the variables that are missing from a value. */
 export type Gaps = readonly string[]
@@ -15,6 +15,8 @@ export interface UsedGap {
 
 /** A value inherits the gaps of its variables, which could multiply without end. */
 const GAPS_MAX = 32
+/** The same holds for references. A line of an env file that has more passes only its text on to other values. */
+const REFERENCES_MAX = 24
 const { countMax, nameLengthMax } = VARIABLE_LIMITS
 
 export const joinGaps = (some: Gaps, more: Gaps): Gaps =>
@@ -24,6 +26,8 @@ export class VariableUses {
   readonly #filled = new Set<string>()
   readonly #blank = new Set<string>()
   readonly #defined = new Map<string, { readonly value: string, readonly gaps: Gaps }>()
+  /** By `NAME=VALUE`, because env files may give one name several values. */
+  readonly #templates = new Map<string, Template>()
   readonly #used = new Map<string, UsedGap>()
 
   /** Included files have variables of their own. A name that has a value in only some files is in neither list. */
@@ -36,8 +40,16 @@ export class VariableUses {
   get usedGaps (): readonly UsedGap[] { return [...this.#used.values()] }
 
   /** Record a line of an env file, whose value may be made of other variables. */
-  define (name: string, value: string, gaps: Gaps): void {
+  define (name: string, value: string, gaps: Gaps, template: Template): void {
     if (gaps.length > 0) this.#defined.set(name, { value, gaps })
+    const { length } = referencesIn(template)
+    if (length === 0 || length > REFERENCES_MAX) this.#templates.delete(`${name}=${value}`)
+    else this.#templates.set(`${name}=${value}`, template)
+  }
+
+  /** The reference to a variable that has this value here. */
+  refer (name: string, value: string | undefined): Reference {
+    return value === undefined ? { name } : { name, given: this.#templates.get(`${name}=${value}`) ?? [value] }
   }
 
   /** Record that a variable was looked up. @returns the gaps in its value */

@@ -1,17 +1,25 @@
 /** Reads `.env` and the files of `env_file`, as in "Env_file format" of the Compose specification. Pure. */
+import type { Reference, Template } from '@hivemind/contracts'
 import { type Place, refuse } from '../remarks.ts'
-import { interpolate } from './template.ts'
+import { interpolate, parseTemplate } from './template.ts'
 
 export interface EnvFileInput {
   readonly file: string
   /** The variables of the surrounding scope, which take precedence over earlier lines of the file. */
   readonly lookup: (name: string) => string | undefined
+  readonly isStored: (name: string) => boolean
+  /** Gives the reference to a variable that has this value. */
+  readonly refer: (name: string, value: string | undefined) => Reference
   readonly onUnset: (name: string, place: Place) => void
   /** Called for each variable that an entry looks up. */
   readonly onRead: (name: string, value: string | undefined, place: Place) => void
   /** Called at the end of each entry. It has no value if it only names a variable that is not set. */
-  readonly onEntry: (name: string, value: string | undefined) => void
+  readonly onEntry: (name: string, value: string | undefined, template: Template) => void
 }
+
+interface Entry { readonly value: string | undefined, readonly template: Template }
+
+const literal = (value: string): Entry => ({ value, template: [value] })
 
 const ASSIGNMENT = /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:([=:])[ \t]*|$)/u
 const ESCAPES: Readonly<Record<string, string>> =
@@ -35,26 +43,31 @@ export function parseEnvFile (text: string, input: EnvFileInput): Map<string, st
     const [start = '', name, sign] = ASSIGNMENT.exec(line) ?? []
     if (name === undefined) refuse(place, 'expected NAME=VALUE, or a comment that begins with #')
     const rest = line.slice(start.length)
-    const expand = (template: string): string => expandAt(template, place, values, input)
-    if (sign === undefined) {
-      const inherited = inherit(name, place, input)
-      if (inherited !== undefined) values.set(name, inherited)
-    } else if (/^["']/.test(rest)) {
+    const expand = (text: string): Entry => expandAt(text, place, values, input)
+    let entry: Entry
+    if (sign === undefined) entry = inherit(name, place, input)
+    else if (/^["']/.test(rest)) {
       const { inside, last } = quoted(rest, lines, place)
       const unescaped = (): string => inside.replace(/\\(.)/gs, (whole, letter: string) => ESCAPES[letter] ?? whole)
-      values.set(name, rest.startsWith('"') ? expand(unescaped()) : inside.replaceAll("\\'", "'"))
+      entry = rest.startsWith('"') ? expand(unescaped()) : literal(inside.replaceAll("\\'", "'"))
       index = last
-    } else values.set(name, expand(rest.split(' #', 1)[0]?.trimEnd() ?? ''))
-    input.onEntry(name, values.get(name))
+    } else entry = expand(rest.split(' #', 1)[0]?.trimEnd() ?? '')
+    enter(name, entry, values, input)
   }
   return values
 }
 
+/** An entry without a value leaves an earlier one of its name as it is. */
+function enter (name: string, { value, template }: Entry, values: Map<string, string>, input: EnvFileInput): void {
+  if (value !== undefined) values.set(name, value)
+  if (value === values.get(name)) input.onEntry(name, value, template)
+}
+
 /** An entry that is only a name has the value of the surrounding scope. */
-function inherit (name: string, place: Place, { lookup, onRead }: EnvFileInput): string | undefined {
+function inherit (name: string, place: Place, { lookup, onRead, refer }: EnvFileInput): Entry {
   const value = lookup(name)
   onRead(name, value, place)
-  return value
+  return { value, template: [{ ...refer(name, value), operator: 'alone' }] }
 }
 
 /** A value in quotes may go on in the next lines. `last` is the index of the line where it ends. */
@@ -72,14 +85,16 @@ function quoted (first: string, lines: readonly string[], place: Place): { insid
   return refuse(place, 'the closing quote is missing')
 }
 
-function expandAt (template: string, place: Place, earlier: ReadonlyMap<string, string>, input: EnvFileInput): string {
+function expandAt (text: string, place: Place, earlier: ReadonlyMap<string, string>, input: EnvFileInput): Entry {
+  const find = (name: string): string | undefined => input.lookup(name) ?? earlier.get(name)
   const lookup = (name: string): string | undefined => {
-    const value = input.lookup(name) ?? earlier.get(name)
+    const value = find(name)
     input.onRead(name, value, place)
     return value
   }
   try {
-    return interpolate(template, { lookup, onUnset: name => input.onUnset(name, place) })
+    const value = interpolate(text, { lookup, onUnset: name => input.onUnset(name, place), isStored: input.isStored })
+    return { value, template: parseTemplate(text, name => input.refer(name, find(name))) }
   } catch (error) {
     if (error instanceof SyntaxError) refuse(place, error.message)
     throw error
@@ -87,14 +102,16 @@ function expandAt (template: string, place: Place, earlier: ReadonlyMap<string, 
 }
 
 /** `format: raw`: no quotes and no variables, as with `docker run --env-file`. */
-export const parseRawEnvFile = (text: string, input: EnvFileInput): Map<string, string> =>
-  new Map(linesOf(text).flatMap((line, index) => {
-    if (isBlank(line)) return []
+export function parseRawEnvFile (text: string, input: EnvFileInput): Map<string, string> {
+  const values = new Map<string, string>()
+  for (const [index, line] of linesOf(text).entries()) {
+    if (isBlank(line)) continue
     const place = { file: input.file, line: index + 1 }
-    const [name, value = inherit(name, place, input)] = splitAssignment(line.trimStart())
-    input.onEntry(name, value)
-    return value === undefined ? [] : [[name, value]]
-  }))
+    const [name, value] = splitAssignment(line.trimStart())
+    enter(name, value === undefined ? inherit(name, place, input) : literal(value), values, input)
+  }
+  return values
+}
 
 /** `NAME=VALUE`, or only `NAME`. */
 export function splitAssignment (text: string): readonly [string, string | undefined] {

@@ -1,4 +1,5 @@
 /** The values of a YAML file, each with its place. Pure. */
+import type { Template } from '@hivemind/contracts'
 import type { Place } from '../remarks.ts'
 
 interface Located extends Place {
@@ -15,6 +16,8 @@ export interface Scalar extends Located {
   readonly variables?: readonly string[]
   /** Names of the variables that are missing from it, because they are not set. */
   readonly gaps?: readonly string[]
+  /** How the text is made of variables. */
+  readonly template?: Template
 }
 export interface List extends Located { readonly kind: 'list', readonly items: readonly Tree[] }
 /** The place of an entry is that of its key. */

@@ -61,7 +61,7 @@ export const appRollback = defineCommand({
   ...orderCommand('rollback'),
   about: 'Go back to an earlier release, or end a rollout or canary.',
   details: 'This is a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
-    'and volumes keep their present data.',
+    'and volumes and stored variables stay as they are.',
   examples: ['hivemind app rollback shop', 'hivemind app rollback shop 12'],
   operands: [NAME, {
     name: 'RELEASE', optional: true,

@@ -19,6 +19,7 @@ import {
   enableLine, enableRoles, findMissingRoles, httpsNote, isForHttps, type NeededRole
 } from '../cluster/needed-roles.ts'
 import { NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
+import { withTemplates } from '../cluster/stored-variables.ts'
 import { BUILDERS, installedBuilders } from '../images/builder-choice.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
@@ -69,8 +70,9 @@ export const applyCommand = (core: CoreServices) => defineCommand({
       installedBuilders(options.builder, context.io.env)
     const code = await enableRoles(context, project.services, options)
     if (code !== EXIT.ok) return code
-    const images = await findImages(context, project, options.pull)
-    const terms = { ...strategy, safeguards: safeguardsOf(project, options.empty) }
+    const { project: sent, templating } = await withTemplates(context, project)
+    const images = await findImages(context, sent, options.pull)
+    const terms = { ...strategy, templating, safeguards: safeguardsOf(project, options.empty) }
     const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
     // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
     // then cannot overwrite a release that somebody else orders during the builds.
@@ -170,8 +172,9 @@ const roleNote = (role: NeededRole): string =>
 async function requestPlan (
   context: Context, project: Project, pull: boolean, terms: Omit<ApplyRequest, 'application'>
 ): Promise<Plan> {
-  const images = await findImages(context, project, pull)
-  const found = await dryRunOrder(context, { application: images.application, ...terms })
+  const { project: sent, templating } = await withTemplates(context, project)
+  const images = await findImages(context, sent, pull)
+  const found = await dryRunOrder(context, { application: images.application, templating, ...terms })
   return { ...found, notes: [...images.notes, ...found.notes] }
 }
 

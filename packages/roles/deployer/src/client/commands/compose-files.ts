@@ -8,8 +8,9 @@ import { type Context, defineCommand, type OptionTable, usageError, type Values 
 import { isConfiguration } from '@hivemind/command/configuration'
 import { readText } from '@hivemind/command/input'
 import { renderTable, type Style } from '@hivemind/command/output'
-import type { Build, Project, ProjectService } from '@hivemind/compose'
+import type { Build, OpenedProject, Project, ProjectService } from '@hivemind/compose'
 import { exposuresOf, needsAdmin } from '@hivemind/contracts'
+import { fetchStoredNames } from '../cluster/stored-variables.ts'
 
 export const composeOptions = {
   'file': {
@@ -27,14 +28,20 @@ export const composeOptions = {
 } as const satisfies OptionTable
 
 /** @throws {HivemindError} HIVE_FILE_REFUSED */
-export async function readComposeProject (
+async function openComposeProject (
   { io }: Pick<Context, 'io'>, options: Values<typeof composeOptions>
-): Promise<Project> {
-  const { readProject } = await import('@hivemind/compose')
-  return readProject({
+): Promise<OpenedProject> {
+  const { openProject } = await import('@hivemind/compose')
+  return openProject({
     directory: process.cwd(), files: options.file, name: options.name, envFiles: options['env-file'],
     profiles: options.profile, isConfined: !options['allow-outside'], environment: io.env
   })
+}
+
+/** Read a project that may rely on the variables which the cluster stores for it. */
+export async function readComposeProject (context: Context, options: Values<typeof composeOptions>): Promise<Project> {
+  const { name, compile } = await openComposeProject(context, options)
+  return compile(await fetchStoredNames(context, name))
 }
 
 const DEFAULT_FILES = ['hivemind.yaml', 'hivemind.yml']
@@ -84,7 +91,7 @@ export const appCheck = defineCommand({
   needsNoAgent: true,
   async run ({ options }, context) {
     // Files outside the project only get a note, because this command sends them nowhere.
-    const project = await readComposeProject(context, { ...options, 'allow-outside': true })
+    const project = (await openComposeProject(context, { ...options, 'allow-outside': true })).compile([])
     const { formatNotes } = await import('@hivemind/compose')
     const { name, files, notes, services } = project
     context.output.show({

@@ -1,7 +1,7 @@
 /** The asks about the variables that the cluster stores for an application. No answer has a value. Pure. */
 import * as z from 'zod'
-import { type Plan, VARIABLE_LIMITS } from '../deployer.ts'
-import { applicationName } from './application.ts'
+import { applicationName } from './applications/application.ts'
+import { type Plan, VARIABLE_LIMITS } from './deployer.ts'
 
 /** The deployer has this capability once `upgrade finish` has run. */
 export const STORED_VARIABLES = 'deployer.stored-variables/1'

@@ -1,0 +1,141 @@
+/** `hivemind app env`: sets, lists and unsets the variables that the cluster stores for an application. */
+import { isUtf8 } from 'node:buffer'
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { type Context, defineCommand, errorOf, usageError, type Values } from '@hivemind/command'
+import { readSecretValue } from '@hivemind/command/input'
+import { ageText, checkOption, printable, reasonOf, reasonOption, renderTable } from '@hivemind/command/output'
+import { type EnvSetRequest, referencesIn, storedName, type VariablesPlan } from '@hivemind/contracts'
+import { NO_STORED_VARIABLES } from '../../compat.ts'
+import { listed, someOf } from '../../lists.ts'
+import { enableRoles } from '../cluster/needed-roles.ts'
+import { askDeployer } from '../cluster/requests.ts'
+import { fetchVariables, storesVariables } from '../cluster/stored-variables.ts'
+import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
+
+const options = {
+  file: {
+    kind: 'text',
+    short: 'f',
+    value: 'FILE',
+    about: 'With set: store all variables of this env file; - for stdin.'
+  },
+  yes: {
+    kind: 'flag',
+    short: 'y',
+    about: 'With set: enable the roles for applications on a new cluster without asking.'
+  },
+  ...followOptions,
+  'dry-run': checkOption,
+  reason: reasonOption
+} as const
+
+const VALUE_HINT = 'A value is never an argument. Type it at the prompt, or run: hivemind app env set APP NAME < FILE'
+
+export const appEnv = defineCommand({
+  name: 'app env',
+  about: 'Set, list or unset the variables that the cluster stores for an application.',
+  details: 'A stored variable wins over the shell and .env in the environment, secrets and configs of services, so apply ' +
+    'does not need its value. set asks for the value, or reads stdin; a single line loses its line end. set and unset ' +
+    'replace the services that use the variable, without a build. If that release fails, the previous value returns ' +
+    'and the exit code is 1. They need the rights of apply, and work before the first one too. list shows no values.',
+  examples: [
+    'hivemind app env set shop STRIPE_KEY', 'hivemind app env set shop --file .env', 'hivemind app env list shop',
+    'hivemind app env unset shop STRIPE_KEY'
+  ],
+  operands: [
+    { name: 'ACTION', about: 'One of set, list and unset.' },
+    { name: 'APP', about: 'Name of the application.' },
+    { name: 'NAME', about: 'The variable to set, or those to unset.', optional: true, many: true }
+  ],
+  options,
+  async run ({ operands: [action, app = '', ...names], options }, context) {
+    if (action !== 'set' && action !== 'list' && action !== 'unset')
+      throw usageError('expected set, list or unset after "app env"', 'For example: hivemind app env list shop')
+    // No message quotes a name that is wrong, because it may be a value.
+    if (names.some(name => !storedName.safeParse(name).success))
+      throw usageError('expected the name of a variable, such as API_KEY', VALUE_HINT)
+    if (action === 'set') return await set(context, app, names, options)
+    if (options.file !== undefined) throw usageError('--file is only for "app env set"')
+    if (action === 'list' && names.length > 0) throw usageError('"app env list" takes only the name of the application')
+    if (action === 'list') return await list(context, app)
+    if (names.length === 0) throw usageError('name the variables to unset', `List them: hivemind app env list ${app}`)
+    return await order(context, 'unset', { name: app, variables: names }, options)
+  }
+})
+
+async function list (context: Context, app: string): Promise<ExitCode> {
+  const items = await storesVariables(context) === false ? [] : await fetchVariables(context, app)
+  context.output.show({
+    kind: 'StoredVariableList', items,
+    text: style => renderTable({
+      columns: ['NAME', 'AUTHOR', 'CHANGED'].map(title => ({ title })),
+      rows: items.map(({ name, author, at }) => [name, author, ageText(style, at)]),
+      empty: `no stored variables; add one with: hivemind app env set ${app} NAME`
+    }, style)
+  })
+  return EXIT.ok
+}
+
+async function set (
+  context: Context, app: string, names: readonly string[], given: Values<typeof options>
+): Promise<ExitCode> {
+  const [{ file, yes }, [name = '']] = [given, names]
+  if (names.length !== (file === undefined ? 1 : 0))
+    throw usageError('expected either the name of one variable, or --file with an env file', VALUE_HINT)
+  const variables =
+    file === undefined ? [{ name, value: await readValue(context, name) }] : await readFile(context, file)
+  const code = given['dry-run'] ? EXIT.ok : await enableRoles(context, [], { yes, 'agree-terms': false })
+  return code === EXIT.ok ? await order(context, 'set', { name: app, variables }, given) : code
+}
+
+async function readValue (context: Context, name: string): Promise<string> {
+  const bytes = await readSecretValue(context, undefined, name)
+  if (!isUtf8(bytes) || bytes.includes(0))
+    throw usageError(`the value of ${name} is no text in UTF-8`, 'Encode binary data, for example with base64.')
+  return new TextDecoder().decode(bytes)
+}
+
+async function readFile ({ io, progress }: Context, file: string): Promise<EnvSetRequest['variables']> {
+  const { readEnvFile } = await import('@hivemind/compose')
+  const { values, gaps, templates } = readEnvFile(file, { directory: process.cwd(), environment: io.env })
+  if (values.size === 0)
+    throw usageError(`${file === '-' ? 'stdin' : file} has no variables`, 'Write lines of NAME=VALUE.')
+  // What follows a `$` may be a part of a password, so these lines name only the entry.
+  const { incomplete = [], derived = [] } = Object.groupBy(
+    [...values.keys()].filter(name => referencesIn(templates.get(name)).length > 0),
+    name => gaps.get(name)?.length ? 'incomplete' : 'derived')
+  const remarks = [
+    ...listed('warning: in these values, a $ names a variable that is not set; single quotes keep a $', incomplete),
+    ...listed('note: these are stored as they expand now, and will not follow the variables in them', derived),
+    ...templates.size > values.size ? ['note: lines that only name a variable which is not set are left out'] : []
+  ]
+  for (const remark of remarks) progress.print(printable(remark))
+  return [...values].map(([name, value]) => ({ name, value }))
+}
+
+async function order (
+  context: Context, verb: 'set' | 'unset', input: { readonly name: string, readonly variables: readonly unknown[] },
+  given: Values<typeof options>
+): Promise<ExitCode> {
+  if (await storesVariables(context) === false)
+    throw new HivemindError(errorOf('HIVE_CLI_REFUSED', NO_STORED_VARIABLES))
+  const dryRun = given['dry-run']
+  const plan = await askDeployer<VariablesPlan>(context, `app-env-${verb}`, input, {
+    dryRun,
+    ...reasonOf(given.reason)
+  })
+  if (dryRun) {
+    showPlan(context, plan)
+    return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict
+  }
+  if (plan.changed) return await followRollout(context, plan, given)
+  const { app, variables, notes, warnings = [] } = plan
+  context.output.show({
+    kind: 'ApplicationPlan', item: plan,
+    text: () => [
+      `${verb} ${someOf(variables)} for ${app}; no service is replaced`,
+      ...notes.map(note => `note: ${note}`), ...warnings.map(warning => `warning: ${warning}`)
+    ].map(printable).join('\n')
+  })
+  return EXIT.ok
+}

@@ -1,0 +1,64 @@
+/** Makes the environment and the secrets of services from their templates and the stored variables. Pure. */
+import {
+  APPLICATION_LIMITS, type Filling, fillTemplate, type PrivatePart, privatePart, type ReleaseTemplates,
+  type ServiceTemplates
+} from '@hivemind/contracts'
+import type { WantedService } from '../releases/draft.ts'
+import { ownValue } from '../state/applications.ts'
+
+/** A small template could repeat a large value until the memory is full. Overridden values count here too. */
+const FILLED_CHARACTERS_MAX = 16 * APPLICATION_LIMITS.privateBytesMax
+
+export class Filler {
+  /** The stored variables that have gone into a service. */
+  readonly used = new Set<string>()
+  /** The variables without a value or default: those that count as empty, and those that the file requires. */
+  readonly unset = new Set<string>()
+  readonly required = new Set<string>()
+  readonly refusals: string[] = []
+  readonly #values: ReadonlyMap<string, string>
+
+  constructor (values: ReadonlyMap<string, string>) { this.#values = values }
+
+  fill (service: WantedService, templates: ReleaseTemplates): WantedService {
+    const own = ownValue(templates, service.name)
+    if (own === undefined) return service
+    const { data, error } = privatePart.safeParse(this.#partOf(service, own))
+    if (error === undefined) return { ...service, private: data }
+    this.refusals.push(`service ${service.name}, with its stored variables: ${error.issues[0]?.message}`)
+    return service
+  }
+
+  #partOf (service: WantedService, templates: ServiceTemplates): PrivatePart {
+    const filling = this.#fillingFor(service.name)
+    const environment = new Map<string, string>()
+    for (const { entries, isDotEnv } of templates.environment) {
+      const stored = isDotEnv ? [...this.#values.keys()].map(name => [name, [{ name }]] as const) : []
+      for (const [key, template] of [...Object.entries(entries), ...stored]) {
+        const value = fillTemplate(template, filling)
+        if (value !== undefined) environment.set(key, value)
+      }
+    }
+    const secrets = Object.entries(templates.secrets)
+      .map(([name, template]) => [name, Buffer.from(fillTemplate(template, filling) ?? '').toString('base64')] as const)
+    return {
+      environment: Object.fromEntries(environment),
+      secrets: { ...service.private.secrets, ...Object.fromEntries(secrets) }
+    }
+  }
+
+  #fillingFor (service: string): Filling {
+    let characters = 0
+    return {
+      stored: name => {
+        const value = this.#values.get(name)
+        if (value === undefined) return undefined
+        this.used.add(name)
+        characters += name.length + value.length
+        if (characters <= FILLED_CHARACTERS_MAX) return value
+        throw new Error(`service ${service}: its stored variables expand to more than ${FILLED_CHARACTERS_MAX} characters`)
+      },
+      onUnset: (name, isRequired) => (isRequired ? this.required : this.unset).add(name)
+    }
+  }
+}
