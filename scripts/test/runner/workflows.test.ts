@@ -24,6 +24,17 @@ t.test('actionlint finds nothing', { skip }, async t => {
   t.strictSame([status, stdout + stderr], [0, ''])
 })
 
+const manual = /```yaml\n(name: deploy\n.*?)```/s.exec(read('docs/how-to/previews.md'))?.[1] ?? ''
+
+t.test('actionlint finds nothing in the workflow of the manual', { skip }, async t => {
+  const { status, stdout, stderr } = spawnSync(ACTIONLINT, ['-'], { input: manual, encoding: 'utf8' })
+  t.strictSame([status, stdout + stderr], [0, ''])
+})
+
+t.test('each job in the manual has its token as its only secret', async t => {
+  t.strictSame(manual.match(/(?<=secrets\.)\w+/g), ['PRODUCTION_TOKEN', 'PREVIEW_TOKEN'])
+})
+
 t.test('only the job that drafts a release may write', async t => {
   for (const { permissions } of workflows) t.strictSame(permissions, { contents: 'read' })
   const own = jobs.flatMap(([name, { permissions }]) => permissions === undefined ? [] : [{ name, permissions }])
