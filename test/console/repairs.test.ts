@@ -221,7 +221,7 @@ t.test('a viewer sees no button, and can call none', async t => {
   for (const [view, shown] of Object.entries({
     'problems': /has no node/, 'applications/shop': /Reached at/, 'guests/archive': /Logs are for operators/,
     'applications/shop/jobs': /next run/, 'applications/shop/releases': /retired/,
-    'nodes/b': /Reserved by guests/
+    'applications/shop/variables': /No variable is stored/, 'nodes/b': /Reserved by guests/
   })) {
     await show(tab, view)
     await text(tab, shown).waitFor()
