@@ -1,6 +1,7 @@
 /**
  * Goal: a CI job with a deployer's token builds and deploys a preview, and reaches nothing of another application. The
- * preview removes itself with its volume. Method: one real agent with buildah, runc and nginx, and a client over HTTPS.
+ * preview removes itself with its volume. A person with such a token may do what docs/reference/security.md lists.
+ * Method: one real agent with buildah, runc and nginx, and a client over HTTPS.
  *
  * Roles: certificates, deployer, hypervisor, nginx.
  */
@@ -9,7 +10,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, run, startCommand, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { get } from './load.ts'
 
@@ -123,4 +124,87 @@ t.test('the preview removes itself with the data of its volume, and the other ap
   t.same(rows.filter(({ name }) => name.includes(PREVIEW)), [])
   t.same([before, volumeFiles().length], [2, 1])
   t.same(await get(address, 'bank.test'), { status: 200, body: 'I am bank\n' })
+})
+
+/** A token's own application, one of its own that is admin-only, and another one. */
+const APPS = ['blog', 'vpn', 'bank']
+const tokens = { plain: '', granted: '' }
+const typeWith = async (token: string, line: string): Promise<CommandResult> =>
+  await run(line.replace(/ -- |$/, ' --timeout 60s$&').split(' '), undefined,
+    { env: { ...env, HIVEMIND_TOKEN: token }, input: 'x' })
+
+t.test('creating a token warns of the applications that lack a memory limit', async t => {
+  const more = join(project, 'more.yaml')
+  for (const [app, rights] of [['blog', ''], ['vpn', 'cap_add: [NET_ADMIN]']] as const) {
+    writeFileSync(more, `services: { web: { build: { dockerfile: bank.Dockerfile }, mem_limit: 64m, ${rights} } }`)
+    expectOk(await cluster.apply(file, ['-f', more, '-p', app, '--yes']))
+  }
+  const create = async (line: string): Promise<CommandResult> =>
+    expectOk(await cluster.run(`access-token create ${line} --permission deployer --hosts *.test`.split(' ')))
+  tokens.plain = (await create('plain --apps blog,vpn')).stdout.trim()
+  tokens.granted = (await create('granted --apps blog,vpn --grant exec,run')).stdout.trim()
+  t.strictSame((await create('wide --apps b*')).stderr.match(/warning: [^.]*/g),
+    ['warning: this token cannot change bank until its file limits these: memory of web'])
+})
+
+/** For each command, the outcomes in `APPS` without grants, and with `exec` and `run`. */
+const PERMISSIONS = [
+  ['app exec APP web -- sh -c true', 'ungranted ungranted ungranted', 'yes admin foreign'],
+  [`app cp APP web:/data/index.html ${env.HOME}`, 'ungranted ungranted ungranted', 'yes admin foreign'],
+  ['app forward APP web 0:80', 'ungranted ungranted ungranted', 'yes admin foreign'],
+  ['app run APP web -- sh -c true', 'ungranted ungranted ungranted', 'yes admin foreign'],
+  ['app env set APP KEY', 'yes admin foreign', 'yes admin foreign'],
+  ['app env list APP', 'yes yes foreign', 'yes yes foreign'],
+  ['app env unset APP KEY', 'yes admin foreign', 'yes admin foreign'],
+  ['why APP', 'yes yes foreign', 'yes yes foreign']
+] as const
+
+const REFUSALS = {
+  misadvised: /\broot\b|sudo/, ungranted: /created with --grant (exec|run)/, admin: /only an admin may/,
+  foreign: /only for the applications blog, vpn|in the applications of this token/
+}
+const refusalIn = (text: string): string => Object.entries(REFUSALS).find(([, form]) => form.test(text))?.[0] ?? text
+
+async function outcomeOf (token: string, line: string): Promise<string> {
+  if (line.startsWith('app forward')) return await forwardOutcome(token, line)
+  const { code, stderr } = await typeWith(token, line)
+  return code === 0 ? 'yes' : refusalIn(stderr)
+}
+
+async function forwardOutcome (token: string, line: string): Promise<string> {
+  const { child, written, ended } = startCommand(line.split(' '), 'pipe', { ...env, HIVEMIND_TOKEN: token })
+  const local = (): string | undefined => /(\S+) leads to/.exec(written())?.[1]
+  await until('the port or a refusal', async () => local() !== undefined || child.exitCode !== null)
+  const isServed = local() !== undefined && await fetch(`http://${local()}`).then(({ ok }) => ok, () => false)
+  child.kill('SIGINT')
+  await ended
+  return isServed ? 'yes' : refusalIn(written())
+}
+
+t.test('a deployer may do what the table of permissions says, and no refusal advises it to become root', async t => {
+  expectOk(await cluster.run(['app', 'env', 'set', 'vpn', 'KEY'], 'a', 'x'))
+  for (const [column, [name, token]] of Object.entries(tokens).entries()) {
+    for (const [line, ...expected] of PERMISSIONS) {
+      const found = await Promise.all(APPS.map(async app => await outcomeOf(token, line.replace('APP', app))))
+      t.equal(found.join(' '), expected[column], `${name}: ${line}`)
+    }
+  }
+})
+
+t.test('a deployer sees the problems of its own applications only', async t => {
+  await Promise.all(APPS.map(async app => await cluster.hivemind('app', 'scale', app, 'web=0')))
+  const objectsIn = ({ stdout }: CommandResult): string[] =>
+    JSON.parse(stdout).items.map(({ object }: { object: string }) => object).sort()
+  await until('the problems', async () => {
+    const objects = objectsIn(await cluster.run(['problems', '-o', 'json']))
+    return APPS.every(app => objects.includes(`route/${app}.test`))
+  })
+  for (const token of Object.values(tokens)) {
+    const listed = expectOk(await typeWith(token, 'problems --since 1h -o json'))
+    const objects = objectsIn(listed)
+    t.strictSame(objects.filter(one => one.startsWith('route/')), ['route/blog.test', 'route/vpn.test'])
+    t.strictSame(objects.filter(one => !/\b(blog|vpn)/.test(one)), [])
+    t.notMatch(listed.stdout, /bank/)
+  }
+  t.match(await typeWith(tokens.plain, 'why blog.test'), { code: 0, stdout: /scaled to 0 replicas/ })
 })
