@@ -141,6 +141,8 @@ async function * rows (
     if (!(error instanceof HivemindError)) throw error
     if (!gone.aborted) yield `${JSON.stringify({ node, problem: problemOf(error.details, call.request.id) })}\n`
   } finally { ended.abort() }
+  // When the agent stops, the client must not take the lines so far for the whole answer.
+  if (gone.aborted) throw new Error('the answer was interrupted')
 }
 
 function linesOf (call: AskCall, { node, part, error }: NodePart): string {
