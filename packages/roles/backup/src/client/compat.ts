@@ -1,12 +1,12 @@
-/** What the commands about backups do for clusters that still have release 0.1.2. */
+/** What the commands about backups do for a cluster whose upgrade is not finished. */
 import type { Client } from '@hivemind/api'
 import { isOlder } from '@hivemind/base'
 import { usageError } from '@hivemind/command'
 import { outdatedRoles } from '@hivemind/command/roles'
 
 /**
- * Release 0.1.2 makes no backups. The role would refuse too, but once it is enabled, no node can go back to that
- * release. So the client checks before it enables the role.
+ * Once the role is enabled with this release's manifest, no node can go back to an earlier release. So the client checks
+ * before it enables the role.
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
@@ -15,5 +15,5 @@ export async function requireFinishedUpgrade (client: Client): Promise<void> {
   if (old !== undefined)
     throw usageError(`${old.name} runs release ${old.version}`, 'Upgrade all nodes, and run hivemind upgrade finish.')
   if ((await outdatedRoles(client)).some(({ name }) => name === 'hypervisor'))
-    throw usageError('hypervisors make backups only after the upgrade is finished', 'Run hivemind upgrade finish.')
+    throw usageError('backups can be enabled only after the upgrade is finished', 'Run hivemind upgrade finish.')
 }
