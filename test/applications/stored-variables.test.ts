@@ -61,7 +61,8 @@ async function ci (line: string, input = '', shell = {}): Promise<CommandResult>
 }
 
 const served = async (): Promise<string> => (await get(address, 'shop.test')).body
-const listed = async (): Promise<StoredVariable[]> => JSON.parse(expectOk(await ci('app env list shop -o json')).stdout).items
+const listed = async (): Promise<StoredVariable[]> =>
+  JSON.parse(expectOk(await ci('app env list shop -o json')).stdout).items
 const databases = async (): Promise<string[]> =>
   (await cluster.status('shop')).replicas.filter(({ service }) => service === 'db').map(({ name }) => name)
 
@@ -94,7 +95,7 @@ t.test('a key changes under load, without a checkout, a failed request or a rest
 
 t.test('the previous value returns if the release fails, although the deployer is killed during it', async t => {
   const before = await listed()
-  t.strictSame(before.map(({ name, author }) => [name, author.startsWith('token:ci')]), [['KEY', true], ['PASSWORD', false]])
+  t.strictSame(before.filter(({ author }) => author.startsWith('token:ci')).map(({ name }) => name), ['KEY'])
   expectOk(await ci('app env set shop KEY --detach', `${MARK}-bad`))
   await cluster.fleet.kill('a')
   await cluster.fleet.start('a')

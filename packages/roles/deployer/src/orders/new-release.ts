@@ -111,7 +111,8 @@ export async function orderRelease (
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
   const draft = stored.complete(draftFor({ ...request, services, schedules }, application, parts))
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
-  const writes = writesFor({ ...head, ...stored.fields, number, ...authorshipOf(context) }, draft, parts, request, marks)
+  const fields = { ...head, ...stored.fields, number, ...authorshipOf(context) }
+  const writes = writesFor(fields, draft, parts, request, marks)
   const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
     (app.canaryPercent ?? canaryPercent) !== canaryPercent
   const changed = draft.changed || movesCanary

@@ -35,7 +35,10 @@ const web = (keys: string, rest = ''): string =>
 /** No ask of the real role gives a value away. */
 const withPeek = (role: Role): Role => ({
   ...role,
-  asks: { ...role.asks, peek: defineAsk(z.object({ name: z.string() }), async ({ name }, { secret }) => await secret(name)) }
+  asks: {
+    ...role.asks,
+    peek: defineAsk(z.object({ name: z.string() }), async ({ name }, { secret }) => await secret(name))
+  }
 })
 
 class Shop extends Deployer {
