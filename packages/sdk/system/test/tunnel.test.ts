@@ -1,5 +1,6 @@
 /** The two ends of a tunnel over a pair of streams, with a clock that the tests advance. */
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { duplexPair } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { mock } from 'node:test'
@@ -91,4 +92,26 @@ t.test('an error of the other end cannot claim success', async t => {
   const { client, far } = openEnd()
   far.write(encodeFrame(FRAME.failure, 0, Buffer.from('{"code":"HIVE_BUSY","message":"full","exit":0}')))
   await t.rejects(client.result, { code: 'HIVE_BUSY', message: 'full', details: { exit: 1 } })
+})
+
+t.test('an end that sends on and never reads its credits is cut off', async t => {
+  const [near, far] = duplexPair()
+  const client = new Tunnel(near, 'b')
+  near.cork() // Like a socket whose buffer is full.
+  const frames = Buffer.concat(Array(32).fill(encodeFrame(FRAME.data, 0, Buffer.alloc(BODY_BYTES_MAX))))
+  client.data.resume()
+  for (let round = 0; round < 200 && !client.signal.aborted; round++) {
+    far.write(frames)
+    await turn()
+  }
+  client.close()
+  await t.rejects(client.result, /b does not read its connection/)
+})
+
+t.test('an unread byte does not keep the chunk in which it came', async t => {
+  const { client, far } = openEnd()
+  const padding = encodeFrame(FRAME.heartbeat, 0, Buffer.alloc(60_000))
+  far.write(Buffer.concat([encodeFrame(FRAME.data, 0, Buffer.of(1)), padding]))
+  const [byte] = await once(client.data, 'data') as [Buffer]
+  t.equal(byte.buffer.byteLength, 1)
 })

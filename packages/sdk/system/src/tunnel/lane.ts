@@ -8,6 +8,9 @@ export const WINDOW_BYTES = 4 * 1024 * 1024
 const CREDIT_BYTES = WINDOW_BYTES / 16
 /** A frame counts for more than its bytes, so that the window also bounds the memory of many tiny ones. */
 const costOf = (body: Buffer): number => body.length + 256
+/** A slice keeps its whole chunk in memory, which the window does not count. */
+const detached = (body: Buffer): Buffer =>
+  body.buffer.byteLength > costOf(body) ? Buffer.from(new Uint8Array(body).buffer) : body
 
 /** Resolves when the connection has taken the frame, or has closed. */
 type Send = (type: number, body?: Buffer) => Promise<void>
@@ -37,7 +40,7 @@ export class Lane extends Duplex {
     else if (type === FRAME.data) {
       this.#peerCredit -= costOf(body)
       if (this.#peerCredit < 0) throw new Error('it has sent more than its window')
-      this.#enqueue(body)
+      this.#enqueue(detached(body))
     }
   }
 

@@ -16,6 +16,8 @@ import { Lane } from './lane.ts'
 const HEARTBEAT_MS = 3_000
 /** After this silence, the other end counts as lost. */
 export const SILENCE_MS = 45_000
+/** Both ends always read, so only a few frames wait for the connection: credits, heartbeats and notes. */
+const UNSENT_FRAMES_MAX = 1_024
 
 /** What an ask answers to offer a tunnel. The ticket is secret, and opens the tunnel once. */
 export interface TunnelOffer { readonly ticket: string }
@@ -37,6 +39,7 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
   readonly #heartbeat = setInterval(() => this.#beat(), HEARTBEAT_MS).unref()
   /** Counted in beats, so that a process that was suspended itself does not blame the other end. */
   #silentMs = 0
+  #unsentFrames = 0
 
   /** The other end, as errors name it. */
   readonly peer: string
@@ -84,10 +87,12 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
 
   async #send (...frame: Parameters<typeof encodeFrame>): Promise<void> {
     if (this.signal.aborted) return
+    if (++this.#unsentFrames > UNSENT_FRAMES_MAX) return this.close(cut(`${this.peer} does not read its connection`))
     const { promise, resolve } = Promise.withResolvers<unknown>()
     this.#connection.write(encodeFrame(...frame), resolve)
     this.signal.addEventListener('abort', resolve)
     await promise
+    this.#unsentFrames--
     this.signal.removeEventListener('abort', resolve)
   }
 

@@ -76,6 +76,7 @@ async function run (tunnel: Tunnel, serve: Serve, revoked: AbortSignal): Promise
   if (revoked.aborted) return tunnel.close()
   const closed = once(tunnel.signal, 'abort')
   revoked.addEventListener('abort', () => tunnel.close(), { signal: tunnel.signal })
+  tunnel.stderr.resume() // No client writes to this lane, but a modified one could fill a second window.
   try {
     await tunnel.finish(await serve(tunnel))
   } catch (error) {
