@@ -11,6 +11,7 @@ import { newCounters } from './connections/counters.ts'
 import { frameHandler, transportHandlers } from './connections/frame-receiver.ts'
 import { FrameSender } from './connections/frame-sender.ts'
 import { PeerConnections } from './connections/peer-connections.ts'
+import { TunnelConnections } from './connections/tunnel-connections.ts'
 import { AddressCheck, findAddressError } from './dialing/address-check.ts'
 import { probeAddresses } from './dialing/connect-probe.ts'
 import { connectAddress, PeerDialer } from './dialing/peer-dialer.ts'
@@ -43,7 +44,7 @@ class Libp2pNet implements Net {
   readonly #keepalive: Keepalive
   readonly #addressCheck: AddressCheck
   readonly #bulkConnections: BulkConnections
-  readonly #tunnelConnections: BulkConnections
+  readonly #tunnelConnections: TunnelConnections
   readonly #stalledConnections: StalledConnections
   readonly #broadcasts: Broadcasts
   #node: Awaited<ReturnType<typeof createNode>> | undefined
@@ -72,7 +73,7 @@ class Libp2pNet implements Net {
     })
     this.#keepalive = new Keepalive(this.self, this.#peers, events)
     this.#bulkConnections = new BulkConnections(this.#peers)
-    this.#tunnelConnections = new BulkConnections(this.#peers)
+    this.#tunnelConnections = new TunnelConnections(this.#peers)
     this.#addressCheck = new AddressCheck(this.#peers)
     this.#stalledConnections = new StalledConnections(this.#peers, events)
     this.#broadcasts = new Broadcasts(options.identity, this.#peers, events)

@@ -99,8 +99,10 @@ export const NET_LIMITS = {
   pullsMax: 8,
   /** Calls of a peer in progress per connection. The other half of its streams is for everything else. */
   callsMax: 16,
-  /** Tunnels to a peer. They have a connection of their own, so they take no streams from pulls and calls. */
+  /** Tunnels to a peer, on a connection of their own. */
   tunnelsMax: 28,
+  /** Tunnels to a peer that cannot be dialled: the streams that the other protocols leave of the shared connection. */
+  sharedTunnelsMax: 2,
   /** Inbound streams per connection of each other protocol: one, and one that replaces it. */
   streamsPerProtocolMax: 2,
   streamsMax: 32,

@@ -32,19 +32,24 @@ export class BulkConnections {
 
   /** @throws the reason of `signal`, even while dialling */
   async acquire (node: Dialer, peer: Peer, signal: AbortSignal): Promise<Lease> {
+    return await this.separate(node, peer, NET_LIMITS.bulkConnectionWaitMs, signal) ?? this.shared(peer)
+  }
+
+  /** Like `acquire`. @returns null instead of the shared connection */
+  async separate (node: Dialer, peer: Peer, waitMs: number, signal: AbortSignal): Promise<Lease | null> {
     const bulk = this.#connections.get(peer.id) ?? this.#dial(node, peer)
     const release = (): void => this.#release(peer.id, bulk)
     bulk.users++
     let connection: Connection | undefined
     try {
-      connection = await within(bulk.dialled, NET_LIMITS.bulkConnectionWaitMs, signal)
+      connection = await within(bulk.dialled, waitMs, signal)
     } catch (error) {
       release()
       throw error
     }
     if (connection?.status === 'open' && peer.open) return { connection, release }
     release()
-    return this.shared(peer)
+    return null
   }
 
   #dial (node: Dialer, peer: Peer): BulkConnection {

@@ -65,12 +65,18 @@ t.test('concurrent pulls share a connection, and each gets its own answer', asyn
   t.ok(isOpen(a, b))
 })
 
-t.test('a pull from a peer without an address uses the shared connection', async t => {
+/** `a` has dialled `b`, which knows no address of `a`. */
+async function withoutAddress (t: Test): Promise<{ a: TestNode, b: TestNode }> {
   const network = testNetwork(t)
   const [a, b] = [await network.start(), await network.start()]
   b.net.setPeers([peerOptions(a, { keepConnected: false, addresses: [] })])
   a.net.setPeers([peerOptions(b)])
   await network.until(() => isOpen(a, b) && isOpen(b, a))
+  return { a, b }
+}
+
+t.test('a pull from a peer without an address uses the shared connection', async t => {
+  const { a, b } = await withoutAddress(t)
   a.onPull = async (_request, stream) => await stream.write(new Uint8Array([3]))
   t.same(await readAll(b.net.pull(a.id, new Uint8Array([1]), never)), [new Uint8Array([3])])
 })
@@ -110,4 +116,19 @@ t.test('a pull can be aborted while its connection is dialled', async t => {
   abort.abort(new Error('enough'))
   await t.rejects(first, { message: 'enough' })
   t.notOk(accepted[0]?.closed)
+})
+
+t.test('a pool of tunnels has one connection of its own', async t => {
+  const { a, b, relay } = await relayed(t)
+  await Promise.all(Array.from({ length: 20 }, async () => await a.net.tunnel(b.id, Buffer.of(1), never)))
+  t.equal(relay.connections(), 2)
+})
+
+t.test('a peer that cannot be dialled gets two tunnels at a time', async t => {
+  const { a, b } = await withoutAddress(t)
+  const open = async () => await b.net.tunnel(a.id, Buffer.of(1), never)
+  const [first] = await Promise.all([open(), open()])
+  await t.rejects(open(), /only 2 tunnels/)
+  await once(first.destroy(), 'close')
+  await t.resolves(open())
 })
