@@ -15,6 +15,8 @@ import { CUT_OFF, checkAccess } from './authorisation.ts'
 
 /** How long a confirmation is valid, and thus how long a revoked token may still write on a node that is cut off. */
 const CONFIRMED_MS = 2_000
+/** How long a token keeps its tunnels on a node without a leader. An election takes far less. */
+const LEADERLESS_MS = 30_000
 const ASKS: ReadonlySet<RouteName> = new Set(['role-ask', 'role-look'])
 
 export class TokenAuthority {
@@ -51,6 +53,11 @@ export class TokenAuthority {
     const confirmed = { ...caller, permission, scope }
     checkAccess(confirmed, route)
     return confirmed
+  }
+
+  /** Whether this node has been cut off for too long to believe the token of an open tunnel. The socket needs none. */
+  hasLapsed ({ shown }: Pick<Caller, 'shown'>, tickMs: number): boolean {
+    return shown !== undefined && !this.#hasLeader() && this.#node.clusterStatus().ageTicks * tickMs > LEADERLESS_MS
   }
 
   /** On the socket, a call needs no token. The token's owner becomes the actor if the token permits the route too. */

@@ -240,7 +240,7 @@ function checkUnchanged (bytes: Buffer, text: string, line: RpcRequest): void {
   }
 }
 
-function rejectPrototypeKey (key: string, value: unknown): unknown {
+export function rejectPrototypeKey (key: string, value: unknown): unknown {
   if (key === '__proto__') throw new SyntaxError('__proto__ is not allowed as a key')
   return value
 }

@@ -105,12 +105,13 @@ function parsePart (part: string, schema: RouteRequest['params'] | undefined, gi
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST */
 export function parseDeadline (given: unknown, tickMs: number): number {
   if (given === undefined) return defaultDeadlineMs(tickMs)
-  const ms = Number(given)
+  const scalar = typeof given === 'object' ? Number.NaN : given // Converting an object from JSON can throw.
+  const ms = Number(scalar)
   if (Number.isInteger(ms) && ms >= 1 && ms <= DEADLINE_MS_MAX) return ms
   throw new HivemindError(
     errorOf(
       'HIVE_API_BAD_REQUEST',
-      `header ${DEADLINE_HEADER} is "${String(given).slice(0, 40)}"; expected 1 to ${DEADLINE_MS_MAX}`
+      `header ${DEADLINE_HEADER} is "${String(scalar).slice(0, 40)}"; expected 1 to ${DEADLINE_MS_MAX}`
     )
   )
 }

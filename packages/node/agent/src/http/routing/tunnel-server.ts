@@ -9,7 +9,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_LIMITS, errorOf, type Problem, type Reply } from '@hivemind/api'
-import { HivemindError, parseJson } from '@hivemind/base'
+import { checkParsed, HivemindError } from '@hivemind/base'
 import { SILENCE_MS, type TunnelOffer } from '@hivemind/system/tunnel'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { connectToRole, relay } from '../../calls/tunnel-relay.ts'
@@ -23,11 +23,13 @@ import { logCall, requestIdOf } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
 import { checkValueCount, countValues } from './json-limit.ts'
 import { admitCall, openStream } from './load-limits.ts'
-import type { RpcServerOptions } from './ndjson-rpc.ts'
+import { type RpcServerOptions, rejectPrototypeKey } from './ndjson-rpc.ts'
 import { endWithProblem } from './raw-problem.ts'
 import { carryOut, parseDeadline } from './router.ts'
 
 const ROUTE = 'role-ask'
+/** The time for the first message, during which the connection holds a part of the budget for bodies. */
+const FIRST_MESSAGE_MS = 10_000
 const server =
   new WebSocketServer({ noServer: true, clientTracking: false, maxPayload: API_LIMITS.tunnelMessageBytesMax })
 
@@ -38,6 +40,9 @@ export class TunnelConnection {
   readonly #id: string
   readonly #beganMs = performance.now()
   readonly #closed = new AbortController()
+  /** Resolved when the tunnel is open or the connection has closed. Until then, it counts as a call with a body. */
+  readonly #opening = Promise.withResolvers<void>()
+  #hasAsked = false
 
   constructor (options: RpcServerOptions, request: IncomingMessage) {
     this.#options = options
@@ -73,24 +78,28 @@ export class TunnelConnection {
     if (stopping.aborted) throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
     https.recognise(socket)
     socket.once('close', openStream(load, limits, this.#caller.actor))
-    socket.once('close', admitCall(load, limits, this.#caller.actor, API_LIMITS.tunnelMessageBytesMax))
+    void this.#opening.promise.then(admitCall(load, limits, this.#caller.actor, API_LIMITS.tunnelMessageBytesMax))
   }
 
-  /** Cut the connection when the agent stops, the caller loses its rights, or the client has been lost. */
+  /** Cut the connection when the agent stops, the caller loses its rights, or the client is lost or late. */
   #watch (): void {
     const { socket } = this.#request
+    const { tokens, tickMs, stopping } = this.#options.service
     let before = this.#holder()
-    let [bytesRead, silentMs] = [0, 0]
+    let [bytesRead, silentMs, ageMs] = [0, 0, 0]
     const timer = setInterval(() => {
       silentMs = socket.bytesRead === bytesRead ? silentMs + RECHECK_MS : 0
       bytesRead = socket.bytesRead
+      ageMs += RECHECK_MS
+      const isLate = this.#hasAsked ? silentMs > SILENCE_MS : ageMs >= FIRST_MESSAGE_MS
       const now = this.#holder()
-      if (silentMs > SILENCE_MS || hasLostRights(before, now)) socket.destroy()
+      if (isLate || hasLostRights(before, now) || tokens.hasLapsed(this.#caller, tickMs)) socket.destroy()
       before = now // This node may learn of a new token later than the voter that has accepted it.
     }, RECHECK_MS).unref()
-    this.#options.service.stopping.addEventListener('abort', () => socket.destroy(), { signal: this.#closed.signal })
+    stopping.addEventListener('abort', () => socket.destroy(), { signal: this.#closed.signal })
     socket.once('close', () => {
       clearInterval(timer)
+      this.#opening.resolve()
       this.#closed.abort()
     })
   }
@@ -109,6 +118,7 @@ export class TunnelConnection {
     client.on('error', () => client.terminate())
     try {
       const [message] = await once(client, 'message', { signal }) as [Buffer]
+      this.#hasAsked = true
       const { role: name, ask, input, on, deadlineMs } = parseRequest(message)
       params = { name, ask }
       const { node, ticket } = await this.#ask(params, { input, on }, deadlineMs)
@@ -116,6 +126,7 @@ export class TunnelConnection {
       client.send(JSON.stringify({ node }))
       relay(createWebSocketStream(client), toRole)
       if (signal.aborted) toRole.destroy()
+      this.#opening.resolve()
       this.#log(101)
     } catch (error) {
       if (client.readyState !== client.OPEN && !(error instanceof HivemindError)) return
@@ -165,7 +176,10 @@ export class TunnelConnection {
 function parseRequest (message: Buffer): Partial<Record<string, unknown>> {
   checkValueCount(countValues(message), ROUTE)
   try {
-    return Object(parseJson(message.toString())) as Partial<Record<string, unknown>>
+    const text = message.toString()
+    const request: unknown = JSON.parse(text, rejectPrototypeKey)
+    checkParsed(request, text)
+    return Object(request) as Partial<Record<string, unknown>>
   } catch (cause) {
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `first message: ${(cause as Error).message}`))
   }

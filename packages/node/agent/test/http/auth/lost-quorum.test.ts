@@ -27,3 +27,11 @@ t.test('the error of a role that has stopped working names the lost quorum', asy
   const query = async () => await handlers['role-look'](call as never)
   await t.rejects(query, { code: error.code, message: /now, and b is gone$/ })
 })
+
+t.test('the tunnel of a token outlasts an election but no outage, and one on the socket outlasts both', async t => {
+  const lapsedAfter = (ageTicks: number): boolean[] => {
+    const authority = new TokenAuthority({ clusterStatus: () => ({ leader: null, ageTicks }) } as never, null as never)
+    return [{ shown: { token: 'x', address: '::1' } }, {}].map(caller => authority.hasLapsed(caller, 1_000))
+  }
+  t.strictSame([lapsedAfter(30), lapsedAfter(31)], [[false, false], [true, false]])
+})

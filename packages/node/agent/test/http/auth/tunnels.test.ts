@@ -1,5 +1,6 @@
 /** Who gets the WebSocket of a tunnel. test/applications/tunnels.test.ts has tunnels that reach a role. */
 import { once } from 'node:events'
+import { mock } from 'node:test'
 import { connect, TUNNEL_PATH } from '@hivemind/api'
 import t from 'tap'
 import { WebSocket } from 'ws'
@@ -33,4 +34,24 @@ t.test('a tunnel counts as a stream, and ends when the agent stops', async t => 
 t.test('an invalid ask gets the error of the API', async t => {
   const { client } = await startServer(t)
   await t.rejects(client.openTunnel({ ...ASK, ask: '.commands' }), { code: 'HIVE_API_BAD_REQUEST' })
+})
+
+t.test('the first message is checked like a body', async t => {
+  const { socketPath } = await startServer(t)
+  for (const [field, why] of [['"input":{"__proto__":1}', /__proto__/], ['"deadlineMs":{"toString":1}', /deadline/]]) {
+    const socket = new WebSocket(`ws+unix:${socketPath}:${TUNNEL_PATH}`)
+    await once(socket, 'open')
+    socket.send(`{"role":"hypervisor","ask":"exec",${field}}`)
+    t.match(JSON.parse(String((await once(socket, 'message'))[0])).problem, { status: 400, detail: why })
+  }
+})
+
+t.test('a client that sends no first message is cut off after ten seconds', async t => {
+  const { socketPath } = await startServer(t)
+  mock.timers.enable({ apis: ['setInterval'] })
+  t.teardown(() => mock.timers.reset())
+  const socket = new WebSocket(`ws+unix:${socketPath}:${TUNNEL_PATH}`)
+  await once(socket, 'open')
+  mock.timers.tick(10_000)
+  await t.resolves(once(socket, 'close'))
 })
