@@ -13,6 +13,8 @@ export interface PackageFacts {
   readonly architecture: string
   /** Completes "the package ...". */
   readonly origin: string
+  /** The destination of the only machine that may use it. */
+  readonly onlyFor?: string
 }
 
 /** A package is built or fetched only when the user has agreed, and a machine needs it. */
@@ -21,9 +23,12 @@ export interface PackageSource extends PackageFacts { readonly load: () => Promi
 export const ARCHITECTURES: readonly string[] = ['amd64', 'arm64']
 
 /** The first package for the processor of a machine. Without one it is the first of all, which a plan then refuses. */
-export const sourceFor = <Source extends PackageFacts>(
-  { survey }: Surveyed, sources: readonly Source[]
-): Source | null => sources.find(({ architecture }) => architecture === survey.architecture) ?? sources[0] ?? null
+export function sourceFor<Source extends PackageFacts> (
+  { survey, destination }: Surveyed, sources: readonly Source[]
+): Source | null {
+  const usable = sources.filter(({ onlyFor = destination }) => onlyFor === destination)
+  return usable.find(({ architecture }) => architecture === survey.architecture) ?? usable[0] ?? null
+}
 
 /** Load each package that these machines need once. @returns the package of a machine among them */
 export async function loadPackages (

@@ -13,19 +13,24 @@ const MEMBERS = [member('a', { id: idOf('a') }), member('e', { id: idOf('e'), wa
 const KNOWN: KnownCluster = { id: idOf('ours'), members: MEMBERS, destinations: { [idOf('a')]: 'a', [idOf('e')]: 'e' } }
 
 /** `lists` is what its agent answers, if that runs. */
-interface Host { readonly address: string, readonly node?: string, readonly lists?: readonly Member[] }
+interface Host {
+  readonly address: string
+  readonly node?: string
+  readonly lists?: readonly Member[]
+  readonly cpu?: string
+  readonly hasPackage?: boolean
+}
 type Hosts = Readonly<Record<string, Host>>
 
 const a = { address: '10.0.0.1', node: 'a', lists: MEMBERS }
 const e = { address: '10.0.0.5', node: 'e', lists: MEMBERS }
 const fresh = { address: '10.0.0.6' }
 
-const surveyOf = (name: string, { address, node }: Host): string => [
-  `identity ${name}`, `clock ${Math.floor(Date.now() / 1_000)}`, 'architecture amd64', 'systemd yes', 'memory 4000000',
+const surveyOf = (name: string, { address, node, cpu = 'amd64', hasPackage = node !== undefined }: Host): string => [
+  `identity ${name}`, `clock ${Math.floor(Date.now() / 1_000)}`, `architecture ${cpu}`, 'systemd yes', 'memory 4000000',
   'disk 40000000', `address 2: eth0 inet ${address}/24`,
-  ...node === undefined ? [] : [
-    'installed hivemind', 'hivemind-installed 0.1.3', `member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`
-  ]
+  ...hasPackage ? ['installed hivemind', 'hivemind-installed 0.1.3'] : [],
+  ...node === undefined ? [] : [`member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`]
 ].join('\n')
 
 function toolsFor (hosts: Hosts): Tools {
@@ -57,6 +62,12 @@ t.test('the package and the join token come from a voter, also if a plain node s
     const { plan, gateway } = await setup(['e', 'fresh'], { a, e: liar, fresh }, known)
     t.strictSame([plan.nodes[1]?.source?.origin, gateway.destination], ['copied from a', 'a'])
   }
+})
+
+t.test('a machine that joins a cluster keeps its own package, and gives it to no other', async t => {
+  const hosts = { a, e, own: { address: '10.0.0.7', cpu: 'arm64', hasPackage: true }, bare: { ...fresh, cpu: 'arm64' } }
+  t.equal((await setup(['own'], hosts)).plan.nodes[0]?.needsHivemind, false)
+  await t.rejects(setup(['own', 'bare'], hosts), /bare: its processor is arm64, but the package copied from a/)
 })
 
 t.test('an upgrade takes its order and its backup from a voter', async t => {

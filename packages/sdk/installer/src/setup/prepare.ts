@@ -102,7 +102,8 @@ async function findShortages (named: readonly Machine[], more: readonly string[]
 
 /**
  * A voter's package, or else the checkout's, or else one that a new machine has already. The files of a plain node are
- * never copied: an attacker on it would become root on the new machines. Other releases than the cluster's come last.
+ * never copied: an attacker on it would become root on the new machines. It could also pose as a new machine, so in an
+ * existing cluster such a machine only keeps its own package. Other releases than the cluster's come last.
  */
 function findPackages (
   named: readonly Machine[],
@@ -113,7 +114,9 @@ function findPackages (
     machines.filter(({ survey }) => survey.packages.has('hivemind') && !survey.isUpgrading).map(installedPackage)
   const empty = named.filter(({ survey }) => survey.agent === null)
   const voters = cluster?.members.filter(isVoter).flatMap(voter => machineOf(voter, cluster.machines) ?? []) ?? []
-  const sources = [...installedOn(voters), ...built, ...installedOn(empty)]
+  const brought = empty.flatMap(machine =>
+    installedOn([machine]).map(source => cluster === null ? source : { ...source, onlyFor: machine.destination }))
+  const sources = [...installedOn(voters), ...built, ...brought]
   const rank = (source: PackageSource): number => runsReleaseOf(cluster?.members ?? [], source) ? 0 : 1
   return sources.sort((one, other) => rank(one) - rank(other))
 }
