@@ -23,6 +23,12 @@ const NODE_INTEGRITY: Readonly<Record<string, string>> = {
     'sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24kJ1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g=='
 }
 
+/** The SHA-256 of `bin/node` in those packages. npm has compared the one that is installed here with no pin. */
+const NODE_SHA256: Readonly<Record<Architecture, string>> = {
+  amd64: '7fde7b8afa198da66257f42ee2001d874c7355631e6d1579a5fb5ef1f246df4c',
+  arm64: '0f8949d1028f6d61506b2d5bc57e7e6fe893d7b1997509b7847294fc9c616584'
+}
+
 interface Pin { readonly name: string, readonly version: string, readonly integrity: string }
 
 interface Locked extends Omit<Pin, 'name'> {
@@ -41,9 +47,15 @@ export function nodePin (architecture: Architecture): Pin {
   throw new Error(`${import.meta.filename} lacks a hash; add that of: npm view ${name}@${version} dist.integrity`)
 }
 
-export const readNode = (architecture: Architecture): { readonly program: Buffer, readonly license: string } =>
-  withPackage(nodePin(architecture), join(ROOT, 'node_modules/node'), folder =>
-    ({ program: readFileSync(join(folder, 'bin/node')), license: readFileSync(join(folder, 'LICENSE'), 'utf8') }))
+/** @param parent - as for `withPackage` */
+export const readNode = (
+  architecture: Architecture, parent = join(ROOT, 'node_modules/node')
+): { readonly program: Buffer, readonly license: string } => withPackage(nodePin(architecture), parent, folder => {
+  const program = readFileSync(join(folder, 'bin/node'))
+  const [found, expected] = [hash('sha256', program), NODE_SHA256[architecture]]
+  if (found !== expected) throw new Error(`${folder}/bin/node has the hash ${found}, expected ${expected}`)
+  return { program, license: readFileSync(join(folder, 'LICENSE'), 'utf8') }
+})
 
 /**
  * Some libraries have an optional dependency for each platform. Replace those in a folder of `assemble` with the ones

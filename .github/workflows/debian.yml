@@ -21,7 +21,7 @@ jobs:
       # The upgrade tests build earlier releases from the history.
       - uses: actions/checkout@v6
         with: { fetch-depth: 0, persist-credentials: false }
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none }
       - run: npm install --global npm@11
       # hivemind refuses the code of a role that another account can change, such as the runner's.

@@ -19,7 +19,8 @@ jobs:
         with: { node-version: 24 }
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
-      - run: npm ci
+      # A script would install a Node that the lock file does not pin, and the build would run with it.
+      - run: npm ci --ignore-scripts
       - run: npm run package -- --all
       - uses: actions/upload-artifact@v6
         with: { name: packages, path: release, if-no-files-found: error }

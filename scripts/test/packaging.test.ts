@@ -9,7 +9,7 @@ import t from 'tap'
 import { create } from 'tar'
 import { debianArchive, type Entry } from '../../packaging/debian-archive.ts'
 import { readManifest } from '../../packaging/dependencies.ts'
-import { nodePin, withPackage } from '../../packaging/native-code.ts'
+import { nodePin, readNode, withPackage } from '../../packaging/native-code.ts'
 
 const FIELDS = 'Package: sample\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: sample\n'
 const CONTROL = new Map([['control', { mode: 0o644, content: Buffer.from(FIELDS) }]])
@@ -45,4 +45,10 @@ t.test('a fetched package is read only if it has the pinned hash', async t => {
     cwd, readManifest)
   t.strictSame(fetchAs(readFileSync(file)), manifest)
   t.throws(() => fetchAs(Buffer.from('another')), /has the hash sha512-.*, expected sha512-/)
+})
+
+t.test('an installed Node is packaged only if it has the pinned hash', async t => {
+  const { name, version } = nodePin('amd64')
+  const installed = { 'package.json': JSON.stringify({ name, version }), bin: { node: 'another' } }
+  t.throws(() => readNode('amd64', t.testdir({ node_modules: { [name]: installed } })), /bin\/node has the hash/)
 })

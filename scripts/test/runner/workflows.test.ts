@@ -53,3 +53,8 @@ t.test('the scripts of npm that they call exist', async t => {
   t.not(called.length, 0)
   t.strictSame(called.filter(name => !(name in scripts)), [])
 })
+
+t.test('the actions of third parties are named by their commit', async t => {
+  const used = jobs.flatMap(([, { steps = [] }]) => steps).flatMap(({ uses }) => uses ?? [])
+  t.strictSame(used.filter(name => !/^actions\/|@[0-9a-f]{40}$/.test(name)), [])
+})
