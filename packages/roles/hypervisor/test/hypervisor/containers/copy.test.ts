@@ -1,4 +1,5 @@
 /** Goal: a copy stays within the files, the rights and the memory of its container. Method: real containers. */
+import { execFileSync } from 'node:child_process'
 import { hash, randomBytes } from 'node:crypto'
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { Duplex, PassThrough, Readable } from 'node:stream'
@@ -123,6 +124,15 @@ t.test('a lost client leaves the old file, and no other', async t => {
   lost.abort()
   t.not(await error, '')
   t.equal(await inside('ls -A /kept; cat /kept/copy'), 'copy\nold\n')
+})
+
+t.test('the copier runs without the signal that opens a debugger', async t => {
+  const lost = new AbortController()
+  const { error } = await stalledCopy(lost.signal)
+  const children = execFileSync('ps', ['-ww', '-o', 'args=', '--ppid', String(process.pid)], { encoding: 'utf8' })
+  lost.abort()
+  await error
+  t.match(children, /--disable-sigusr1 .*copier/)
 })
 
 t.test('a copy does not keep its container from stopping', async t => {

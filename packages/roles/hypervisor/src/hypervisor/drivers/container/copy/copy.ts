@@ -19,6 +19,8 @@ import type { CopierOrder, CopierReport } from './copier.ts'
 const IS_SOURCE = import.meta.url.endsWith('.ts')
 const COPIER = [
   process.execPath, '--max-semi-space-size=1', '--max-old-space-size=256',
+  // An account of the node with the copier's uid may signal it, and would get its groups through the debugger.
+  '--disable-sigusr1',
   ...IS_SOURCE ? ['--conditions=hivemind-src'] : [],
   fileURLToPath(new URL(IS_SOURCE ? './copier.ts' : './copier.js', import.meta.url))
 ]
