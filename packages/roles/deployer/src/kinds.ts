@@ -170,7 +170,7 @@ export const RUN = defineKind('hivemind-run', {
 })
 export type Run = DefinitionOf<typeof RUN>
 
-/** All stored variables of an application after one change. Only its `state` changes. See `state/variable-sets.ts`. */
+/** All stored variables of an application after one change. Its values never change. See `state/variable-sets.ts`. */
 export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
   app,
   number: count('Counts the changes of its variables. The highest set that is stored holds.'),
@@ -179,6 +179,7 @@ export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
   release: z.int().min(1).optional().describe('Number of the release that tries it; absent if no service changes.'),
   changes: z.array(z.object({ names: z.array(z.string()), author: z.string(), isAdmin: z.boolean(), at: time('When') }))
     .describe('The names of the variables, grouped by who has last set them and when.'),
+  isAdminOnly: z.boolean().optional().describe('Whether only an admin may change its application, or could at its removal.'),
   ...secretUse.shape
 })
 export type VariableSet = DefinitionOf<typeof VARIABLE_SET>

@@ -118,7 +118,7 @@ export async function orderRelease (
   const changed = draft.changed || movesCanary
 
   const volumes = new VolumeIdentity(head.app, present, new Snapshot(view))
-  const needsAdmin = adminReasons(application, inventory.running, services)
+  const needsAdmin = [...adminReasons(application, inventory.running, services), ...stored.needsAdmin]
   // Somebody who may not change the application learns nothing about its values, or the external volumes that it names.
   const mayChange = isAdmin || needsAdmin.length === 0
   const findings = dataFindings(head.app, mayChange ? scaledServices(draft) : [], new Snapshot(view), head.at)

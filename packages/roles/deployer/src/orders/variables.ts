@@ -17,7 +17,7 @@ import { type Application, servicesOf } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
 import { type Inventory, inventoryOf } from '../state/inventory.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { namesIn, setsIn, setsOf } from '../state/variable-sets.ts'
+import { leftAdminReasons, namesIn, setsIn, setsOf } from '../state/variable-sets.ts'
 import { encodeValues, readTemplates, readVariables, type Variables } from '../variables/storage.ts'
 import { readServices, repeating } from './applications.ts'
 import { orderRelease } from './new-release.ts'
@@ -57,7 +57,15 @@ async function editVariables (edit: Edit, context: OrderContext, now: number): P
 
   const variables = edited(await readVariables(current, context), edit, context, now)
   const [text, number, assigned] = [encodeValues(variables), 1 + (all[0]?.number ?? 0), [...edit.assigned.keys()]]
-  const set: VariableSet = { app, number, state: 'pending', changes: variables.changes, ...newSecret(text) }
+  const isAdminOnly = current?.isAdminOnly === true && known.size > 0
+  const set: VariableSet = {
+    app,
+    number,
+    state: 'pending',
+    changes: variables.changes,
+    isAdminOnly,
+    ...newSecret(text)
+  }
   const answer = (plan: Plan): VariablesPlan => ({ ...plan, variables: [...assigned, ...removed].sort() })
   // The rights are checked before any value is compared, so that a refusal tells nothing about one.
   const admitted = await commitOrder(admission(set, assigned.length > 0, inventory, context), context, async () => {})
@@ -114,7 +122,7 @@ function admission (set: VariableSet, mayGrow: boolean, inventory: Inventory, co
       changed: true,
       services: [],
       exposed: [],
-      needsAdmin: [],
+      needsAdmin: leftAdminReasons(undefined, setsOf(app, undefined, inventory.rows(VARIABLE_SET.name)).current),
       notes: [],
       refusals
     }

@@ -10,7 +10,8 @@ import type { Draft, PrivateParts, WantedService } from '../releases/draft.ts'
 import { newSecret, type SecretStore } from '../secrets.ts'
 import { type Application, ownValue, predecessorsOf, servicesOf } from '../state/applications.ts'
 import type { Inventory } from '../state/inventory.ts'
-import { namesIn, type RecordedSet, setsOf } from '../state/variable-sets.ts'
+import { adminReasons } from '../state/rights.ts'
+import { leftAdminReasons, namesIn, type RecordedSet, setsOf } from '../state/variable-sets.ts'
 import type { View } from '../view.ts'
 import { Filler } from './filling.ts'
 import { encodeTemplates, readTemplates, readVariables, type Variables } from './storage.ts'
@@ -41,21 +42,29 @@ interface Present {
   readonly wanted: ReleaseTemplates | undefined
   readonly serving: ReleaseTemplates | undefined
   readonly keepsTemplates: boolean
+  readonly needsAdmin: readonly string[]
 }
 
 export async function fillVariables (
-  request: VariablesRequest, { applications, rows }: Inventory, context: SecretStore & { readonly view: View }
+  request: VariablesRequest, { applications, rows, running }: Inventory,
+  context: SecretStore & { readonly view: View, readonly caller: { readonly isAdmin: boolean } }
 ): Promise<ReleaseVariables> {
   const application = applications.get(request.app)
   const { app, releases } = application ?? {}
   const { current, onTrial } = setsOf(request.app, app, rows(VARIABLE_SET.name))
+  const needsAdmin = leftAdminReasons(app, current)
+  const mayRead = context.caller.isAdmin || [...needsAdmin, ...adminReasons(application, running)].length === 0
   const [variables, wanted, serving] = await Promise.all([
-    request.change?.variables ?? readVariables(current, context),
+    request.change?.variables ?? (mayRead ? readVariables(current, context) : blankVariables(current)),
     readTemplates(app && releases?.get(app.wanted), context), readTemplates(app && releases?.get(app.serving), context)
   ])
   const keepsTemplates = supportsVariables(context.view)
-  return new ReleaseVariables(request, { application, variables, onTrial, wanted, serving, keepsTemplates })
+  return new ReleaseVariables(request, { application, variables, onTrial, wanted, serving, keepsTemplates, needsAdmin })
 }
+
+/** With the real values, the limits on sizes would tell their lengths to a caller who may only plan. */
+const blankVariables = (set: RecordedSet | undefined): Variables =>
+  ({ changes: set?.changes ?? [], values: new Map(namesIn(set).map(name => [name, ''])) })
 
 export class ReleaseVariables {
   readonly services: readonly WantedService[]
@@ -75,6 +84,8 @@ export class ReleaseVariables {
     this.services = request.services.map(one => this.#filler.fill(one, this.#templates ?? {}))
     this.#kept = present.keepsTemplates ? this.#templates && keep(this.#templates, present) : undefined
   }
+
+  get needsAdmin (): readonly string[] { return this.#present.needsAdmin }
 
   get fields (): Pick<Release, 'templates'> { return this.#kept === undefined ? {} : { templates: this.#kept.use } }
 

@@ -271,3 +271,41 @@ t.test('a set that has passed stays after a removal but ends with a preview, whe
     t.equal(log.find(VARIABLE_SET.name, 'shop.1')?.definition['state'], isPreview ? 'ended' : 'stored', `seed ${seed}`)
   }
 })
+
+t.test('a set is marked while its application is admin-only, and keeps the mark after a removal', async t => {
+  const model = new Model(1)
+  const { client, log } = model
+  const isMarked = (): boolean => log.find(VARIABLE_SET.name, 'shop.1')?.definition['isAdminOnly'] === true
+  log.create(VARIABLE_SET.name, 'shop.1',
+    { app: 'shop', number: 1, state: 'stored', changes: [], secret: '', secretBytes: 0 })
+  for (const [index, privileged] of [true, false, true].entries()) {
+    client.apply({ web: privileged ? { rights: { privileged } } : {} })
+    await model.until(() => client.app.serving === index + 1 && isMarked() === privileged)
+  }
+  client.order({ removing: true })
+  await model.until(() => client.row === undefined)
+  t.ok(isMarked())
+})
+
+t.test('only an admin uses or changes the variables that an admin-only application has left', async t => {
+  const shop = start()
+  await shop.set({ KEY: 'secret' }, ADMIN)
+  const { definition } = shop.role.resources.find(({ kind }) => kind === VARIABLE_SET.name) ?? {}
+  shop.put(VARIABLE_SET.name, 'shop.1', { ...definition, isAdminOnly: true })
+  await shop.set({ MODE: 'slow' }, ADMIN)
+  await t.rejects(shop.ship(FILE), /only an admin .* removed admin-only application/)
+  await t.rejects(shop.order('env-unset', { variables: ['KEY', 'MODE'] }), /only an admin/)
+  await shop.ship(FILE, {}, ADMIN)
+  t.strictSame(await shop.seen(), { KEY: 'secret', MODE: 'slow' })
+})
+
+t.test("an operator's plan for an admin-only application does not depend on the length of a value", async t => {
+  const planWith = async (KEY: string): Promise<unknown> => {
+    const shop = start()
+    await shop.set({ KEY }, ADMIN)
+    await shop.ship(web('privileged: true'), {}, ADMIN)
+    const request = await shop.request(web(`environment: [A=${'$KEY'.repeat(40)}]`))
+    return await shop.role.ask('app-apply', request, { ...OPERATOR, dryRun: true })
+  }
+  t.strictSame(await planWith('x'.repeat(40_000)), await planWith('x'))
+})
