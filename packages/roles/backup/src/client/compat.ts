@@ -5,8 +5,8 @@ import { usageError } from '@hivemind/command'
 import { outdatedRoles } from '@hivemind/command/roles'
 
 /**
- * Once the role is enabled with this release's manifest, no node can go back to an earlier release. So the client checks
- * before it enables the role.
+ * Once the role is enabled with this release's manifest, no node can go back to an earlier release. So the client
+ * checks before it enables the role.
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */

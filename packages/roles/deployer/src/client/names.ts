@@ -7,6 +7,8 @@ import { dockerNameOf, labelOf } from '@hivemind/contracts'
  * `app remove 'shop-*'`, would remove `shop`.
  */
 const WHOLE_NAME = /^[a-z0-9]([^*?]*[a-z0-9])?$/i
+/** As `backup list` prints them. */
+const BACKUP_NAME = /^(app|volume|vm)\//
 
 export const applicationNameOf = (text: string): string => WHOLE_NAME.test(text) ? labelOf(dockerNameOf(text)) : text
 
@@ -16,7 +18,7 @@ export function normalizeOperands (
   return given.map((text, at) => {
     const { name } = operands[at] ?? operands.at(-1) ?? {}
     if (name === 'NAME' && at === 0 && command.startsWith('app ')) return applicationNameOf(text)
-    if (name === 'APP' && !/^(volume|vm)\//.test(text)) return applicationNameOf(text)
+    if (name === 'APP' && !BACKUP_NAME.test(text)) return applicationNameOf(text)
     return name === 'SERVICE' || name === 'SERVICE=COUNT' ? text.replace(/^[^=]+/, labelOf) : text
   })
 }
