@@ -78,9 +78,6 @@ export class ResticError extends Error {
     this.reason = reason
     this.stderr = stderr
   }
-
-  /** The message without restic's own words, which may have the address of the repository. */
-  get summary (): string { return this.stderr === '' ? this.message : this.message.replace(/: .*/s, '') }
 }
 
 export const isMissing = (error: unknown): boolean => error instanceof ResticError && error.reason === 'missing'

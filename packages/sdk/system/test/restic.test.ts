@@ -45,9 +45,3 @@ t.test('restic keeps its cache during a boot, and gets none of an earlier boot',
   t.equal(await restic(access, ['snapshots'], { cacheDir }), 'index\n')
   t.equal(readdirSync(cacheDir).length, 1)
 })
-
-t.test('the summary of an error does not have the address of the repository', async t => {
-  install('echo "Fatal: Get http://127.0.0.1/bucket: Access Denied" >&2; exit 1')
-  const { message, summary } = await restic(access, ['restore']).catch(error => error)
-  t.strictSame([message.includes('/bucket'), summary], [true, 'the server refuses the keys'])
-})

@@ -8,7 +8,7 @@ import { rm } from 'node:fs/promises'
 import { dirname, relative } from 'node:path'
 import type { Readable } from 'node:stream'
 import { type BackupJob, type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
-import { ResticError, type ResticOptions, restic, resticMessages, resticStream } from '@hivemind/system/restic'
+import { type ResticOptions, restic, resticMessages, resticStream } from '@hivemind/system/restic'
 import { type Digest, limitBytes } from '@hivemind/system/transfer'
 import * as z from 'zod'
 import type { ImageStore } from '../images/image-store.ts'
@@ -115,8 +115,7 @@ export class Repository {
     } catch (error) {
       this.use.signal.throwIfAborted()
       const { damaged, obstacle } = errors
-      if (obstacle !== undefined)
-        throw new ResticError(`a file that may be whole could not be restored: ${obstacle}`, 'other', obstacle)
+      if (obstacle !== undefined) throw new Error(`a file that may be whole could not be restored: ${obstacle}`)
       if (damaged === undefined) throw error
       // The objects of a disk that has just been unmounted are absent too.
       await restic(this.#access, ['cat', '--no-lock', 'config'], this.use)

@@ -6,7 +6,7 @@ import {
   DAMAGED_BACKUP, hasDisks, isFirstInstallation, RESTORE_PROGRESS, type RestoredFrom, type UnreadableFact
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { isDamaged, ResticError } from '@hivemind/system/restic'
+import { isDamaged } from '@hivemind/system/restic'
 import { isQemuMachine, isVolume, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type ReportProgress } from '../driver.ts'
 import { removeTree } from '../os/files.ts'
@@ -32,7 +32,6 @@ interface Cluster {
   readonly secret: (name: string) => Promise<string>
   readonly reportDamage: (secret: string) => void
   readonly find: (id: string) => Vm | null
-  readonly log: (level: 'warn', message: string) => void
 }
 
 /** It does not quote restic, whose words name files, and differ between attempts. */
@@ -82,11 +81,7 @@ export async function restoreGuest (
     await restoreDisks(repository, snapshot, place)
     return undefined
   } catch (error) {
-    if (isDamaged(error)) throw damageError(vm, salvage)
-    if (!(error instanceof ResticError)) throw error
-    // The error becomes a problem of the guest, which the deployers of its application see.
-    node.log('warn', `${vm.name}: ${error.message}`)
-    throw new Error(`${error.summary}; an operator finds more with hivemind role logs hypervisor`)
+    throw isDamaged(error) ? damageError(vm, salvage) : error
   } finally {
     clearInterval(watch)
     await removeTree(cacheDir)
