@@ -26,9 +26,6 @@ export const client: RoleClient = {
     'backup verify --app': async () => (await import('./commands/restore.ts')).verifyApplication,
     'access-token create --apps': async () => (await import('./cluster/token-warnings.ts')).checkScope
   },
-  operands: {
-    app: async () => (await import('./names.ts')).normalizeOperands,
-    backup: async () => (await import('./names.ts')).normalizeOperands
-  },
+  operands: { app: async () => (await import('./names.ts')).normalizeOperands },
   generatedSecrets: /^hivemind-deployer\./
 }

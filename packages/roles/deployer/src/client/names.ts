@@ -7,8 +7,6 @@ import { dockerNameOf, labelOf } from '@hivemind/contracts'
  * `app remove 'shop-*'`, would remove `shop`.
  */
 const WHOLE_NAME = /^[a-z0-9]([^*?]*[a-z0-9])?$/i
-/** As `backup list` prints them. */
-const BACKUP_NAME = /^(app|volume|vm)\//
 
 export const applicationNameOf = (text: string): string => WHOLE_NAME.test(text) ? labelOf(dockerNameOf(text)) : text
 
@@ -17,8 +15,8 @@ export function normalizeOperands (
 ): string[] {
   return given.map((text, at) => {
     const { name } = operands[at] ?? operands.at(-1) ?? {}
-    if (name === 'NAME' && at === 0 && command.startsWith('app ')) return applicationNameOf(text)
-    if (name === 'APP' && !BACKUP_NAME.test(text)) return applicationNameOf(text)
+    // `app backup` also takes volumes and machines, whose names may have dots and underscores.
+    if ((name === 'NAME' && at === 0) || (name === 'APP' && command !== 'app backup')) return applicationNameOf(text)
     return name === 'SERVICE' || name === 'SERVICE=COUNT' ? text.replace(/^[^=]+/, labelOf) : text
   })
 }

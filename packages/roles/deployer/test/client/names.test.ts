@@ -9,7 +9,7 @@ for (const [name, usage, given, expected] of [
   ['app exec', 'NAME SERVICE COMMAND', 'My_Shop my_db echo A_B', 'my-shop my-db echo A_B'],
   ['app scale', 'NAME SERVICE=COUNT', 'shop my_web=2 api.v2=1.5', 'shop my-web=2 api-v2=1.5'],
   ['app env', 'ACTION APP NAME', 'set My_Shop API_KEY', 'set my-shop API_KEY'],
-  ['backup list', 'APP', 'My_Shop', 'my-shop'],
+  ['app backup', 'APP', 'shop_data', 'shop_data'],
   ['app backup', 'APP', 'app/shop', 'app/shop'],
   ['app backup', 'APP', 'volume/shop.data', 'volume/shop.data']
 ] as const) {
