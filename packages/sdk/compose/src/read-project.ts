@@ -3,7 +3,7 @@ import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { applicationName, dockerNameOf, labelOf } from '@hivemind/contracts'
 import { compileServices } from './compile/services.ts'
 import { unsetVariableOf } from './compile/unset-variables.ts'
-import { Value } from './compile/value.ts'
+import { needsLocalValue, Value } from './compile/value.ts'
 import { Loader, readDocuments, withVariables } from './loading/load.ts'
 import { Boundary, type EnvFile, isFile, type Lookup, Sources } from './loading/sources.ts'
 import type { Project, ReadOptions } from './project.ts'
@@ -46,6 +46,11 @@ export function openProject (options: ReadOptions): OpenedProject {
   const lookup: Lookup = name => name === 'COMPOSE_PROJECT_NAME' ? given.dockerName : outer(name)
   const compile = (stored: readonly string[]): Project => {
     sources.stored = new Set(stored)
+    const choosingServices = { COMPOSE_FILE: options.files, COMPOSE_PROFILES: options.profiles }
+    for (const [name, typed = []] of Object.entries(choosingServices)) {
+      if (stored.includes(name) && typed.length === 0 && lookup(name) === undefined)
+        refuse({ file: sources.shown(first), line: 0 }, needsLocalValue(name))
+    }
     const tree = new Loader().load(documents, { sources, lookup, directory, projectDirectory: directory }) ??
       refuse({ file: sources.shown(first), line: 0 }, 'it is empty; expected "services:"')
     const root = new Value(tree, tree, sources)

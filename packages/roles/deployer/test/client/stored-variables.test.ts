@@ -114,11 +114,18 @@ t.test('a stored value wins on every way into a service, and the local one is no
 })
 
 t.test('a value that the command line needs must come from the shell', async t => {
-  for (const keys of ['command: serve $KEY', 'user: x${KEY:?}', 'build: { context: ., args: [KEY] }']) {
+  for (const keys of ['command: serve $KEY', 'user: x${KEY:?}', 'user: ${KEY:-x}', 'build: { context: ., args: [KEY] }']) {
     const files = withFiles(keys, { Dockerfile: '' })
     t.throws(() => read(files, { stored: ['KEY'] }), /compose\.yaml:4: .*set KEY in your shell or in \.env/)
     t.ok(read(files, { stored: ['KEY'], environment: { KEY: 'a' } }).notes
       .some(({ message }) => message.startsWith('this does not get the stored value of KEY')))
+  }
+})
+
+t.test('a stored variable that chooses files or profiles must come from the shell too', async t => {
+  for (const name of ['COMPOSE_FILE', 'COMPOSE_PROFILES']) {
+    t.throws(() => read(web(''), { stored: [name] }), new RegExp(`set ${name} in your shell`))
+    t.equal(read(web(''), { stored: [name], environment: { [name]: '' } }).services.length, 1)
   }
 })
 

@@ -20,6 +20,9 @@ const KEY_SHOWN_MAX = 80
 const TEMPLATED = /^(services\.\*\.environment(\.\*)?|(secrets|configs)\.\*\.(environment|content))$/
 const ONLY_TEMPLATED = 'stored variables reach only "environment", "env_file", secrets and configs'
 
+export const needsLocalValue = (name: string): string =>
+  `set ${name} in your shell or in .env, because ${ONLY_TEMPLATED}`
+
 export interface Unread {
   readonly value: Value
   readonly name: string
@@ -69,8 +72,7 @@ export class Value {
     const { stored, variables } = this.#sources
     variables.use([...this.#path, ...entry], gaps.filter(name => !stored.has(name)))
     const needed = gaps.find(name => stored.has(name))
-    if (needed !== undefined && !TEMPLATED.test(this.pattern))
-      this.reject(`set ${needed} in your shell or in .env, because ${ONLY_TEMPLATED}`)
+    if (needed !== undefined && !TEMPLATED.test(this.pattern)) this.reject(needsLocalValue(needed))
   }
 
   /** Declare that the value is missing altogether, because it only names a variable that is not set. */
@@ -117,9 +119,12 @@ export class Value {
   scalar (): Scalar | undefined {
     if (!this.#is('scalar', 'a text or a number') || this.#tree?.kind !== 'scalar') return undefined
     this.lacks(this.#tree.gaps ?? [])
-    const { name } = referencesIn(this.#tree.template).find(({ name }) => this.#sources.stored.has(name)) ?? {}
-    if (name !== undefined && !TEMPLATED.test(this.pattern))
-      this.note(`this does not get the stored value of ${name}, because ${ONLY_TEMPLATED}`)
+    const stored = referencesIn(this.#tree.template).filter(({ name }) => this.#sources.stored.has(name))
+    for (const { name, given } of TEMPLATED.test(this.pattern) ? [] : stored) {
+      // A default of the file, such as a password for development, must not take the place of the stored value.
+      if (given === undefined) this.reject(needsLocalValue(name))
+      else this.note(`this does not get the stored value of ${name}, because ${ONLY_TEMPLATED}`)
+    }
     return this.#tree
   }
 
