@@ -42,7 +42,8 @@ export async function chooseBuilder (
   const working = first === 'docker' && !await dockerWorks(env)
     ? [second, ...others] as const
     : [first, second, ...others] as const
-  for (const builder of working) {
+  // An image in Docker proves least, because `docker compose build` gives its own the same name.
+  for (const builder of working.filter(name => name !== 'docker')) {
     for (const tag of tags)
       if (await probe(builder, ['inspect', '--type=image', '--', tag], env) !== undefined) return builder
   }
