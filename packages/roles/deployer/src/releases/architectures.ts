@@ -41,12 +41,14 @@ export function chooseArchitectures (
     const offered = nodes.map(({ id }) => cluster.nodeArchitecture(id))
     // A pool may get other machines, and a node that has not reported may have any processor.
     const isOpen = nodes.length === 0 || group.some(({ spec }) => spec.pool !== undefined)
-    const candidates = [...inUse(app, group, cluster), ...byCount(nodes, cluster), ...group.flatMap(one => one.allowed)]
-      .filter(name => isOpen || offered.some(one => fitsArchitecture(one, name)))
     const required = group.filter(({ isOptional }) => !isOptional)
+    const known = byCount(nodes, cluster)
+    const wished = (known.length === 0 ? group : required).flatMap(({ allowed }) => allowed)
+    const candidates = [...inUse(app, group, cluster), ...known, ...wished]
+      .filter(name => isOpen || offered.some(one => fitsArchitecture(one, name)))
     const best = firstAllowed(candidates, group) ?? firstAllowed(candidates, required)
     if (best !== undefined) for (const { name } of group) chosen.push([name, best])
-    else if (candidates.length > 0) refusals.push(refusalOf(required, byCount(nodes, cluster)))
+    else if (candidates.length > 0) refusals.push(refusalOf(required, known))
   }
   return { chosen, refusals }
 }

@@ -36,6 +36,7 @@ t.test('a new service gets the processor of most nodes that its file allows', as
     [MIXED, { web: { ...MOUNTS, allowed: ['amd64'] }, db: MOUNTS }, 'web amd64, db amd64'],
     [ARM, { web: { allowed: ['amd64', 'arm64'] } }, 'web arm64'],
     [ARM, { web: { allowed: ['amd64'], isOptional: true } }, 'web arm64'],
+    [['arm64'], { web: { allowed: ['amd64'], isOptional: true } }, 'web arm64'],
     [['arm64'], { web: { allowed: ['amd64'] } }, 'web amd64'],
     [ARM, { web: { allowed: ['amd64'] } }, 'service web is for amd64, but its nodes have arm64 processors'],
     [MIXED, { web: { ...MOUNTS, allowed: ['amd64'] }, db: { ...MOUNTS, allowed: ['arm64'] } },
