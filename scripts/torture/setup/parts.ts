@@ -109,7 +109,8 @@ export const cutEachStep: Part = async (site, { say, packageOf }) => {
   doesNotMatch(readFileSync(join(site.home, 'command-lines'), 'utf8'), SECRET)
   for (const name of NAMES) {
     doesNotMatch(site.on(name).run('{ journalctl; cat /var/log/*; hivemind log export; } 2>&1 | grep -a hm._ || :'), SECRET)
-    equal(site.on(name).try('systemctl is-enabled nginx; dpkg --audit; ls /var/tmp | grep ^tmp'), 'disabled')
+    const leftovers = 'dpkg --audit; ls /var/tmp | grep -e ^tmp -e ^hivemind-setup'
+    equal(site.on(name).try(`systemctl is-enabled nginx; ${leftovers}`), 'disabled')
   }
   writeFileSync(join(site.home, 'recovery.key'), keys.join())
   site.on('a').run('echo value | hivemind secret set example')
