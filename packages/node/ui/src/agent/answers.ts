@@ -59,7 +59,12 @@ export interface VolumeRow {
   readonly copy?: string
 }
 
-export interface OutputLine { readonly time?: string, readonly replica?: string, readonly text: string }
+export interface OutputLine {
+  readonly time?: string
+  readonly replica?: string
+  readonly text: string
+  readonly partial?: boolean
+}
 
 export interface HypervisorRow {
   readonly name: string

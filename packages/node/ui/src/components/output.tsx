@@ -36,8 +36,8 @@ export function Output ({ query, command, aside }: OutputProps): JSX.Element {
 
 const END_PX = 8
 
-const lineText = ({ time, replica, text }: OutputLine): string =>
-  [time && clockText(Date.parse(time)), replica, text].filter(Boolean).join('  ')
+const lineText = ({ time, replica, text, partial }: OutputLine): string =>
+  [time && clockText(Date.parse(time)), replica, text, partial && '[line continues]'].filter(Boolean).join('  ')
 
 /** The view follows the end of the output, and pauses when the user scrolls up or begins to select text. */
 function Lines ({ latest }: { readonly latest: readonly OutputLine[] }): JSX.Element {
