@@ -108,6 +108,7 @@ t.test('the previous value returns if the release fails, although the deployer i
 t.test('no value is in an output, an error, a log, an export or a command line', async t => {
   t.equal((await ci(`app env set shop KEY=${MARK}`)).code, 2)
   t.equal((await ci('app env set shop --file -', `KEY="${MARK}`)).code, 2)
+  t.match(await ci('app env set shop --file -', 'URL=db://$PASSWORD'), { code: 2, stderr: /a stored variable.*: URL/ })
   t.match(await ci('app env set bank KEY', MARK), { stderr: /only for the applications shop/ })
   const [agent = '', audit = ''] =
     ['agent.log', 'audit.log'].map(name => readFileSync(join(cluster.living.dataDir, name), 'utf8'))

@@ -1,7 +1,7 @@
 /** The part of every new release that is about stored variables: it fills them in, and checks that none goes wrong. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  APPLICATION_LIMITS, givenNames, type ReleaseTemplates, type Templating, withoutGiven
+  APPLICATION_LIMITS, givenNames, type ReleaseTemplates, referencesOf, type Templating, withoutGiven
 } from '@hivemind/contracts'
 import { supportsVariables } from '../compat.ts'
 import { type Release, type SecretUse, VARIABLE_SET } from '../kinds.ts'
@@ -124,6 +124,8 @@ export class ReleaseVariables {
       ...listed('these variables were unset since the files were read, so try again',
         templating.stored?.filter(name => !this.#stored.has(name)) ?? []),
       ...listed('the file requires a value for these variables', [...required]),
+      ...listed(`that release uses variables that have no value now, so store them with hivemind app env set ${app}`,
+        origin === 'rollback' ? this.#emptiedVariables() : []),
       ...this.#kept === undefined && this.#stored.size > 0
         ? ['the environments of its services are too large for stored variables: move long values into secret files']
         : [],
@@ -151,6 +153,18 @@ export class ReleaseVariables {
         change?.assigned.filter(name => !used.has(name)) ?? []),
       ...listed('these variables have no value', origin === 'restart' ? [] : [...unset].sort())
     ]
+  }
+
+  /** The variables that an earlier release would lack. Those that the serving one lacks too were unset on purpose. */
+  #emptiedVariables (): string[] {
+    const { variables, serving = {} } = this.#present
+    const open = Object.values(serving).flatMap(referencesOf).filter(({ given }) => given === undefined)
+    const unset = this.#request.services.flatMap(service => {
+      const filler = new Filler(variables.values)
+      const filled = filler.fill(service, this.#templates ?? {})
+      return isDeepStrictEqual(filled.private, service.private) ? [] : [...filler.unset]
+    })
+    return [...new Set(unset).difference(new Set(open.map(({ name }) => name)))]
   }
 
   #servingPart (service: string, parts: PrivateParts) {

@@ -156,6 +156,17 @@ t.test('a rollback keeps the stored values of today, and takes the others back',
   t.strictSame(await shop.seen(), { KEY: 'rotated', MODE: 'one' })
 })
 
+t.test('a rollback is refused if it would empty a variable that was unset since', async t => {
+  const shop = start()
+  await shop.set({ OLD: 'a', NEW: 'b' })
+  for (const name of ['OLD', 'NEW']) await shop.ship(web(`environment: [KEY=$${name}, OPTIONAL]`))
+  shop.pass(await shop.order('env-unset', { variables: ['OLD'] }))
+  await t.rejects(shop.order('rollback'), /have no value now.*: OLD$/m)
+  shop.pass(await shop.set({ OLD: 'c' }))
+  shop.pass(await shop.order('rollback'))
+  t.strictSame(await shop.seen(), { KEY: 'c' })
+})
+
 t.test('the previous value returns if the release fails, or is ended by a rollback', async t => {
   for (const isFailure of [true, false]) {
     const shop = start()

@@ -63,11 +63,14 @@ function fillReference ({ name, operator, operand = [], given }: Reference, fill
 export const referencesIn = (parts: Template = []): Reference[] => parts.flatMap(part =>
   typeof part === 'string' ? [] : [part, ...referencesIn(part.operand), ...referencesIn(part.given)])
 
+export const referencesOf = ({ environment, secrets }: ServiceTemplates): Reference[] =>
+  [secrets, ...environment.map(({ entries }) => entries)].flatMap(entries => Object.values(entries))
+    .flatMap(parts => referencesIn(parts))
+
 /** The names of the variables that have a value from the shell or an env file. */
-export const givenNames = ({ environment, secrets }: ServiceTemplates): string[] => [
-  ...[secrets, ...environment.map(({ entries }) => entries)].flatMap(entries => Object.values(entries))
-    .flatMap(parts => referencesIn(parts)).flatMap(({ name, given }) => given === undefined ? [] : name),
-  ...environment.flatMap(({ entries, isDotEnv }) => isDotEnv ? Object.keys(entries) : [])
+export const givenNames = (templates: ServiceTemplates): string[] => [
+  ...referencesOf(templates).flatMap(({ name, given }) => given === undefined ? [] : name),
+  ...templates.environment.flatMap(({ entries, isDotEnv }) => isDotEnv ? Object.keys(entries) : [])
 ]
 
 /** Forget the values that the shell and env files have given to some variables. */

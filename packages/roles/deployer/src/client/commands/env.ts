@@ -9,7 +9,7 @@ import { NO_STORED_VARIABLES } from '../../compat.ts'
 import { listed, someOf } from '../../lists.ts'
 import { enableRoles } from '../cluster/needed-roles.ts'
 import { askDeployer } from '../cluster/requests.ts'
-import { fetchVariables, storesVariables } from '../cluster/stored-variables.ts'
+import { fetchStoredNames, fetchVariables, storesVariables } from '../cluster/stored-variables.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 
 const options = {
@@ -83,7 +83,7 @@ async function set (
   if (names.length !== (file === undefined ? 1 : 0))
     throw usageError('expected either the name of one variable, or --file with an env file', VALUE_HINT)
   const variables =
-    file === undefined ? [{ name, value: await readValue(context, name) }] : await readFile(context, file)
+    file === undefined ? [{ name, value: await readValue(context, name) }] : await readFile(context, app, file)
   const code = given['dry-run'] ? EXIT.ok : await enableRoles(context, [], { yes, 'agree-terms': false })
   return code === EXIT.ok ? await order(context, 'set', { name: app, variables }, given) : code
 }
@@ -95,7 +95,8 @@ async function readValue (context: Context, name: string): Promise<string> {
   return new TextDecoder().decode(bytes)
 }
 
-async function readFile ({ io, progress }: Context, file: string): Promise<EnvSetRequest['variables']> {
+async function readFile (context: Context, app: string, file: string): Promise<EnvSetRequest['variables']> {
+  const { io, progress } = context
   const { readEnvFile } = await import('@hivemind/compose')
   const { values, gaps, templates } = readEnvFile(file, { directory: process.cwd(), environment: io.env })
   if (values.size === 0)
@@ -104,6 +105,12 @@ async function readFile ({ io, progress }: Context, file: string): Promise<EnvSe
   const { incomplete = [], derived = [] } = Object.groupBy(
     [...values.keys()].filter(name => referencesIn(templates.get(name)).length > 0),
     name => gaps.get(name)?.length ? 'incomplete' : 'derived')
+  const stored = incomplete.length === 0 ? [] : await fetchStoredNames(context, app)
+  const needingStored = incomplete.filter(name => gaps.get(name)?.some(gap => stored.includes(gap)))
+  if (needingStored.length > 0) {
+    throw usageError(`these values name a stored variable, which this machine cannot read: ${someOf(needingStored)}`,
+      'Put such a value together under "environment" of the Compose file, where it follows the stored variable.')
+  }
   const remarks = [
     ...listed('warning: in these values, a $ names a variable that is not set; single quotes keep a $', incomplete),
     ...listed('note: these are stored as they expand now, and will not follow the variables in them', derived),
