@@ -64,7 +64,7 @@ t.test('read-only mounts and dropped capabilities hold for a copy', async t => {
 })
 
 t.test('wrong paths are named', async t => {
-  t.match(await copy('my_web:/none', home), { code: 1, stderr: /\/none: no such file/ })
+  t.match(await copy('my_web:/none', home), { code: 5, stderr: /\/none: no such file/ })
   t.match(await copy('my_web:/app', `${home}/site/page`), { code: 1, stderr: /page exists, and is no folder/ })
   t.match(await copy('my_web:/app', 'my_web:/site'), { code: 2, stderr: /exactly one/ })
 })

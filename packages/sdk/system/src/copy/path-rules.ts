@@ -14,7 +14,7 @@ export function findSource (tree: FileTree, path: string, followsLink: boolean):
   const source =
     followsLink || namesFolder(path) ? tree.resolve(path) : join(tree.resolve(dirname(path)), basename(path))
   const found = statusOf(tree, source)
-  if (found === undefined) throw new Error(`${path}: no such file or directory`)
+  if (found === undefined) throw Object.assign(new Error(`${path}: no such file or directory`), { code: 'ENOENT' })
   if (namesFolder(path) && !found.isDirectory()) throw new Error(`${path} is no folder`)
   return source
 }

@@ -21,7 +21,12 @@ export interface CopierOrder {
 }
 
 /** It writes one in each line. */
-export interface CopierReport { readonly partial?: string, readonly copied?: Copied, readonly error?: string }
+export interface CopierReport {
+  readonly partial?: string
+  readonly copied?: Copied
+  readonly error?: string
+  readonly isMissing?: boolean
+}
 
 const report = (value: CopierReport): void => writeFileSync(REPORTS, `${JSON.stringify(value)}\n`)
 
@@ -60,6 +65,7 @@ try {
   } else for (const chunk of sendFiles(tree, request.path, request.followsLink)) writeFileSync(STDOUT, chunk)
 } catch (error) {
   const { code, message } = error as NodeJS.ErrnoException
-  report({ error: code === 'EACCES' ? `${message} for user ${process.getuid?.()}; --user names another` : message })
+  const advice = code === 'EACCES' ? ` for user ${process.getuid?.()}; --user names another` : ''
+  report({ error: message + advice, isMissing: code === 'ENOENT' })
   process.exitCode = 1
 }

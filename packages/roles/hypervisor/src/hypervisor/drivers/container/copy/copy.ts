@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import type { Duplex, Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { CopyRequest } from '@hivemind/contracts'
+import { notFound } from '@hivemind/role'
 import type { Copied } from '@hivemind/system/copy'
 import { memberFileOf } from '../../../os/cgroups.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
@@ -41,13 +42,14 @@ export async function copyFiles (place: GuestPlace, request: CopyRequest, client
   try {
     if (!isAlive(run)) throw stopped // Another process may have got the pid since the first check.
     const copier = startCopier(place, { request, group }, root)
-    const { code, partial, copied = null, error } =
+    const { code, partial, copied = null, error, isMissing } =
       await supervise(copier, client.data, () => isAlive(run) && !client.signal.aborted)
     // If the container has moved the file, it is the container's to remove.
     if (code === null && partial !== undefined) await removeFile(root, partial).catch(() => {})
     // The mounts of a container end with it, so the copier may have seen empty folders instead of volumes.
     if (!isAlive(run)) throw stopped
     if (code === 0) return copied
+    if (error !== undefined && isMissing === true && request.direction === 'out') throw notFound(error)
     throw new Error(error ?? (code === null
       ? 'the copy was killed, probably for lack of memory; files in a tmpfs count as memory of the container'
       : `the copy has ended with exit code ${code}; the log of the node says why`))
