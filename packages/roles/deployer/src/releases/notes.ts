@@ -6,7 +6,9 @@ import type { MemberRow } from '@hivemind/role'
 import { isLegacySpec } from '../compat.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
-import { type Application, type ServiceVersion, servicesOf, sharesNetwork } from '../state/applications.ts'
+import {
+  type Application, predecessorsOf, type ServiceVersion, servicesOf, sharesNetwork
+} from '../state/applications.ts'
 import { currentRelease, isUnderway } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import type { Draft, DraftedService } from './draft.ts'
@@ -23,7 +25,8 @@ const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolea
 /** The services that are unavailable during the rollout. */
 function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
   const updates = services.flatMap(({ name, spec, keeps }) => {
-    const before = serving.find(one => one.name === name)
+    const before = predecessorsOf(name, serving, services)
+      .find(one => one.name === name || !volumesOf([one]).isDisjointFrom(volumesOf([{ spec }])))
     return before === undefined || before.number === keeps || spec.job ? [] : [{ name, spec, before: before.spec }]
   })
   const forVolumes = updates.filter(({ before, spec }) => stopsForVolumes(before, spec))

@@ -69,6 +69,7 @@ t.test('the plan names the services that stop first', async t => {
     deployer.put('vm', `volume.shop_${name}`, volumeDefinition(), { [APPLICATION_TAG]: 'shop' })
   t.match(await notesFor(alone(2)), /stop before they start again: web\n.*"concurrent: true": web/)
   t.match(await notesFor(concurrent(2)), /stop before they start again: web$/m)
+  t.match((await deployer.plan({ site: alone(2), reader })).notes.join('\n'), /serve no requests meanwhile.*: site$/m)
   await deployer.deploy({ web: concurrent(2), reader })
   t.notMatch(await notesFor(concurrent(3)), /stop before/)
 })
