@@ -26,7 +26,7 @@ const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolea
 function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
   const updates = services.flatMap(({ name, spec, keeps }) => {
     const before = predecessorsOf(name, serving, services)
-      .find(one => one.name === name || !volumesOf([one]).isDisjointFrom(volumesOf([{ spec }])))
+      .find(one => one.name === name || spec.volumes.some(volume => volumesOf([one]).has(volume.name)))
     return before === undefined || before.number === keeps || spec.job ? [] : [{ name, spec, before: before.spec }]
   })
   const forVolumes = updates.filter(({ before, spec }) => stopsForVolumes(before, spec))

@@ -158,13 +158,13 @@ export class ReleaseVariables {
   /** The variables that an earlier release would lack. Those that the serving one lacks too were unset on purpose. */
   #emptiedVariables (): string[] {
     const { variables, serving = {} } = this.#present
-    const open = Object.values(serving).flatMap(referencesOf).filter(({ given }) => given === undefined)
+    const open = new Set(Object.values(serving).flatMap(referencesOf).flatMap(({ name, given }) => given ? [] : name))
     const unset = this.#request.services.flatMap(service => {
       const filler = new Filler(variables.values)
       const filled = filler.fill(service, this.#templates ?? {})
       return isDeepStrictEqual(filled.private, service.private) ? [] : [...filler.unset]
     })
-    return [...new Set(unset).difference(new Set(open.map(({ name }) => name)))]
+    return [...new Set(unset)].filter(name => !open.has(name))
   }
 
   #servingPart (service: string, parts: PrivateParts) {
