@@ -19,14 +19,14 @@ const CLOSED_FIELDS: Readonly<Record<string, string>> = {
   certificate: 'source automatic issuer issuedAt expiresAt fingerprint secret account ordering orderedAt nextAt ' +
     'failures problem challenges',
   'hivemind-shadow': 'credentials adminTargets held since report',
-  image: 'sha256 bytes format sizeMiB parameters layers volumes source',
+  image: 'sha256 bytes format sizeMiB parameters layers volumes source architecture',
   network: 'isolated sealed',
   pool: 'provider image sshKeys firewall network ports refresh',
   route: 'overridden adminTargets inheritedTargets',
   user: 'suspended suspendedUntil',
   vm: 'userData command environment entrypoint runAs workdir healthCheck commonProcessor placed moveTo move moved ' +
     'imported restored replaces replaced follows resumes followed problem task stamp made adopted removed replica ' +
-    'secret ready exit grows copy'
+    'secret ready exit grows copy architecture'
 }
 const CLOSED_KINDS = [
   'fence', 'hivemind-app', 'hivemind-backup-job', 'hivemind-backup-record', 'hivemind-backup-repository',
