@@ -95,16 +95,6 @@ t.test('a streamed answer appears as it comes, and ends with its caller', async 
     await out('a', ['role', 'ask', 'gate', 'watchers']) === '0\n')
 })
 
-t.test('a streamed answer fails when its agent stops', async t => {
-  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', fleet.agent('b').dataDir])
-  await until('the first value', async () => watching.written() === 'open\n')
-  await out('b', ['agent', 'stop'])
-  await watching.ended
-  t.equal(watching.child.exitCode, 3)
-  t.match(watching.written(), /the agent closed the connection within the answer/)
-  await fleet.start('b')
-})
-
 t.test('commands, output and facts of a role are available on every node', async t => {
   t.equal(await out('b', ['gate', 'where']), 'NODE\nc\n')
   t.match(await out('b', ['gate', 'where', '--help']), /Show where the gate is[\s\S]*--loud/)
@@ -117,6 +107,16 @@ t.test('commands, output and facts of a role are available on every node', async
   t.match(await out('b', ['role', 'show', 'gate']), /c +ready/)
   const taken = await fleet.run('a', ['role', 'enable', write('node', EVERY, GATE)])
   t.match(taken.stderr, /HIVE_ROLE_MANIFEST: .*"hivemind node" is built in/)
+})
+
+t.test('a streamed answer fails when its agent stops', async t => {
+  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', fleet.agent('b').dataDir])
+  await until('the first value', async () => watching.written().startsWith('closed\n'))
+  await out('b', ['agent', 'stop'])
+  await watching.ended
+  t.equal(watching.child.exitCode, 3)
+  t.match(watching.written(), /the agent closed the connection within the answer/)
+  await fleet.start('b')
 })
 
 t.test('a role follows the tags of nodes, and a token gives a new node its tags', async t => {
