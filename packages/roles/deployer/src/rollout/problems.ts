@@ -197,7 +197,7 @@ function remedyFor (
   const home = sources.find(({ disk }) => disk.state === 'intact')
   const found = snapshot.nodeArchitecture(snapshot.view.members.find(one => one.name === home?.disk.node)?.id ?? '')
   const correction = fitsArchitecture(snapshot.imageArchitecture(spec.image), found)
-    ? 'Give that node the room and the tags that it needs'
+    ? 'Give that node the capacity and the tags that it needs'
     : `Apply it with "platform: linux/${found}" for the processor of that node`
   return replica?.phase === 'placing'
     ? placingRemedy(app, sources, snapshot.eligibleNodes(spec), correction)
