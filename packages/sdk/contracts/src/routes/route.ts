@@ -104,7 +104,7 @@ export const ROUTE = defineKind('route', {
   overridden: z.strictObject({ names: z.array(z.string().max(40)).max(32), values: applicationSettings }).optional()
     .describe('The settings that the file of an application has taken over, and the values that they had before.'),
   adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address.'),
-  inheritedTargets: targetList('Entries that led to a closed address before release 0.1.3. They serve, and are reported.')
+  inheritedTargets: targetList('Entries at a closed address that no admin has confirmed. They serve, and are reported.')
 })
 export type RouteDefinition = DefinitionOf<typeof ROUTE>
 
