@@ -83,7 +83,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'A passing health check does not count while an entry point runs a temporary server.',
-    why: 'A migration would otherwise start before its database accepts connections ([containers](../how-to/containers.md)).'
+    why: 'A migration would otherwise start before its database ' +
+      '[accepts connections](applications.md#when-a-replica-becomes-healthy).'
   },
   {
     what: '[Addresses change](../concepts/rollouts.md#steps) with each update.',
@@ -98,7 +99,7 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'A file that was written for a laptop should not open its database to the internet.'
   },
   {
-    what: 'Networks have a [smaller MTU](../how-to/guest-networks.md#encryption) than their node.',
+    what: 'Networks have a [smaller MTU](guests.md#networks) than their node.',
     why: 'Their packets travel between the nodes in a tunnel.'
   },
   {

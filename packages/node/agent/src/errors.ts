@@ -47,7 +47,7 @@ export const errors = defineErrors({
     exit: 2, status: 400, changed: 'no', retry: 'no'
   },
   HIVE_PROCESS_ELSEWHERE: {
-    about: 'The node of the process has not started it yet, or is older than 0.1.4 and tells no other node its output.',
+    about: 'The node of the process has not started it yet, or must be upgraded to tell other nodes its output.',
     hint: 'Ask the agent of that node with --addr or --data-dir; hivemind process list shows the node.',
     exit: 5,
     status: 404,

@@ -100,7 +100,7 @@ export const errors = defineErrors({
   },
   HIVE_TUNNEL_UNSUPPORTED: {
     about: 'An agent or a proxy on the way to the replica carries no tunnels.',
-    hint: 'Upgrade the nodes to release 0.1.4. A proxy in front of the agent must pass WebSockets.',
+    hint: 'Upgrade the nodes to this release. A proxy in front of the agent must pass WebSockets.',
     exit: EXIT.conflict, status: 409, changed: 'no', retry: 'no'
   },
   HIVE_JOIN_TOKEN_MALFORMED: {

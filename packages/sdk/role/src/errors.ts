@@ -57,7 +57,7 @@ export const errors = defineErrors({
   HIVE_ROLE_FORBIDDEN: {
     about: 'The caller lacks the right that a request to a role needs.',
     hint: 'Run the command as root on the node that it is about, or sign in with the permission that it needs. ' +
-      'Callers on a node of release 0.1.1 are operators at most.',
+      'During an upgrade, run it on an upgraded voter.',
     exit: 4, status: 403, ...FINAL
   },
   HIVE_ROLE_DECLINED: {
