@@ -16,12 +16,13 @@ const words = text => text.trim().split(/\s+/)
  * - Run by roles: nginx with its modules and lua-cjson, openssh, runc, conmon, dnsmasq-base, wireguard, iproute2,
  *   nftables, mount, e2fsprogs and btrfs-progs (volumes), restic (backups), bzip2 (layers of images), openssl,
  *   tini (`init: true`), apparmor (the profile of containers).
- * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl.
+ * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl,
+ *   util-linux-extra (fincore).
  */
 export const QUICK_PACKAGES = words(`
   nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
   wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 openssl tini apparmor
-  pebble busybox-static buildah curl
+  pebble busybox-static buildah curl util-linux-extra
 `)
 
 /**

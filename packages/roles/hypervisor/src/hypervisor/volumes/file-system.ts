@@ -18,7 +18,7 @@ import { exists } from '../os/untrusted-paths.ts'
 import { makeExt4From } from './formats/ext4.ts'
 import type { Fill, Format } from './formats/format.ts'
 import { formatOf, formatOfMount } from './formats/recognize.ts'
-import { backingFileOf, deviceOf, isMounted, mountPointOf, mounts, refuseDiscards, unmountAt } from './mounts.ts'
+import { backingFileOf, configureDevice, deviceOf, isMounted, mountPointOf, mounts, unmountAt } from './mounts.ts'
 
 /** What stays free on the disk of the node, which may be that of the agent. */
 const SPARE_BYTES = 512 * MIB
@@ -86,8 +86,8 @@ export async function reserve (file: string, bytes: number): Promise<void> {
 }
 
 /**
- * Protect the file systems below a directory from `fstrim`, and take back the space that they have lost to it. They may
- * have been mounted by release 0.1.3, or just before a crash.
+ * Configure the devices of the file systems below a directory, and take back the space that they have lost to `fstrim`.
+ * They may have been mounted by release 0.1.3, or just before a crash.
  */
 export async function keepReservations (directory: string): Promise<void> {
   if (!existsSync(directory)) return
@@ -95,7 +95,7 @@ export async function keepReservations (directory: string): Promise<void> {
   const own = mounts().filter(({ device, point }) => device.startsWith('/dev/loop') && point.startsWith(below))
   await Promise.all([...new Set(own.map(({ device }) => device))].map(async device => {
     const file = backingFileOf(device).trimEnd()
-    await refuseDiscards(device)
+    await configureDevice(device)
     await withFileLock(file, async () => await reserve(file, (await stat(file)).size))
   }))
 }

@@ -9,11 +9,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSy
 import { writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { run } from '@hivemind/system'
+import { tryDirectIo } from './direct-io.ts'
 
 export async function mount (type: string, options: string, file: string, point: string): Promise<void> {
   mkdirSync(point, { recursive: true, mode: 0o700 })
   await run('mount', ['-t', type, '-o', options, file, point])
-  await refuseDiscards(deviceOf(file))
+  await configureDevice(deviceOf(file))
 }
 
 /** Removing the directory also ends the copies of the mount in other mount namespaces. */
@@ -23,9 +24,15 @@ export async function unmountAt (point: string): Promise<void> {
   rmdirSync(point)
 }
 
-/** Newer kernels keep this setting for the next file of the device, and refuse every value that would undo it. */
-export async function refuseDiscards (device: string | null): Promise<void> {
+/** Give a loop device the settings for which `mount` has no option. The device may be in use. */
+export async function configureDevice (device: string | null): Promise<void> {
   if (device === null) return
+  await refuseDiscards(device)
+  await tryDirectIo(device, backingFileOf(device).trimEnd())
+}
+
+/** Newer kernels keep this setting for the next file of the device, and refuse every value that would undo it. */
+async function refuseDiscards (device: string): Promise<void> {
   const limit = join('/sys/block', basename(device), 'queue/discard_max_bytes')
   if (readFileSync(limit, 'utf8') === '0\n') return
   await writeFile(limit, '0').catch((error: NodeJS.ErrnoException) => {

@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { startHolder } from '../../os/holder.ts'
 import { BTRFS_MOUNT, type VolumePlace } from '../btrfs.ts'
-import { deviceOf, refuseDiscards, unmountAt } from '../mounts.ts'
+import { configureDevice, deviceOf, unmountAt } from '../mounts.ts'
 
 const PREFIX = 'held-'
 const MOUNTER = `mkdir -m 700 "$3" || exit
@@ -28,7 +28,7 @@ export async function holdMount ({ file, directory }: VolumePlace, subvolume = '
   )
   void holder.ended.then(() => held.delete(path))
   await holder.ready
-  await refuseDiscards(deviceOf(file)).catch(async (error: Error) => {
+  await configureDevice(deviceOf(file)).catch(async (error: Error) => {
     await holder.release()
     throw error
   })
