@@ -8,7 +8,8 @@
  * `--loads 1,64`, `--runs 5`, `--seconds 3`, `--voters 3`, `--profile DIRECTORY`, `--json`.
  *
  * Each cluster has a client process that talks to the leader. Both products acknowledge a write when it is on the disks
- * of a quorum. The median of the runs counts; noise can make it miss the earlier release by a few per cent.
+ * of a quorum. The median of the runs counts; noise can make it miss the earlier release by a few per cent. The CPU
+ * time that all voters take for a write depends less on other programs than the rate does.
  */
 import { runComparison } from './measure/comparison-bench.ts'
 

@@ -78,7 +78,7 @@ function limitOf ({ type, inFlight, perSecond }: Row, other: Row | undefined, mi
 
 const HEAD = [
   'operation', 'in flight', 'cluster', 'per second', 'ratio', 'p50 ms', 'ratio', 'p99 ms', 'ratio',
-  'CPU % client', 'leader', 'follower', 'MB leader', 'follower', 'event loop p99 ms'
+  'CPU us of all voters', 'ratio', 'CPU % client', 'leader', 'follower', 'MB leader', 'follower', 'event loop p99 ms'
 ]
 
 function table (rows: readonly Row[]): string {
@@ -91,11 +91,12 @@ function table (rows: readonly Row[]): string {
 }
 
 function cells (row: Row, peer: Row | undefined): readonly string[] {
-  const ratio = (value: 'perSecond' | 'p50Ms' | 'p99Ms'): string =>
+  const ratio = (value: 'perSecond' | 'p50Ms' | 'p99Ms' | 'operationCpuUs'): string =>
     peer === undefined || peer === row ? '' : (row[value] / peer[value]).toFixed(2)
   return [
     row.type, String(row.inFlight), row.cluster, row.perSecond.toFixed(0), ratio('perSecond'),
     row.p50Ms.toFixed(2), ratio('p50Ms'), row.p99Ms.toFixed(2), ratio('p99Ms'),
+    row.operationCpuUs.toFixed(0), ratio('operationCpuUs'),
     ...[row.clientCpu, row.leaderCpu, row.followerCpu, row.leaderMb, row.followerMb].map(value => value.toFixed(0)),
     row.eventLoopDelayMs?.toFixed(1) ?? ''
   ]

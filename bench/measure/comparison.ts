@@ -20,7 +20,7 @@ import type { LoadResult } from './traffic/load-generator.ts'
 
 const CLIENT_PROCESS = fileURLToPath(new URL('./client-process.ts', import.meta.url))
 
-/** Result of one cluster under one load. CPU time is in per cent of one core. */
+/** Result of one cluster under one load. The use of CPU is in per cent of one core. */
 export interface Row extends Run {
   readonly cluster: string
   readonly type: OperationType
@@ -31,6 +31,8 @@ interface Run {
   readonly perSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
+  /** Microseconds of CPU time that all members together take for one operation. */
+  readonly operationCpuUs: number
   readonly clientCpu: number
   readonly leaderCpu: number
   /** Mean of all followers. */
@@ -81,22 +83,23 @@ async function measure (cluster: Cluster, client: ClientProcess, request: Omit<L
   await eventLoopDelays(cluster)
   const before = members.map(({ pid }) => cpuMs(pid))
   const startedAt = performance.now()
-  const { count, failed, p50Ms, p99Ms, cpuMs: clientCpuMs } =
+  const { count, started, failed, p50Ms, p99Ms, cpuMs: clientCpuMs } =
     await client.run({ ...request, member: cluster.addressOf(leader) })
   const totalMs = performance.now() - startedAt
   const usage = members.map(({ name, pid }, at) => ({
-    isLeader: name === leader, cpu: (cpuMs(pid) - (before[at] ?? 0)) / totalMs * 100, mb: residentBytes(pid) / 1e6
+    isLeader: name === leader, ms: cpuMs(pid) - (before[at] ?? 0), mb: residentBytes(pid) / 1e6
   }))
   const delays = await eventLoopDelays(cluster)
   if (failed > 0 || count === 0)
     throw new Error(`${cluster.name}: ${failed} of ${count + failed} ${request.type}s failed, so there is no result`)
-  const mean = (isLeader: boolean, value: 'cpu' | 'mb'): number => {
+  const mean = (isLeader: boolean, value: 'ms' | 'mb'): number => {
     const some = usage.filter(one => one.isLeader === isLeader)
     return some.reduce((sum, one) => sum + one[value], 0) / some.length
   }
   return {
     perSecond: count / request.ms * 1_000, p50Ms, p99Ms, clientCpu: clientCpuMs / request.ms * 100,
-    leaderCpu: mean(true, 'cpu'), followerCpu: mean(false, 'cpu'),
+    operationCpuUs: usage.reduce((sum, { ms }) => sum + ms, 0) / started * 1_000,
+    leaderCpu: mean(true, 'ms') / totalMs * 100, followerCpu: mean(false, 'ms') / totalMs * 100,
     leaderMb: mean(true, 'mb'), followerMb: mean(false, 'mb'),
     eventLoopDelayMs: delays.length === 0 ? null : Math.max(...delays.map(({ p99Ms }) => p99Ms))
   }
@@ -131,7 +134,7 @@ function medians (runs: readonly Run[]): Run {
     perSecond: median(run => run.perSecond), p50Ms: median(run => run.p50Ms), p99Ms: median(run => run.p99Ms),
     clientCpu: median(run => run.clientCpu), leaderCpu: median(run => run.leaderCpu),
     followerCpu: median(run => run.followerCpu), leaderMb: median(run => run.leaderMb),
-    followerMb: median(run => run.followerMb),
+    followerMb: median(run => run.followerMb), operationCpuUs: median(run => run.operationCpuUs),
     eventLoopDelayMs: runs.some(run => run.eventLoopDelayMs === null) ? null : median(run => run.eventLoopDelayMs ?? 0)
   }
 }

@@ -3,6 +3,8 @@ import type { StartOperation } from '../operations.ts'
 
 export interface LoadResult {
   readonly count: number
+  /** Also counts the operations before and after the time of the measurement. */
+  readonly started: number
   readonly failed: number
   readonly p50Ms: number
   readonly p99Ms: number
@@ -18,6 +20,7 @@ export async function runLoad (
   start: StartOperation, inFlight: number, warmMs: number, ms: number
 ): Promise<LoadResult> {
   const latencies: number[] = []
+  let started = 0
   let failed = 0
   let running = 0
   const measureFrom = performance.now() + warmMs
@@ -27,6 +30,7 @@ export async function runLoad (
   await new Promise<void>(resolve => {
     const next = (): void => {
       const startedAt = performance.now()
+      started++
       running++
       start(succeeded => {
         const now = performance.now()
@@ -43,6 +47,7 @@ export async function runLoad (
   latencies.sort((a, b) => a - b)
   const quantile = (share: number): number => latencies[Math.ceil(latencies.length * share) - 1] ?? Number.NaN
   return {
-    count: latencies.length, failed, p50Ms: quantile(0.5), p99Ms: quantile(0.99), cpuMs: (user + system) / 1_000
+    count: latencies.length, started, failed, p50Ms: quantile(0.5), p99Ms: quantile(0.99),
+    cpuMs: (user + system) / 1_000
   }
 }
