@@ -11,8 +11,8 @@ import {
 } from '../../packages/roles/hypervisor/src/hypervisor/networks/watch/problems.ts'
 import {
   conversionProblem, deletedDiskProblem, driverProblems, forwardingProblem, fullStorageProblems, growthProblem,
-  hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, refusedPortProblem, sharedMemoryProblem,
-  unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem
+  hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, oversizedDiskProblem, refusedPortProblem,
+  sharedMemoryProblem, unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
@@ -42,8 +42,8 @@ const ON_NODES = casesOf('hypervisor', [
     make: [`vm define crash ${CONTAINER} --hint a --command ["/bin/missing"]`, 'vm start crash --detach']
   },
   {
-    raises: ['guest-fails', 'storage-fails', 'port-refused', 'out-of-memory'],
-    values: { 'NODE': 'a', 'PORT:PORT': '8100:8000' }, options: dryRun('vm migrate'),
+    raises: ['guest-fails', 'storage-fails', 'port-refused', 'out-of-memory', 'disk-oversized'],
+    values: { 'NODE': 'a', 'PORT:PORT': '8100:8000' }, options: dryRun('vm migrate', 'app restart'),
     async compute (site) {
       const [replica, volume] = [await vmOf(site, 'shop.web.1.1'), await vmOf(site, 'volume.shop_jobs')]
       const guests = [replica, { ...volume as Volume, grows: true }, undefined]
@@ -51,7 +51,7 @@ const ON_NODES = casesOf('hypervisor', [
       return [
         ...hypervisorProblems(guests, new Map([['san', 'it is not mounted']]), 'a'),
         ...[replica, { name: 'box' }].map(vm => refusedPortProblem(vm, 'a', 'a program has it')),
-        memoryKillProblem(replica as Replica, 'a', 1, 0)
+        memoryKillProblem(replica as Replica, 'a', 1, 0), oversizedDiskProblem(replica, 'a', 4_096)
       ]
     }
   },

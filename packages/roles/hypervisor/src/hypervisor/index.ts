@@ -14,7 +14,8 @@ import {
   RELEASE_SNAPSHOT_SUPPORT,
   RELEASE_SNAPSHOTS,
   RUNTIME_OPTIONS,
-  SALVAGE
+  SALVAGE,
+  SHARED_DISKS
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { FILE_MOVES } from '../compat.ts'
@@ -59,7 +60,7 @@ export const role = defineRole({
   stallMs: 600_000,
   performs: [
     FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE, IMAGE_ARCHITECTURES,
-    APPARMOR
+    APPARMOR, SHARED_DISKS
   ],
   watches: {
     members: true,

@@ -159,6 +159,13 @@ export function growthProblem (owner: Vm, node: string, why: string): Problem {
   }
 }
 
+export const oversizedDiskProblem = (vm: Vm, node: string, sizeMiB: number): Problem => ({
+  type: 'disk-oversized', object: `vm/${vm.name}`, severity: 'warning',
+  cause: `${titleOf(vm)} keeps a shared disk that has grown to ${formatSize(sizeMiB * MIB)} and is mostly empty, ` +
+    `while ${node} has no room for volumes to grow`,
+  remedy: `The disk is deleted with its last replica, so replace them: ${restartCommand(vm)}`
+})
+
 export const conversionProblem = ({ name, volumeName }: Volume, node: string, why: string): Problem => ({
   type: 'conversion-fails', object: `vm/${name}`, severity: 'warning', adminOnly: true,
   cause: `the volume ${volumeName} on ${node} gets no backup or standby before it is converted: ${why}`,

@@ -15,6 +15,9 @@ const PREFIX = volumeResourceName('')
 export const SIZE_MIN_MIB = 16
 export const SIZE_DEFAULT_MIB = REPLICA_DEFAULTS.volumeMiB
 
+/** The most replicas on one shared disk. That bounds how many a full disk affects. */
+export const SHARED_DISK_REPLICAS_MAX = 16
+
 export const volumeName = z.string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, 'expected a name of up to 100 letters, digits, ".", "-" and "_"')
 

@@ -106,6 +106,24 @@ t.test('a volume that has grown counts with its real size', async t => {
   await t.rejects(cluster.role.ask('volume-define', { name: 'data', size: '5G' }), /has 200.0 GiB .* can only grow/)
 })
 
+t.test('replicas that arrive together need one disk for every 16 of a group, and otherwise one each', async t => {
+  async function countPlaced (groupOf: (number: number) => string | undefined): Promise<number> {
+    const cluster = new Replicas({ memoryMiB: 100_000, storages: { local: { freeMiB: 1_536, shared: false } } })
+    const resources = Array.from({ length: 50 }, (_, number) => ({
+      id: `web-${number}`, kind: 'vm', name: `web-${number}`, parent: '', tags: {}, keys: [], version: 1,
+      definition: replicaOf({}, { diskGroup: groupOf(number) })
+    }))
+    for (const { id } of cluster.nodes)
+      cluster.more[id] = Object.fromEntries(resources.map(row => [row.id, { state: 'installing', install: 0 }]))
+    cluster.role.apply({ resources })
+    await cluster.settle()
+    return cluster.rows.filter(({ parent }) => parent !== '').length
+  }
+  t.equal(await countPlaced(() => 'previews'), 48)
+  t.equal(await countPlaced(number => `app/${number}`), 3)
+  t.equal(await countPlaced(() => undefined), 3)
+})
+
 t.test('a stopped replica does not hold up a drain', async t => {
   const cluster = new Replicas()
   await cluster.add('failed', { ...WEB, wanted: 'stopped', hint: 'a' })

@@ -224,6 +224,8 @@ export const serviceSpec = serviceDraft.extend({
   imageSource: z.string().max(512).default(''),
   /** Name of the `image` resource that has the sources of `files`. */
   filesImage: imageName.optional(),
+  /** The deployer sets it in a preview whose `diskMiB` is only the default limit of a quota, and so is not reserved. */
+  sharesDisk: z.literal(true).optional(),
   /** The deployer sets it in a copy that a restore makes. Such a service reaches nothing outside its application. */
   copy: z.strictObject({ of: applicationName, isAdminOnly: z.boolean(), isTemporary: z.boolean() }).optional()
 })
@@ -248,6 +250,7 @@ export type PrivatePart = z.output<typeof privatePart>
 
 export const compiledService = z.strictObject({ name: applicationName, spec: serviceSpec, private: privatePart })
   .refine(({ spec }) => spec.copy === undefined, 'expected no field copy, which only a restore sets')
+  .refine(({ spec }) => spec.sharesDisk === undefined, 'expected no field sharesDisk, which only the deployer sets')
 export type CompiledService = z.output<typeof compiledService>
 
 export const compiledApplication = z.strictObject({

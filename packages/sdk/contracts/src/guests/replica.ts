@@ -21,6 +21,9 @@ export const SOLE_WRITER_TAG = 'hivemind-sole-writer'
 /** The feature that a hypervisor announces if it knows the field `replica`, and the upgrade from 0.1.1 is finished. */
 export const REPLICAS_FEATURE = 'replicas'
 
+/** The capability of hypervisors that know `diskGroup` of a replica. */
+export const SHARED_DISKS = 'hypervisor.shared-disks/1'
+
 /** The field of a guest that names its secret: the JSON of a `PrivatePart`. For `protects.secrets` of the deployer. */
 export const REPLICA_SECRET_FIELD = 'vm.secret'
 
@@ -64,6 +67,8 @@ export const replicaFields = z.object({
   appArmor: serviceDraft.shape.appArmor,
   /** Set if the replica has no memory limit, so that `memoryMiB` is only an estimate. */
   sharesMemory: z.literal(true).optional(),
+  /** On each node, the replicas of one group share disks. Without a group, a replica has its own disk. */
+  diskGroup: z.string().min(1).max(160).optional(),
   /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
   concurrent: z.literal(true).optional(),
   /** The services that it waits for when its node has booted. */
@@ -78,6 +83,7 @@ type Definition = Readonly<Record<string, unknown>>
 export interface ReplicaOrder
   extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames'> {
   readonly spec: ServiceSpec
+  readonly diskGroup?: string | undefined
   /** Set for the guest of a run. */
   readonly run?: Pick<ReplicaFields, 'attachHash'> | undefined
   /** The resources of `spec.image` and `spec.filesImage`. */
@@ -97,7 +103,7 @@ export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
 
 /** The definition of a new, stopped replica. It gets a node and its images, but mounts no volume until it starts. */
 export function replicaDefinition (order: ReplicaOrder): Definition {
-  const { application, service, revision, spec, images, secret, isClone, after, reservedNames } = order
+  const { application, service, revision, spec, images, secret, isClone, after, reservedNames, diskGroup } = order
   const { job, files, secrets, rights, volumes, runtime, appArmor } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
   const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
@@ -108,7 +114,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, appArmor, sharesMemory, concurrent, after, reservedNames,
+    runtime, appArmor, sharesMemory, diskGroup, concurrent, after, reservedNames,
     ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({

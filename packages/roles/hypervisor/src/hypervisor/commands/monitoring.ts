@@ -9,9 +9,11 @@ import { logRequest, replicaFields } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
 import type { OutputFiles } from '../driver.ts'
+import { folderOf, sharedDiskOf } from '../drivers/container/mounts/shared-disks.ts'
 import type { MeasuredGuest } from '../guests/lookup.ts'
 import type { NodeLogs } from '../logs/node-logs.ts'
 import { readOutput } from '../logs/output-files.ts'
+import { usedBytes } from '../os/files.ts'
 import type { View } from '../view.ts'
 
 type Context = AskContext<unknown, View>
@@ -62,14 +64,27 @@ export const usageAsk = (list: () => readonly MeasuredGuest[]): Ask<unknown, Vie
 /**
  * The disk space that a guest uses, without its image and volumes.
  *
- * @throws for a container without a disk of its own, because measuring it would mean visiting every file
+ * @throws for a container whose disk has no size, because there is no bound on the files to visit
  */
 async function diskBytesOf ({ locate }: MeasuredGuest): Promise<number> {
   const { driver: { fileSystem }, place } = locate()
+  if (sharedDiskOf(place) !== null) return await folderBytes(folderOf(place))
   if (fileSystem !== undefined) {
     const { blocks, bfree, bsize } = await statfs(fileSystem.pointOf(place))
     return (blocks - bfree) * bsize
   }
   const files = await Promise.all((await readdir(place.disks)).map(async name => await lstat(join(place.disks, name))))
   return files.reduce((sum, { blocks }) => sum + blocks * 512, 0)
+}
+
+/** Measuring a folder visits every file, and each open console asks again and again, so a result holds for a while. */
+const FOLDER_VALID_MS = 60_000
+const folders = new Map<string, Promise<number>>()
+
+async function folderBytes (folder: string): Promise<number> {
+  await lstat(folder) // This throws for a stopped replica, whose use is unknown.
+  const bytes = folders.get(folder) ??
+    usedBytes(folder).finally(() => setTimeout(() => folders.delete(folder), FOLDER_VALID_MS).unref())
+  folders.set(folder, bytes)
+  return await bytes
 }

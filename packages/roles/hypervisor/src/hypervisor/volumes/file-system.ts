@@ -15,7 +15,7 @@ import { SIZE_MIN_MIB } from '../../shared/volume.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
 import { exists } from '../os/untrusted-paths.ts'
-import { makeExt4From } from './formats/ext4.ts'
+import { makeExt4 } from './formats/ext4.ts'
 import type { Fill, Format } from './formats/format.ts'
 import { formatOf, formatOfMount } from './formats/recognize.ts'
 import { backingFileOf, configureDevice, deviceOf, isMounted, mountPointOf, mounts, unmountAt } from './mounts.ts'
@@ -38,16 +38,17 @@ export interface NewFileSystem { readonly sizeMiB: number, readonly format: Form
  * Make and fill a file system. It gets the name `file`, and replaces an older one, only when it is complete.
  *
  * @param point - where it is mounted meanwhile
- * @param fill - writes its first content into what will be its root; or, only for ext4, a directory to copy
+ * @param fill - writes its first content into what will be its root; or, only for ext4, a directory to copy, or
+ * nothing
  */
 export async function makeFileSystem (
-  file: string, { sizeMiB, format }: NewFileSystem, point: string, fill: string | ((root: string) => Promise<void>)
+  file: string, { sizeMiB, format }: NewFileSystem, point: string, fill?: string | ((root: string) => Promise<void>)
 ): Promise<void> {
   const partial = `${file}${PARTIAL_SUFFIX}`
   await unmountAt(point)
   try {
     await reserveFor(file, format.fileMiBFor(Math.max(sizeMiB, SIZE_MIN_MIB)) * MIB)
-    if (typeof fill === 'string') await makeExt4From(fill, partial)
+    if (typeof fill !== 'function') await makeExt4(partial, fill)
     else {
       try {
         await fill(await format.make(partial, point))

@@ -7,6 +7,7 @@ import { destinationOf, hasDisks, isMoving, matchesInstallation } from '@hivemin
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import { type Declared, declared, hasNode, isJob, isReplica, type PublishedVm, type Vm } from '../../shared/vm.ts'
+import { SHARED_DISK_REPLICAS_MAX } from '../../shared/volume.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
@@ -36,6 +37,8 @@ interface Allocation {
   /** The number of guests that are moving away. */
   leaving: number
   readonly reservedMiB: Map<string, number>
+  /** By `diskGroup`: the number of replicas that have yet to get their shared disk. */
+  readonly joining: Map<string, number>
   readonly tags: Map<string, number>
   /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
   readonly handedOverMiB: Map<string, number>
@@ -54,6 +57,15 @@ const spreadTags = (vm: Vm): readonly string[] => vm.type !== 'replica'
 
 /** Whether a replica stops before its successor starts, so that the node needs memory for only one of them. */
 const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
+
+/**
+ * The part of a replica's disk that is already reserved for others of its group. Only the node knows whether its
+ * present shared disks take more replicas, so those that arrive together count as if they began new ones.
+ */
+function sharedMiB (vm: Vm, { joining }: Allocation): number {
+  const others = joining.get(vm.replica?.diskGroup ?? '') ?? 0
+  return others % SHARED_DISK_REPLICAS_MAX === 0 ? 0 : diskMiB(vm)
+}
 
 /**
  * What the guests use of each node. It is built in one pass and then updated with `add`, so that placing thousands of
@@ -88,7 +100,7 @@ export class ClusterCapacity {
     if (known !== undefined) return known
     const used = {
       memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
-      handedOverMiB: new Map()
+      handedOverMiB: new Map(), joining: new Map()
     }
     this.#used.set(node, used)
     return used
@@ -108,8 +120,10 @@ export class ClusterCapacity {
     // The free space that a node reports does not count disks that have yet to arrive, so reserve their space.
     const isThere = matchesInstallation(vm, this.#hosts.get(node)?.guests.get(factName(vm.id)))
     if (hasDisks(vm) && !isThere) {
-      const neededMiB = diskMiB(withRealSize(vm, this.#hosts))
+      const neededMiB = diskMiB(withRealSize(vm, this.#hosts)) - sharedMiB(vm, used)
       used.reservedMiB.set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) + neededMiB)
+      const group = vm.replica?.diskGroup
+      if (group !== undefined) used.joining.set(group, (used.joining.get(group) ?? 0) + 1)
     }
     const isAboutToStart = isReplaceable(vm) && vm.run === 0
     if (vm.wanted === 'stopped' && !isAboutToStart) return
@@ -136,7 +150,12 @@ export class ClusterCapacity {
   move ({ parent }: Vm): void { this.#of(parent).leaving++ }
 
   #capacityOf (host: Host, vm: Declared): NodeCapacity {
-    const { memoryMiB, cpus, guests, reservedMiB, tags, handedOverMiB } = this.#of(host.id)
+    const used = this.#of(host.id)
+    const { memoryMiB, cpus, guests, tags, handedOverMiB } = used
+    const ownMiB = sharedMiB(vm, used)
+    const reservedMiB = ownMiB === 0
+      ? used.reservedMiB
+      : new Map(used.reservedMiB).set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) - ownMiB)
     const freedMiB = stopsFirst(vm) && vm.run === 0 ? handedOverMiB.get(serviceOf(vm)) ?? 0 : 0
     const { offer } = host
     let related = { share: 0, count: 0, tag: '' }

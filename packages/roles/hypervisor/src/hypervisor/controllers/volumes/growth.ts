@@ -11,16 +11,18 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { expectNotKept, permits } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { isGuest, isServiceReplica, isVolume, type Vm } from '../../../shared/vm.ts'
-import { resourceNameOf } from '../../../shared/volume.ts'
+import { resourceNameOf, sizeOf } from '../../../shared/volume.ts'
 import { DisksBusyError } from '../../driver.ts'
-import { ROOT_FILE, rootOf, volumePointOf } from '../../drivers/container/mounts/volumes.ts'
+import { sharedDiskOf } from '../../drivers/container/mounts/shared-disks.ts'
+import { ROOT_FILE, volumePointOf } from '../../drivers/container/mounts/volumes.ts'
+import { rootOf } from '../../drivers/container/paths.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
 import { withFileLock } from '../../os/file-lock.ts'
-import { growthProblem } from '../../problems.ts'
-import { fillAt, growFileSystem } from '../../volumes/file-system.ts'
+import { growthProblem, oversizedDiskProblem } from '../../problems.ts'
+import { fillAt, growFileSystem, sizeMiBOf } from '../../volumes/file-system.ts'
 import { formatOf, formatOfMount } from '../../volumes/formats/recognize.ts'
-import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from '../../volumes/growth.ts'
+import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT, wastesRoom } from '../../volumes/growth.ts'
 import { deviceOf } from '../../volumes/mounts.ts'
 
 /** The shortest time between two checks. File systems with much free space are checked less often. */
@@ -37,7 +39,7 @@ export const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
 /** The time for unmounting, in addition to the time that the replicas have to shut down. */
 const UNMOUNT_MS = 30_000
 
-/** A volume, or a replica with its own disk. */
+/** A volume, or the disk of a replica. A shared disk occurs once for each of its replicas. */
 interface Disk {
   readonly owner: Vm
   /** The containers that should run with the disk, and where they have it mounted. */
@@ -70,6 +72,7 @@ export class GrowthWatch {
   readonly #signal: AbortSignal
   /** By the id of the owner. */
   #disks: ReadonlyMap<string, Disk> = new Map()
+  /** By `#keyOf`. */
   readonly #attempts = new Map<string, Attempt>()
   /** Owners of the file systems that must be unmounted now. */
   readonly #offline = new Set<Vm>()
@@ -90,34 +93,63 @@ export class GrowthWatch {
         .map(place => isVolume(owner) ? volumePointOf(place, owner.volumeName) : rootOf(place))
       return [owner.id, { owner, users, points }]
     }))
-    for (const id of this.#attempts.keys()) if (!this.#disks.has(id)) this.#attempts.delete(id)
+    for (const key of this.#attempts.keys()) if (this.#disksWith(key).length === 0) this.#attempts.delete(key)
     this.#poll()
   }
 
   /** Whether the guest must be stopped, because one of its file systems can grow only while it is unmounted. */
-  needsStopped (vm: Vm): boolean { return [...this.#offline].some(owner => uses(vm, owner)) }
+  needsStopped (vm: Vm): boolean {
+    return [...this.#offline].some(owner => uses(vm, owner) || this.#keyOf(vm) === this.#keyOf(owner))
+  }
 
   /** A lack of space on the node is not among these. The driver reports it, even while nothing is mounted. */
   problems (node: string): readonly Problem[] {
     return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
-      const { failure = '' } = this.#attempts.get(owner.id) ?? {}
-      if (failure === '' || !points.some(point => this.#needsSpace(point))) return []
+      const { failure = '' } = this.#attempts.get(this.#keyOf(owner)) ?? {}
+      if (failure === '' || !points.some(point => this.#needsSpace(point))) return this.#oversized(owner, node)
       return [growthProblem(owner, node, failure)]
     })
+  }
+
+  /** The replica that has made a shared disk grow may be gone, while its neighbours keep that disk. */
+  #oversized (owner: Vm, node: string): Problem[] {
+    const file = this.#sharedDiskOf(owner)
+    if (file === null) return []
+    try {
+      const fill = fillAt(rootOf({ directory: this.#guests.directoryOf(owner.id) }))
+      if (fill.sizeMiB <= sizeOf(owner)) return []
+      this.#node.storage(owner.storage) // This throws if the storage hangs.
+      const sizeMiB = sizeMiBOf(file)
+      const isOversized = sizeMiB > sizeOf(owner) && wastesRoom(file, { ...fill, sizeMiB })
+      return isOversized ? [oversizedDiskProblem(owner, node, sizeMiB)] : []
+    } catch { return [] } // Its container does not run, or reports that failure itself.
+  }
+
+  #sharedDiskOf ({ id, replica }: Vm): string | null {
+    return replica?.diskGroup === undefined ? null : sharedDiskOf({ directory: this.#guests.directoryOf(id) })
+  }
+
+  /** The replicas of a shared disk have the same key, so that one attempt serves them all. */
+  #keyOf (owner: Vm): string { return this.#sharedDiskOf(owner) ?? owner.id }
+
+  #disksWith (key: string): readonly Disk[] {
+    return [...this.#disks.values()].filter(({ owner }) => this.#keyOf(owner) === key)
   }
 
   #poll (): void {
     clearTimeout(this.#timer)
     if (this.#signal.aborted || this.#disks.size === 0) return
     let leastSlackMs = SLACK_MS_MAX
-    for (const [id, disk] of this.#disks) {
+    for (const disk of this.#disks.values()) {
       const slackMs = Math.min(...disk.points.map(slackMsAt))
       leastSlackMs = Math.min(leastSlackMs, slackMs)
       if (slackMs > 0) continue
-      const { retryAtMs = 0, failure = '' } = this.#attempts.get(id) ?? {}
+      const key = this.#keyOf(disk.owner)
+      const { retryAtMs = 0, failure = '' } = this.#attempts.get(key) ?? {}
       if (performance.now() < retryAtMs || !disk.points.some(point => this.#needsSpace(point))) continue
-      this.#attempts.set(id, { retryAtMs: Infinity, failure })
-      void this.#attempt(disk).then(attempt => this.#attempts.set(id, attempt))
+      this.#attempts.set(key, { retryAtMs: Infinity, failure })
+      const users = this.#disksWith(key).flatMap(one => one.users)
+      void this.#attempt({ ...disk, users }).then(attempt => this.#attempts.set(key, attempt))
     }
     this.#timer = setTimeout(() => this.#poll(), leastSlackMs + POLL_MS).unref()
   }
@@ -156,7 +188,8 @@ export class GrowthWatch {
     if (!this.#disks.has(owner.id)) throw new DisksBusyError('it moves')
     expectNotKept(owner.name, this.#guests.get(owner.id)?.fact, 'grow', DisksBusyError)
     if (isVolume(owner)) return this.#node.volume(owner.volumeName).file
-    return join(this.#node.storage(owner.storage).path, owner.id, ROOT_FILE)
+    const { path } = this.#node.storage(owner.storage)
+    return this.#sharedDiskOf(owner) ?? join(path, owner.id, ROOT_FILE)
   }
 
   async #grow (owner: Vm): Promise<void> {

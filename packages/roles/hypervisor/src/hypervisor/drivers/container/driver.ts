@@ -22,12 +22,13 @@ import { endpointsOf } from './health/stage.ts'
 import { UnpackedImages } from './images/unpack.ts'
 import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
-import { fullDisk, ROOT_FILE, rootOf } from './mounts/volumes.ts'
+import { leaveSharedDisk } from './mounts/shared-disks.ts'
+import { fullDisk, ROOT_FILE } from './mounts/volumes.ts'
 import { dial } from './network/dial.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
 import { endLine, keepOutput, limitOutput, outputFiles } from './output.ts'
-import { bundleOf, diskOf, unpackedOf } from './paths.ts'
+import { bundleOf, diskOf, rootOf, unpackedOf } from './paths.ts'
 import { endPause } from './pause.ts'
 import { exitFactOf, isFinished, mustWait, planRestart } from './restart.ts'
 import {
@@ -56,6 +57,7 @@ export const container: Driver = {
   },
   async deprovision (place) {
     await unmount(place)
+    await leaveSharedDisk(place)
     for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
   },
   imageOf: place => imageHashOf(diskOf(place)),
@@ -68,6 +70,7 @@ export const container: Driver = {
   },
   async undefine (place) {
     await stop(place)
+    await leaveSharedDisk(place) // A guest that has moved within a shared storage was not deprovisioned.
     await new UnpackedImages(unpackedOf(place)).keep(imagesOfContainers(place))
   },
   start, stop, shutdown, status, execute, attach, dial,

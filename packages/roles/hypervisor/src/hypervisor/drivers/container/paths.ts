@@ -108,3 +108,6 @@ export interface Mount {
 }
 
 export const mountsOf = (place: Pick<GuestPlace, 'directory'>): string => join(bundleOf(place), 'mounts')
+
+/** Where the file system with the container's changes is mounted, if it has one. */
+export const rootOf = (place: Pick<GuestPlace, 'directory'>): string => join(mountsOf(place), 'root')

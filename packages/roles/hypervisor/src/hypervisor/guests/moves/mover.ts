@@ -296,6 +296,8 @@ function startedGuest (vm: Declared, driver: Driver, definition: Readonly<Record
 
 /**
  * A replica with rights on its node starts afresh from its image after a move. With the other node's files, it could
- * run that node's programs here with those rights. Its data is in its volumes, which do move.
+ * run that node's programs here with those rights. So does the replica of a preview, whose shared disk stays. Their
+ * data is in their volumes, which do move.
  */
-const leavesFilesBehind = ({ replica }: Vm): boolean => replica !== undefined && hasExtraRights(replica)
+const leavesFilesBehind = ({ replica }: Vm): boolean =>
+  replica !== undefined && (hasExtraRights(replica) || replica.diskGroup !== undefined)

@@ -27,7 +27,7 @@ const MOUNT = 'loop,nodev,noinit_itable'
 
 export const EXT4: Format = {
   async make (file, point) {
-    await run('mkfs.ext4', [...MKFS, file])
+    await makeExt4(file)
     await EXT4.mount(file, point)
     return point
   },
@@ -63,9 +63,9 @@ export const EXT4: Format = {
   snapshots: null
 }
 
-/** Make an ext4 with a copy of a directory. This needs no mount, and mkfs syncs the file. */
-export async function makeExt4From (directory: string, file: string): Promise<void> {
-  await run('mkfs.ext4', [...MKFS, '-d', directory, file])
+/** Make an ext4, empty or with a copy of a directory. This needs no mount, and mkfs syncs the file. */
+export async function makeExt4 (file: string, directory?: string): Promise<void> {
+  await run('mkfs.ext4', [...MKFS, ...directory === undefined ? [] : ['-d', directory], file])
 }
 
 /**

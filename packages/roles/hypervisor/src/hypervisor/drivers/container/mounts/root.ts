@@ -16,7 +16,7 @@ import type { Guest, GuestPlace } from '../../../own-driver.ts'
 import { NoWhiteoutsError, stackLayers } from '../images/stack.ts'
 import { UnpackedImages } from '../images/unpack.ts'
 import { bundleOf, diskOf, readInside, unpackedOf } from '../paths.ts'
-import { hasMounts, mountChanges, releaseMounts, rootOf } from './volumes.ts'
+import { changesOf, hasMounts, mountChanges, releaseMounts } from './volumes.ts'
 
 const ORIGIN = 'image.json'
 const COPY = 'files'
@@ -103,8 +103,7 @@ export async function overlayOf (
   guest: Guest, root: string
 ): Promise<{ readonly upper: string, readonly lower: readonly string[] } | null> {
   if (root !== join(bundleOf(guest), 'files')) return null
-  const changes = existsSync(rootOf(guest)) ? rootOf(guest) : diskOf(guest)
-  return { upper: join(changes, 'upper'), lower: await lowerOf(guest, findOrigin(guest)) }
+  return { upper: join(changesOf(guest), 'upper'), lower: await lowerOf(guest, findOrigin(guest)) }
 }
 
 /** The directories with the files of an image, the highest one first. */

@@ -7,7 +7,7 @@ import { rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
-import { isReplica } from '../../../../shared/vm.ts'
+import { isReplica, type Replica } from '../../../../shared/vm.ts'
 import { sizeOf } from '../../../../shared/volume.ts'
 import { DisksBusyError, type Process, type VolumeFile } from '../../../driver.ts'
 import { withFileLock } from '../../../os/file-lock.ts'
@@ -16,10 +16,11 @@ import type { Guest, GuestPlace } from '../../../own-driver.ts'
 import { contentOf } from '../../../volumes/driver.ts'
 import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf } from '../../../volumes/file-system.ts'
 import { EXT4 } from '../../../volumes/formats/ext4.ts'
-import { floorProblem, sizeToMount } from '../../../volumes/growth.ts'
+import { floorProblem, sizeToMount, URGENT_PERCENT } from '../../../volumes/growth.ts'
 import { forgetLastWrite } from '../../../volumes/last-write.ts'
 import { unmountAt } from '../../../volumes/mounts.ts'
-import { type BindMount, directoryInside, diskOf, mountsOf } from '../paths.ts'
+import { type BindMount, directoryInside, diskOf, mountsOf, rootOf } from '../paths.ts'
+import { ensureFolder, folderOf, joinSharedDisk, sharedDiskOf, unmountDisk } from './shared-disks.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -30,7 +31,6 @@ const FULL_PERCENT = 98
 /** The file system with the changes of a container whose disk has a size. */
 export const ROOT_FILE = 'root.ext4'
 
-export const rootOf = (place: Place): string => join(mountsOf(place), 'root')
 export const volumePointOf = (place: Place, name: string): string => join(mountsOf(place), `volume-${name}`)
 
 /**
@@ -85,37 +85,54 @@ async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
 }
 
 /**
- * The directory with what a container has changed. If its disk has a size, that is a file system of its own, into
- * which earlier changes are moved.
+ * The directory with what a container has changed. If its disk has a size, that is a folder on a shared disk, or a file
+ * system of its own, into which earlier changes are moved.
  */
 export async function mountChanges (guest: Guest): Promise<string> {
-  const [disk, file, point] = [diskOf(guest), join(guest.disks, ROOT_FILE), rootOf(guest)]
+  const [disk, own, point] = [diskOf(guest), join(guest.disks, ROOT_FILE), rootOf(guest)]
   ownDirectory(guest.disks, basename(disk))
   const sizeMiB = sizeOf(guest.vm)
-  if (sizeMiB === 0 && !existsSync(file)) return disk
+  if (sizeMiB === 0 && !existsSync(own)) return disk
   const unlimited = readdirSync(disk, { withFileTypes: true })
     .filter(entry => entry.isDirectory()).map(({ name }) => join(disk, name))
-  if (!existsSync(file)) {
-    const copy = async (): Promise<void> => {
-      await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
-    }
-    // mkfs can copy the empty directories of a new container without a mount. Files need cp, to keep all attributes.
-    const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
-    await makeFileSystem(file, { sizeMiB, format: EXT4 }, point, isNew ? disk : copy).catch((cause: Error) => {
-      throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
-    })
-  }
+  const file = existsSync(own) ? own : await provideDisk(guest, own, unlimited).catch((cause: Error) => {
+    throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
+  })
   for (const path of unlimited) await rm(path, { recursive: true })
   const problem = await withFileLock(file, async () =>
     await mountFileSystem(file, point, await sizeToMount({ file, sizeMiB, grows: guest.vm.grows })))
   if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
-  return point
+  return file === own ? point : ensureFolder(guest)
+}
+
+/**
+ * @param unlimited - the directories that the container has so far. With a full copy of its image, it shares no disk
+ * @returns the file of its disk
+ */
+async function provideDisk (guest: Guest, own: string, unlimited: readonly string[]): Promise<string> {
+  const [point, group] = [rootOf(guest), guest.vm.replica?.diskGroup]
+  const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
+  if (isNew && group !== undefined) return await joinSharedDisk(guest, group)
+  const copy = async (): Promise<void> => {
+    await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
+  }
+  // mkfs can copy the empty directories of a new container without a mount. Files need cp, to keep all attributes.
+  await makeFileSystem(own, { sizeMiB: sizeOf(guest.vm), format: EXT4 }, point, isNew ? diskOf(guest) : copy)
+  return own
+}
+
+/** What `mountChanges` has returned for a container that runs. */
+export function changesOf (place: GuestPlace): string {
+  if (sharedDiskOf(place) !== null) return folderOf(place)
+  return existsSync(rootOf(place)) ? rootOf(place) : diskOf(place)
 }
 
 /** @returns what to add to the status of a container that runs */
 export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
   if (!existsSync(rootOf(place))) return {}
   const { usedPercent } = fillAt(rootOf(place))
+  const shared = place.vm.replica?.diskGroup === undefined ? null : sharedDiskOf(place)
+  if (shared !== null && isReplica(place.vm)) return fullSharedDisk(place.vm, shared, usedPercent)
   if (place.vm.grows === true) {
     const file = join(place.disks, ROOT_FILE)
     const sizeMiB = sizeMiBOf(file)
@@ -128,13 +145,26 @@ export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB
   return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
 }
 
+/** The size is left out, because `placement` would count it for each replica. */
+function fullSharedDisk ({ grows, replica }: Replica, file: string, usedPercent: number): Pick<Process, 'problem'> {
+  if (usedPercent < (grows === true ? URGENT_PERCENT : FULL_PERCENT) || !existsSync(file)) return {}
+  const cause = grows === true
+    ? floorProblem('its shared disk', file, { sizeMiB: sizeMiBOf(file), usedPercent })
+    : 'the disk that it shares with other previews is full'
+  const remedy = 'With storage_opt.size a service has its own disk. For a fresh shared one, run: ' +
+    `hivemind app restart ${replica.application} ${replica.service}`
+  return cause === '' ? {} : { problem: `${cause}. ${remedy}` }
+}
+
 export const hasMounts = (place: Place): boolean =>
   existsSync(mountsOf(place)) && readdirSync(mountsOf(place)).length > 0
 
 /** Call this after the container's overlay was unmounted. */
 export async function releaseMounts (place: Place): Promise<void> {
   if (!hasMounts(place)) return
-  for (const name of readdirSync(mountsOf(place))) await unmountAt(join(mountsOf(place), name))
+  const shared = sharedDiskOf(place)
+  for (const point of readdirSync(mountsOf(place)).map(name => join(mountsOf(place), name)))
+    await (shared !== null && point === rootOf(place) ? unmountDisk(place, shared) : unmountAt(point))
 }
 
 /**

@@ -1,0 +1,116 @@
+/**
+ * Shared disks: reserved file systems in which the replicas of one `diskGroup` have a folder each for their changes.
+ *
+ * ext4 never shrinks, so a disk that has grown or is filling up takes no more replicas, and each disk is deleted with
+ * its last replica. A fix therefore starts on another disk than the replica that has written without end.
+ *
+ * The only record is a link from each replica's directory to its disk. The link is made before the disk and the folder,
+ * and removed after them, so a crash leaves nothing without an owner. Links are local to the node, so two nodes never
+ * mount one disk, even in a shared storage.
+ */
+import { hash, randomUUID } from 'node:crypto'
+import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { syncFile } from '@hivemind/system'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+import { SHARED_DISK_REPLICAS_MAX, sizeOf } from '../../../../shared/volume.ts'
+import { withFileLock } from '../../../os/file-lock.ts'
+import { removeTree } from '../../../os/files.ts'
+import { ownDirectory } from '../../../os/untrusted-paths.ts'
+import type { GuestPlace } from '../../../own-driver.ts'
+import { fillAt, makeFileSystem, mountAt, sizeMiBOf } from '../../../volumes/file-system.ts'
+import { EXT4 } from '../../../volumes/formats/ext4.ts'
+import { deviceOf, mounts, unmountAt } from '../../../volumes/mounts.ts'
+import { linkAt, rootOf } from '../paths.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+/** From this usage on, a disk takes no more replicas. */
+const CLOSED_PERCENT = 25
+
+const linkOf = ({ directory }: Place): string => join(directory, 'shared-disk')
+
+/** The file of a replica's shared disk; null if it has none. */
+export const sharedDiskOf = (place: Place): string | null => linkAt(linkOf(place))
+
+/** The replica's folder, while its shared disk is mounted. */
+export const folderOf = (place: Place): string => join(rootOf(place), basename(place.directory))
+
+/** The files of a group differ only after this prefix. Its lock is held while a replica joins or leaves. */
+const prefixOf = (file: string): string => file.slice(0, file.lastIndexOf('_'))
+
+/** The disk of each replica of this node that shares one. */
+const linkedDisks = ({ directory }: Place): readonly string[] =>
+  readdirSync(dirname(directory)).flatMap(id => sharedDiskOf({ directory: join(dirname(directory), id) }) ?? [])
+
+/** Give a replica a disk, unless it has one. It must have no mounts, and may have that disk mounted afterwards. */
+export async function joinSharedDisk (place: GuestPlace, group: string): Promise<string> {
+  const present = sharedDiskOf(place)
+  if (present !== null && existsSync(present)) return present
+  await leaveSharedDisk(place)
+  const prefix = join(ownDirectory(dirname(place.disks), 'shared-disks'), hash('sha256', group).slice(0, 32))
+  return await withFileLock(prefix, async () => {
+    const open = await mountOpenDisk(place, prefix)
+    const file = open ?? `${prefix}_${randomUUID()}.ext4`
+    symlinkSync(file, linkOf(place))
+    await syncFile(place.directory)
+    if (open === null) await makeFileSystem(file, { sizeMiB: sizeOf(place.vm), format: EXT4 }, rootOf(place))
+    return file
+  })
+}
+
+/** @returns a disk of the group that takes another replica; null if there is none */
+async function mountOpenDisk (place: GuestPlace, prefix: string): Promise<string | null> {
+  const disks = Map.groupBy(linkedDisks(place).filter(file => prefixOf(file) === prefix), file => file)
+  for (const [file, { length: replicas }] of disks) {
+    if (replicas >= SHARED_DISK_REPLICAS_MAX || !existsSync(file) || sizeMiBOf(file) !== sizeOf(place.vm)) continue
+    if (await mountIfSound(place, file) && fillAt(rootOf(place)).usedPercent < CLOSED_PERCENT) return file
+    await unmountDisk(place, file)
+  }
+  return null
+}
+
+/** A damaged disk must not keep its replicas from being replaced. Those that try to run on it report the damage. */
+async function mountIfSound (place: Place, file: string): Promise<boolean> {
+  try { await withFileLock(file, async () => await mountAt(file, rootOf(place))) } catch { return false }
+  const device = deviceOf(file)
+  return mounts().some(one => one.device === device && one.isWritable)
+}
+
+/** The last unmount releases the loop device, which a neighbour's `mount` must not be about to reuse. */
+export const unmountDisk = async (place: Place, file: string): Promise<void> =>
+  await withFileLock(file, async () => await unmountAt(rootOf(place)))
+
+/** Make the replica's folder on its mounted disk, unless it exists. */
+export function ensureFolder (place: Place): string {
+  const upper = join(folderOf(place), 'upper')
+  // This is the mode of the container's root directory, which must not depend on the agent's umask.
+  if (mkdirSync(upper, { recursive: true }) !== undefined) chmodSync(upper, 0o755)
+  return folderOf(place)
+}
+
+/** Delete a replica's folder, and the disk if no other replica has it. The replica must have no mounts. */
+export async function leaveSharedDisk (place: Place): Promise<void> {
+  const file = sharedDiskOf(place)
+  if (file === null) return
+  await removeFolder(place, file)
+  await withFileLock(prefixOf(file), async () => {
+    const isLast = linkedDisks(place).filter(other => other === file).length === 1
+    if (isLast && existsSync(dirname(file))) await withFileLock(file, async () => await removeDisk(file))
+    rmSync(linkOf(place))
+  })
+}
+
+async function removeFolder (place: Place, file: string): Promise<void> {
+  try {
+    if (!await mountIfSound(place, file)) return
+    await removeTree(folderOf(place))
+    await syncFile(rootOf(place))
+  } finally { await unmountDisk(place, file) }
+}
+
+async function removeDisk (file: string): Promise<void> {
+  for (const path of [file, `${file}${PARTIAL_SUFFIX}`]) await rm(path, { force: true })
+  await syncFile(dirname(file))
+}
