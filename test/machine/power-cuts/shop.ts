@@ -16,6 +16,11 @@ const WRITE_EVERY_MS = 2_000
 const LAYER_BYTES = 2 ** 22
 const EVENT = 'test.order'
 
+const ORPHANS = `cd /var/lib/hivemind/roles/hypervisor
+for disk in disks/shared-disks/*.ext4; do
+  [ -n "$(find guests -maxdepth 2 -lname "*/$disk")" ] || [ ! -e "$disk" ] || echo "$disk"
+done`
+
 const PAGES = {
   // Each order begins its own line, because the one before may have been cut off.
   order: 'printf "\\n%s\\n" $QUERY_STRING >> /data/orders && sync /data/orders /data && echo synced',
@@ -32,6 +37,11 @@ services:
     storage_opt: { size: 64M }
     volumes: ["data:/data"]
     x-hivemind: { route: shop.test, port: 80, test: GET /cgi-bin/release }
+  worker: # Its replicas share a disk, which each release joins and leaves.
+    image: ${image}
+    environment: { RELEASE: "${release}" }
+    stop_grace_period: 1s
+    network_mode: none
 volumes:
   data: { x-hivemind: { size: 64M, backup: daily } }
 `
@@ -119,6 +129,7 @@ export class Shop {
     }
     assert.deepEqual(lost, { events: [], orders: [], images: [] })
     assert.ok(Number(await this.#get('release')) >= ledger.newest('release'), 'an older release serves')
+    assert.equal(await this.#machine.run(ORPHANS), '', 'a shared disk has no replica')
     if (ledger.newest('backup') === 0) return
     const backups = await this.#machine.hivemind('backup', 'list', 'shop')
     const [, time = ''] = /^app\/shop +(\S+).*shop_data/m.exec(backups) ?? []

@@ -6,7 +6,7 @@
  */
 import {
   APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT,
-  REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, STORED_VARIABLES, withoutAppArmor
+  REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -110,3 +110,6 @@ export const NO_STORED_VARIABLES =
 
 /** A deployer of release 0.1.3 would not fill them in, and would never remove the secret of a release's templates. */
 export const supportsVariables = capability(STORED_VARIABLES)
+
+/** A hypervisor that went back to release 0.1.3 would neither find the files on a shared disk, nor ever delete it. */
+export const supportsSharedDisks = capability(SHARED_DISKS)

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
-import { snapshotNotes, withAppArmor } from '../compat.ts'
+import { snapshotNotes, supportsSharedDisks, withAppArmor } from '../compat.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import {
   exposureRefusals, fittedRelease, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals,
@@ -37,6 +37,7 @@ import { unsetVariableRefusals } from '../releases/unset-variables.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
 import { type Application, inStartOrder, ownValue, servicesOf, withDependencies } from '../state/applications.ts'
+import { withSharedDisks } from '../state/disk-groups.ts'
 import { currentRelease, isUnderway, pastAfter, releaseState } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
@@ -88,7 +89,9 @@ function completed (
   const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
   // New limits would also replace the services that do not use a changed variable, so that order has its own admission.
   const isLimited = origin !== 'env' && (scope !== undefined || application?.app.limited === true)
-  const limited = isLimited ? withDefaultLimits(app, mounted, present, new Snapshot(view)) : mounted
+  const sharesDisks = (preview ?? application?.app.preview) !== undefined && supportsSharedDisks(view)
+  const marked = sharesDisks ? withSharedDisks(mounted, present) : mounted
+  const limited = isLimited ? withDefaultLimits(app, marked, present, new Snapshot(view)) : mounted
   const marks = { ...preview && { preview }, ...isLimited && { limited: true } }
   const networks = new SharedNetworks(app, new Snapshot(view), scope)
   const services = limited.map(one => networks.resolve({ ...one, spec: withSchedules(one.spec, schedules) }))

@@ -1,4 +1,5 @@
 /** Goal: a token with the permission `deployer` orders only what is within its hosts, grants and quota. */
+import { RUNTIME_OPTIONS, SHARED_DISKS, serviceSpec } from '@hivemind/contracts'
 import type { TokenScope } from '@hivemind/role'
 import t from 'tap'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR } from '../deployer.ts'
@@ -128,6 +129,18 @@ t.test('a file without limits gets defaults, and changes nothing when an operato
   })
   deployer.end('succeeded')
   t.same(changesIn(await deployer.plan(file)), ['web keep'])
+})
+
+t.test('only the new services of a preview share a disk, and only if their file names no size', async t => {
+  const [deployer, ci, usual] = [start(), token({ memoryMiB: 4_096 }), { runtime: {} }]
+  await deployer.apply({ old: usual }, { expiresSeconds: 600 }, ci)
+  deployer.end('succeeded')
+  deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, SHARED_DISKS] })
+  const file = { old: usual, sized: { ...usual, container: { diskMiB: 1_024 } }, web: usual }
+  await deployer.deploy(file, ci)
+  const sharing = deployer.rows('hivemind-revision').filter(row => serviceSpec.parse(row.definition['spec']).sharesDisk)
+  t.strictSame(sharing.map(({ name }) => name), ['shop.web.2'])
+  t.strictSame(changesIn(await deployer.plan(file)), ['old keep', 'sized keep', 'web keep'])
 })
 
 t.test('what runs without a limit gets no default, and the token is refused until the file has one', async t => {

@@ -1,4 +1,5 @@
 /** What the runtime options of a service mean for its rollout, in the model of a cluster. */
+import { replicaFields, SHARED_DISKS } from '@hivemind/contracts'
 import t from 'tap'
 import { ROUTE, revisionsOf, rollOut, serving, version } from '../model/shop.ts'
 
@@ -13,6 +14,20 @@ t.test('the defaults of Docker come with the next revision, and a size ends the 
   t.match(definitionOf('volume.shop_data'), { grows: true })
   await rollOut(model, { db: { volumes: [{ ...volume, sizeMiB: 16 }], runtime: {} } })
   t.match(definitionOf('volume.shop_data'), { grows: undefined, disks: [{ sizeMiB: 2_048 }] })
+})
+
+t.test('after the upgrade, new replicas share a disk unless they have a size or a volume', async t => {
+  const web = { runtime: {} }
+  const model = await serving({ old: web }, 0)
+  model.snapshots.capabilities = [SHARED_DISKS]
+  const [sized, db] = [
+    { ...web, container: { diskMiB: 1_024 } },
+    { ...web, volumes: [{ name: 'data', path: '/data' }] }
+  ]
+  await rollOut(model, { old: web, web, sized, db })
+  const groups = ['old.1', 'web.2', 'sized.2', 'db.2']
+    .map(name => replicaFields.parse(model.log.find('vm', `shop.${name}.1`)?.definition['replica']).diskGroup)
+  t.strictSame(groups, [undefined, 'app/shop', undefined, undefined])
 })
 
 t.test('a service in the network of its node stops before it starts again', async t => {

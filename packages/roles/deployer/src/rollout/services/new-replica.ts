@@ -1,8 +1,9 @@
 /** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
 import { GUEST_KINDS, type ReplicaFields, replicaDefinition, startedReplica } from '@hivemind/contracts'
-import { isLegacySpec } from '../../compat.ts'
+import { isLegacySpec, supportsSharedDisks } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
+import { diskGroupOf } from '../../state/disk-groups.ts'
 import { networkName, TAGS, volumeName, volumeResource } from '../../state/names.ts'
 import type { Machine } from '../../state/snapshot.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'
@@ -47,8 +48,10 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
   const spec = withAliasResources(rollout.name, version)
+  const isPreview = rollout.application?.app.preview !== undefined
   const prepared = replicaDefinition({
     application: rollout.name, service: version.name, revision, spec, secret,
+    diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroupOf(rollout.name, spec, isPreview) : undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,

@@ -1,0 +1,33 @@
+/** Decides which replicas share disks. One that fills a shared disk affects the others of its group. Pure. */
+import { REPLICA_DEFAULTS, type ServiceSpec } from '@hivemind/contracts'
+import { isLegacySpec } from '../compat.ts'
+import type { NamedSpec } from './applications.ts'
+
+/**
+ * Mark the services of a preview that are about to get the default limit for their disk. A service that has a reserved
+ * disk at present keeps it, so that an unchanged file restarts nothing.
+ */
+export const withSharedDisks = <Wanted extends NamedSpec>(
+  wanted: readonly Wanted[], present: readonly NamedSpec[]
+): Wanted[] => wanted.map(one => {
+  const before = present.find(({ name }) => name === one.name)?.spec
+  const isReserved = before?.container.diskMiB !== undefined && before.sharesDisk !== true
+  return isReserved || one.spec.container.diskMiB !== undefined
+    ? one
+    : { ...one, spec: { ...one.spec, sharesDisk: true } }
+})
+
+/**
+ * The disks of previews with a quota never grow, so no replica can write more than the quota has counted for it.
+ *
+ * A disk that grows is freed only with its last replica, and on some nodes growth restarts them all. So it is shared
+ * only within an application, and only by replicas that are cheap to replace: no jobs, and none that is tied to a node.
+ *
+ * @returns undefined for a disk of its own
+ */
+export function diskGroupOf (app: string, spec: ServiceSpec, isPreview: boolean): string | undefined {
+  const { container: { diskMiB }, sharesDisk, job, volumes, runtime } = spec
+  if (isPreview && sharesDisk === true && diskMiB === REPLICA_DEFAULTS.diskMiB) return 'previews'
+  const isReplaceable = !job && volumes.length === 0 && runtime?.networkOf === undefined
+  return isReplaceable && diskMiB === undefined && !isLegacySpec(spec) ? `app/${app}` : undefined
+}
