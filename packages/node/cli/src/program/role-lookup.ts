@@ -6,7 +6,7 @@
  * command. Only the agent knows the team's commands; while a role of the team does not answer, it is in doubt which
  * command the user means.
  */
-import { BUILT_IN_COMMANDS, didYouMean, HivemindError } from '@hivemind/base'
+import { BUILT_IN_COMMANDS, didYouMean, HivemindError, parseDuration } from '@hivemind/base'
 import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
 import {
   type AnyCommand, type CommandIo, type Context, type Environment, errorOf, readContexts, usageError
@@ -127,5 +127,10 @@ function locationIn (words: readonly string[], env: Environment): Location {
   const [dataDir, addr, context = ''] = [valueAfter('data-dir'), valueAfter('addr'), valueAfter('context')]
   // The role may have an option --context of its own.
   const isName = dataDir === undefined && addr === undefined && Object.hasOwn(readContexts(env).contexts, context)
-  return { 'data-dir': dataDir, addr, context: isName ? context : undefined }
+  return { 'data-dir': dataDir, addr, context: isName ? context : undefined, timeout: timeoutIn(valueAfter('timeout')) }
+}
+
+/** The parser of the command explains a wrong value later. */
+function timeoutIn (text = ''): number | undefined {
+  try { return parseDuration(text) } catch { return undefined }
 }

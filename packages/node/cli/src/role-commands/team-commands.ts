@@ -15,7 +15,8 @@ const LIST_MS = 5_000
 const MOVE_MS = 8_000
 const RETRY_MS = 200
 
-export type Location = Pick<GlobalValues, 'data-dir' | 'addr' | 'context'>
+/** Where the agent is, and how long the user would wait for it. */
+export type Location = Pick<GlobalValues, 'data-dir' | 'addr' | 'context'> & { readonly timeout?: number | undefined }
 
 /** Names of the enabled roles. */
 export interface Enabled { readonly shipped: readonly string[], readonly team: readonly string[] }
@@ -31,11 +32,12 @@ export const NO_COMMANDS: TeamCommands = { commands: [], silent: [] }
 export async function withEnabledRoles<Result> (
   location: Location, io: CommandIo, use: (enabled: Enabled, client: Client) => Promise<Result>
 ): Promise<Result | HivemindError> {
+  const deadlineMs = location.timeout ?? LIST_MS
   let client: Client | undefined
   try {
-    const { addr, ...credentials } = await destinationOf(findAgent(location, io.env), io.env, LIST_MS, io.stop)
-    client = await dial(addr, CONNECT_MS, credentials)
-    const { items } = await client.call('role-list', {}, { deadlineMs: LIST_MS })
+    const { addr, ...credentials } = await destinationOf(findAgent(location, io.env), io.env, deadlineMs, io.stop)
+    client = await dial(addr, location.timeout ?? CONNECT_MS, credentials)
+    const { items } = await client.call('role-list', {}, { deadlineMs })
     const { shipped = [], team = [] } =
       Object.groupBy(items, ({ source }) => shippedRoleAt(source) === undefined ? 'team' : 'shipped')
     return await use({ shipped: shipped.map(({ name }) => name), team: team.map(({ name }) => name) }, client)

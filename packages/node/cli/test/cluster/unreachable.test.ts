@@ -1,9 +1,14 @@
 /** The hint for an agent that does not answer. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
 import { errorOf } from '@hivemind/api'
 import { errorFactory, HivemindError, sharedErrors } from '@hivemind/base'
 import { type AgentLocation, findAgent } from '@hivemind/command'
 import t from 'tap'
 import { explainUnreachable } from '../../src/agent/unreachable.ts'
+import { directory } from '../directory.ts'
+import { ran } from '../running.ts'
 
 t.test('the hint after a timeout names the context, unless a write may have arrived', async t => {
   const hintFor = async (changed: 'no' | 'unknown', cause?: Error): Promise<string> => {
@@ -22,4 +27,12 @@ t.test('a node that was removed is told to join again, and not to start its agen
   const location = findAgent({ 'data-dir': t.testdir({ 'last-error.json': JSON.stringify(last) }) } as never, {})
   const explained = await explainUnreachable(new HivemindError(details), location) as HivemindError
   t.match(explained.details, { code: details.code, message: 'd was removed', hint: 'hivemind agent reset' })
+})
+
+t.test('--timeout, which the hint names, also counts while the command of a role is looked up', async t => {
+  const [silent, path] = [createServer(), join(directory(t), 'agent.sock')]
+  t.teardown(() => silent.close().closeAllConnections())
+  await once(silent.listen(path), 'listening')
+  const { err } = await ran(['app', 'list', '--addr', `unix://${path}`, '--timeout', '50ms'])
+  t.match(err, /no response to role-list within 50 ms/)
 })
