@@ -7,6 +7,7 @@
  *
  * Needs root and iptables. `--only hivemind|swarm`, `--replicas 3|30|100` (the most), `--processes` (a row for each;
  * needs perf), `--json`. `--settle 70` and `--seconds 30` are the times before and of each idle measurement.
+ * `--release COMMIT` measures the hivemind of that commit instead of this checkout.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -16,6 +17,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Cleanup } from '../test/support/cleanup.ts'
 import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { oldRelease } from '../test/support/old-release.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { buildImage, composeText, installSwarm, startHivemind, startSwarm } from './measure/orchestrators.ts'
 import { requireProgram } from './measure/processes.ts'
@@ -39,6 +41,7 @@ const PROGRAMS_SECONDS = 10
 const { values } = parseArgs({
   options: {
     only: { type: 'string' },
+    release: { type: 'string' },
     replicas: { type: 'string', default: '100' },
     settle: { type: 'string', default: '70' },
     seconds: { type: 'string', default: '30' },
@@ -52,6 +55,8 @@ const [settleSeconds, seconds] = [Number(values.settle), Number(values.seconds)]
 if (sides.length === 0) throw new Error('--only: expected hivemind or swarm')
 if (steps.length === 0) throw new Error('--replicas: expected 3, 30 or 100')
 if (!(settleSeconds >= 0 && seconds > 0)) throw new Error('--settle and --seconds: expected numbers of seconds')
+const release = values.release === undefined ? undefined : oldRelease(values.release)
+if (release === null) throw new Error('--release: expected a commit of this repository')
 
 type Row = Partial<Record<Side, number>> & { readonly work: string, readonly ratioMax: number | undefined }
 const rows = new Map<string, Row>()
@@ -74,7 +79,7 @@ async function measure (side: Side, cleanup: Cleanup): Promise<void> {
   }
   const directory = mkdtempSync(join(tmpdir(), 'hm-swarm-'))
   cleanup.add(() => rmSync(directory, { recursive: true }))
-  const deploy = await SIDES[side](cleanup, buildImage(directory))
+  const deploy = await SIDES[side](cleanup, buildImage(directory), release?.hivemind)
   const file = join(directory, 'compose.yaml')
   for (const step of steps) {
     const { name, replicas, added, memoryRatioMax } = step

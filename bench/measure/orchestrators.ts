@@ -43,10 +43,11 @@ export function buildImage (directory: string): string {
   return archive
 }
 
-export async function startHivemind (cleanup: Cleanup, image: string): Promise<Deploy> {
-  const cluster = new AppHosts(cleanup, HOST.name)
+/** @param program - `hivemind` of another release */
+export async function startHivemind (cleanup: Cleanup, image: string, program?: string): Promise<Deploy> {
+  const cluster = new AppHosts(cleanup, HOST.name, program)
   await cluster.fleet.init(HOST.name)
-  // The disk of each replica reserves 1 GiB. In a sparse file, as Docker has one here, that takes no real space.
+  // The disks of replicas are reserved. In a sparse file, as Docker has one here, they take no real space.
   const directory = join(cluster.fleet.directory, 'guests')
   runSystem('mkfs.ext4', '-q', '-E', 'lazy_itable_init=1,lazy_journal_init=1', `${directory}.ext4`, '160G')
   runSystem('mount', '--mkdir', '-o', 'loop,noinit_itable', `${directory}.ext4`, directory)
@@ -64,7 +65,7 @@ export async function startHivemind (cleanup: Cleanup, image: string): Promise<D
 export const installSwarm = (): string => unpackPackages('bookworm', ['docker.io', 'containerd', 'tini'])
 
 export async function startSwarm (cleanup: Cleanup, image: string): Promise<Deploy> {
-  const docker = await Docker.start(cleanup, installSwarm(), 'overlay2')
+  const docker = await Docker.start(cleanup, { root: installSwarm(), storage: 'overlay2' })
   await docker.command('swarm', 'init', '--advertise-addr', HOST.address)
   await docker.importImage('box', image)
   return async (file, { replicas, version }) => {

@@ -1,7 +1,7 @@
 /**
  * Debian's Docker Engine with conda-forge's Docker Compose as an `Engine`. Call `enterOwnNetwork` first.
  *
- * The daemon has namespaces, a control group, a disk and a socket of its own, so a Docker of the machine is not used.
+ * The daemon has namespaces, a control group, a folder and a socket of its own, so a Docker of the machine is not used.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,10 +26,20 @@ const DAEMON = `set -e; exec > daemon.log 2>&1
   findmnt --list --noheadings --output TARGET | grep -E '^(/var)?/tmp/' | sort -r | xargs -r umount --lazy || true
   mkdir -p /etc/docker data
   for folder in /run /etc/docker; do mount -t tmpfs tmpfs $folder; done
-  truncate --size 32G disk && mkfs.btrfs --quiet disk && mount -o loop disk data
+  if $2; then truncate --size 32G disk && mkfs.btrfs --quiet disk && mount -o loop disk data; fi
   ulimit -n "$(ulimit -Hn)"
   exec tini-static -- dockerd --data-root "$PWD/data" --storage-driver "$1" \
     --cgroup-parent "/$0" --host "$DOCKER_HOST"`
+
+interface DockerOptions {
+  /** The folder with the engine. */
+  readonly root?: string
+  readonly storage?: 'btrfs' | 'overlay2'
+  /** If false, its files are directly on the machine's disk, and not on a btrfs in a sparse file. */
+  readonly hasOwnDisk?: boolean
+  /** By default, it runs on the host of this process, in a new network. */
+  readonly host?: { readonly network: Network, readonly name: string }
+}
 
 interface Listed { readonly Service: string, readonly State: string, readonly ExitCode: number }
 
@@ -45,12 +55,16 @@ export function installDocker (): string {
 }
 
 export class Docker implements Engine {
+  readonly directory: string
   readonly #env: NodeJS.ProcessEnv
 
-  private constructor (env: NodeJS.ProcessEnv) { this.#env = env }
+  private constructor (directory: string, env: NodeJS.ProcessEnv) {
+    this.directory = directory
+    this.#env = env
+  }
 
-  /** @param root - the folder with the engine */
-  static async start (cleanup: Cleanup, root = installDocker(), storage = 'btrfs'): Promise<Docker> {
+  static async start (cleanup: Cleanup, options: DockerOptions = {}): Promise<Docker> {
+    const { root = installDocker(), storage = 'btrfs', hasOwnDisk = true, host } = options
     const directory = mkdtempSync(join(tmpdir(), 'hm-docker-'))
     const env = {
       PATH: `${root}/usr/bin:${root}/usr/sbin:${COMPOSE}/bin:/usr/sbin:/usr/bin`,
@@ -58,11 +72,12 @@ export class Docker implements Engine {
     }
     cleanup.add(() => rmSync(directory, { recursive: true }))
     cleanup.add(() => removeControlGroups(basename(directory)))
-    const network = new Network(cleanup, [HOST.name], HOST.name)
-    cleanup.add(() => network.killProcesses()) // The containers end with process 1 of the daemon's namespace.
-    const words = ['--pid', '--fork', '--mount-proc', 'sh', '-c', DAEMON, basename(directory), storage]
-    spawn('unshare', words, { cwd: directory, env, stdio: 'ignore' }).unref()
-    const docker = new Docker(env)
+    const { network, name } = host ?? { network: new Network(cleanup, [HOST.name], HOST.name), name: HOST.name }
+    cleanup.add(() => network.killProcesses([name])) // The containers end with process 1 of the daemon's namespace.
+    const daemon = ['sh', '-c', DAEMON, basename(directory), storage, String(hasOwnDisk)]
+    const [program = '', ...words] = [...network.prefix(name), 'unshare', '--pid', '--fork', '--mount-proc', ...daemon]
+    spawn(program, words, { cwd: directory, env, stdio: 'ignore' }).unref()
+    const docker = new Docker(directory, env)
     await until('Docker', async () => await docker.version(), 60_000).catch(() => {
       throw new Error(`Docker does not start:\n${readFileSync(join(directory, 'daemon.log'), 'utf8')}`)
     })

@@ -7,7 +7,7 @@ import { type Container, type Engine, HOST, type Project, REGISTRY_PORT } from '
 export class Hivemind implements Engine {
   readonly #cluster: AppHosts
 
-  private constructor (cluster: AppHosts) { this.#cluster = cluster }
+  constructor (cluster: AppHosts) { this.#cluster = cluster }
 
   static async start (cleanup: Cleanup): Promise<Hivemind> {
     const cluster = new AppHosts(cleanup, HOST.name)
