@@ -162,7 +162,7 @@ export function growthProblem (owner: Vm, node: string, why: string): Problem {
 export const oversizedDiskProblem = (vm: Vm, node: string, sizeMiB: number): Problem => ({
   type: 'disk-oversized', object: `vm/${vm.name}`, severity: 'warning',
   cause: `${titleOf(vm)} keeps a shared disk that has grown to ${formatSize(sizeMiB * MIB)} and is mostly empty, ` +
-    `while ${node} has no room for volumes to grow`,
+    `while ${node} has no space for volumes to grow`,
   remedy: `The disk is deleted with its last replica, so replace them: ${restartCommand(vm)}`
 })
 

@@ -97,6 +97,6 @@ export function floorProblem (subject: string, file: string, fill: Fill): string
     `node keeps ${formatSize(keptMiB * MIB)} free; delete files in it, or make space on the node`
 }
 
-/** Whether a file system is mostly empty, while its node has no room left for others to grow. */
-export const wastesRoom = (file: string, { sizeMiB, usedPercent }: Fill): boolean =>
+/** Whether a file system is mostly empty, while its node has no space left for others to grow. */
+export const wastesSpace = (file: string, { sizeMiB, usedPercent }: Fill): boolean =>
   usedPercent < 100 - URGENT_PERCENT && measureRoom(file, sizeMiB).roomMiB < STEP_MIN_MIB

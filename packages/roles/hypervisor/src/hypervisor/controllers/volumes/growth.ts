@@ -22,7 +22,7 @@ import { withFileLock } from '../../os/file-lock.ts'
 import { growthProblem, oversizedDiskProblem } from '../../problems.ts'
 import { fillAt, growFileSystem, sizeMiBOf } from '../../volumes/file-system.ts'
 import { formatOf, formatOfMount } from '../../volumes/formats/recognize.ts'
-import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT, wastesRoom } from '../../volumes/growth.ts'
+import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT, wastesSpace } from '../../volumes/growth.ts'
 import { deviceOf } from '../../volumes/mounts.ts'
 
 /** The shortest time between two checks. File systems with much free space are checked less often. */
@@ -120,13 +120,16 @@ export class GrowthWatch {
       if (fill.sizeMiB <= sizeOf(owner)) return []
       this.#node.storage(owner.storage) // This throws if the storage hangs.
       const sizeMiB = sizeMiBOf(file)
-      const isOversized = sizeMiB > sizeOf(owner) && wastesRoom(file, { ...fill, sizeMiB })
+      const isOversized = sizeMiB > sizeOf(owner) && wastesSpace(file, { ...fill, sizeMiB })
       return isOversized ? [oversizedDiskProblem(owner, node, sizeMiB)] : []
     } catch { return [] } // Its container does not run, or reports that failure itself.
   }
 
   #sharedDiskOf ({ id, replica }: Vm): string | null {
-    return replica?.diskGroup === undefined ? null : sharedDiskOf({ directory: this.#guests.directoryOf(id) })
+    if (replica?.diskGroup === undefined) return null
+    try {
+      return sharedDiskOf({ directory: this.#guests.directoryOf(id) })
+    } catch { return null } // The replica reports that itself. In a timer, the error would end the role.
   }
 
   /** The replicas of a shared disk have the same key, so that one attempt serves them all. */

@@ -23,7 +23,7 @@ import { UnpackedImages } from './images/unpack.ts'
 import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
 import { leaveSharedDisk } from './mounts/shared-disks.ts'
-import { fullDisk, ROOT_FILE } from './mounts/volumes.ts'
+import { explainingFullDisk, fullDisk, ROOT_FILE } from './mounts/volumes.ts'
 import { dial } from './network/dial.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
@@ -64,16 +64,17 @@ export const container: Driver = {
   fileSystem: { name: ROOT_FILE, pointOf: rootOf },
   checkDisks (place) { if (exists('directory', diskOf(place))) ownEntries(diskOf(place)) },
   async prepare (guest) { if (guest.image !== null) await lowerOf(guest, guest.image) },
-  async define (guest) {
+  define: explainingFullDisk(async guest => {
     await removeContainer(guest)
     await writeBundle(guest)
-  },
+  }),
   async undefine (place) {
     await stop(place)
     await leaveSharedDisk(place) // A guest that has moved within a shared storage was not deprovisioned.
     await new UnpackedImages(unpackedOf(place)).keep(imagesOfContainers(place))
   },
-  start, stop, shutdown, status, execute, attach, dial,
+  start: explainingFullDisk(start),
+  stop, shutdown, status, execute, attach, dial,
   nextLookMs: place => healthChecks.nextLookMs(place),
   output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),

@@ -6,18 +6,19 @@
  *
  * The only record is a link from each replica's directory to its disk. The link is made before the disk and the folder,
  * and removed after them, so a crash leaves nothing without an owner. Links are local to the node, so two nodes never
- * mount one disk, even in a shared storage.
+ * mount one disk, even in a shared storage. A storage may get another path, so a disk is known by its name, and each
+ * start corrects the link.
  */
 import { hash, randomUUID } from 'node:crypto'
-import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { chmodSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { syncFile } from '@hivemind/system'
+import { renameDurably, syncFile } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { SHARED_DISK_REPLICAS_MAX, sizeOf } from '../../../../shared/volume.ts'
 import { withFileLock } from '../../../os/file-lock.ts'
 import { removeTree } from '../../../os/files.ts'
-import { ownDirectory } from '../../../os/untrusted-paths.ts'
+import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
 import { fillAt, makeFileSystem, mountAt, sizeMiBOf } from '../../../volumes/file-system.ts'
 import { EXT4 } from '../../../volumes/formats/ext4.ts'
@@ -28,6 +29,8 @@ type Place = Pick<GuestPlace, 'directory'>
 
 /** From this usage on, a disk takes no more replicas. */
 const CLOSED_PERCENT = 25
+/** The directory of these disks in a storage. */
+const DIRECTORY = 'shared-disks'
 
 const linkOf = ({ directory }: Place): string => join(directory, 'shared-disk')
 
@@ -40,21 +43,37 @@ export const folderOf = (place: Place): string => join(rootOf(place), basename(p
 /** The files of a group differ only after this prefix. Its lock is held while a replica joins or leaves. */
 const prefixOf = (file: string): string => file.slice(0, file.lastIndexOf('_'))
 
-/** The disk of each replica of this node that shares one. */
-const linkedDisks = ({ directory }: Place): readonly string[] =>
-  readdirSync(dirname(directory)).flatMap(id => sharedDiskOf({ directory: join(dirname(directory), id) }) ?? [])
+/** Like `sharedDiskOf`, but at the path that the storage has now. */
+function locateDisk (place: Pick<GuestPlace, 'directory' | 'disks'>): string | null {
+  const linked = sharedDiskOf(place)
+  return linked === null ? null : join(dirname(place.disks), DIRECTORY, basename(linked))
+}
+
+/** The disk of each replica of this node that shares one. Those of other storages do not exist at these paths. */
+const linkedDisks = ({ directory, disks }: GuestPlace): readonly string[] =>
+  readdirSync(dirname(directory)).flatMap(id => locateDisk({ directory: join(dirname(directory), id), disks }) ?? [])
+
+function linkDisk (place: Place, file: string): void {
+  if (sharedDiskOf(place) === file) return
+  const next = `${linkOf(place)}.new`
+  rmSync(next, { force: true })
+  symlinkSync(file, next)
+  renameDurably(next, linkOf(place))
+}
 
 /** Give a replica a disk, unless it has one. It must have no mounts, and may have that disk mounted afterwards. */
 export async function joinSharedDisk (place: GuestPlace, group: string): Promise<string> {
-  const present = sharedDiskOf(place)
-  if (present !== null && existsSync(present)) return present
+  const prefix = join(ownDirectory(dirname(place.disks), DIRECTORY), hash('sha256', group).slice(0, 32))
+  const present = locateDisk(place)
+  if (present !== null && exists('file', present)) {
+    linkDisk(place, present)
+    return present
+  }
   await leaveSharedDisk(place)
-  const prefix = join(ownDirectory(dirname(place.disks), 'shared-disks'), hash('sha256', group).slice(0, 32))
   return await withFileLock(prefix, async () => {
     const open = await mountOpenDisk(place, prefix)
     const file = open ?? `${prefix}_${randomUUID()}.ext4`
-    symlinkSync(file, linkOf(place))
-    await syncFile(place.directory)
+    linkDisk(place, file)
     if (open === null) await makeFileSystem(file, { sizeMiB: sizeOf(place.vm), format: EXT4 }, rootOf(place))
     return file
   })
@@ -64,16 +83,25 @@ export async function joinSharedDisk (place: GuestPlace, group: string): Promise
 async function mountOpenDisk (place: GuestPlace, prefix: string): Promise<string | null> {
   const disks = Map.groupBy(linkedDisks(place).filter(file => prefixOf(file) === prefix), file => file)
   for (const [file, { length: replicas }] of disks) {
-    if (replicas >= SHARED_DISK_REPLICAS_MAX || !existsSync(file) || sizeMiBOf(file) !== sizeOf(place.vm)) continue
-    if (await mountIfSound(place, file) && fillAt(rootOf(place)).usedPercent < CLOSED_PERCENT) return file
+    if (replicas >= SHARED_DISK_REPLICAS_MAX) continue
+    if (await takesReplica(place, file).catch(() => false)) return file
     await unmountDisk(place, file)
   }
   return null
 }
 
-/** A damaged disk must not keep its replicas from being replaced. Those that try to run on it report the damage. */
-async function mountIfSound (place: Place, file: string): Promise<boolean> {
-  try { await withFileLock(file, async () => await mountAt(file, rootOf(place))) } catch { return false }
+/** @throws for a damaged disk, which the replicas that try to run on it report */
+async function takesReplica (place: GuestPlace, file: string): Promise<boolean> {
+  if (!exists('file', file) || sizeMiBOf(file) !== sizeOf(place.vm)) return false
+  // A replica that is installed afresh must not meet files that `removeFolder` has left.
+  return await mountWritable(place, file) && !existsSync(folderOf(place)) &&
+    fillAt(rootOf(place)).usedPercent < CLOSED_PERCENT
+}
+
+/** @returns false if the disk is missing or has become read-only */
+async function mountWritable (place: Place, file: string): Promise<boolean> {
+  if (!exists('directory', dirname(file)) || !exists('file', file)) return false
+  await withFileLock(file, async () => await mountAt(file, rootOf(place)))
   const device = deviceOf(file)
   return mounts().some(one => one.device === device && one.isWritable)
 }
@@ -84,30 +112,33 @@ export const unmountDisk = async (place: Place, file: string): Promise<void> =>
 
 /** Make the replica's folder on its mounted disk, unless it exists. */
 export function ensureFolder (place: Place): string {
-  const upper = join(folderOf(place), 'upper')
-  // This is the mode of the container's root directory, which must not depend on the agent's umask.
-  if (mkdirSync(upper, { recursive: true }) !== undefined) chmodSync(upper, 0o755)
+  const upper = ownDirectory(rootOf(place), basename(place.directory), 'upper')
+  // This is the mode of the container's root directory, which must not depend on the agent's umask. Once the
+  // overlay has been mounted, the container may have chosen another mode.
+  if (!existsSync(join(folderOf(place), 'work'))) chmodSync(upper, 0o755)
   return folderOf(place)
 }
 
 /** Delete a replica's folder, and the disk if no other replica has it. The replica must have no mounts. */
-export async function leaveSharedDisk (place: Place): Promise<void> {
-  const file = sharedDiskOf(place)
+export async function leaveSharedDisk (place: GuestPlace): Promise<void> {
+  const file = locateDisk(place)
   if (file === null) return
   await removeFolder(place, file)
   await withFileLock(prefixOf(file), async () => {
     const isLast = linkedDisks(place).filter(other => other === file).length === 1
-    if (isLast && existsSync(dirname(file))) await withFileLock(file, async () => await removeDisk(file))
+    if (isLast && exists('directory', dirname(file))) await withFileLock(file, async () => await removeDisk(file))
     rmSync(linkOf(place))
   })
 }
 
 async function removeFolder (place: Place, file: string): Promise<void> {
   try {
-    if (!await mountIfSound(place, file)) return
-    await removeTree(folderOf(place))
-    await syncFile(rootOf(place))
-  } finally { await unmountDisk(place, file) }
+    if (await mountWritable(place, file)) {
+      await removeTree(folderOf(place))
+      await syncFile(rootOf(place))
+    }
+  } catch { /* Damaged or immutable files must not keep a replica from being replaced. They go with the disk. */ }
+  await unmountDisk(place, file)
 }
 
 async function removeDisk (file: string): Promise<void> {

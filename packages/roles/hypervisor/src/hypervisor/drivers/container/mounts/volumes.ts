@@ -18,7 +18,7 @@ import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf } from '../../../vol
 import { EXT4 } from '../../../volumes/formats/ext4.ts'
 import { floorProblem, sizeToMount, URGENT_PERCENT } from '../../../volumes/growth.ts'
 import { forgetLastWrite } from '../../../volumes/last-write.ts'
-import { unmountAt } from '../../../volumes/mounts.ts'
+import { isMounted, unmountAt } from '../../../volumes/mounts.ts'
 import { type BindMount, directoryInside, diskOf, mountsOf, rootOf } from '../paths.ts'
 import { ensureFolder, folderOf, joinSharedDisk, sharedDiskOf, unmountDisk } from './shared-disks.ts'
 
@@ -144,6 +144,14 @@ export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB
     return { problem: 'its disk is full; give its service a volume for that data, or a larger disk' }
   return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
 }
+
+/** Add the cause and the remedy to a step that fails on a full disk. Linux mounts an overlay read-only there. */
+export const explainingFullDisk = (step: (guest: Guest) => Promise<void>) =>
+  async (guest: Guest): Promise<void> => await step(guest).catch((cause: Error) => {
+    const mayBeFull = /no space left|read-only file system/i.test(cause.message) && isMounted(rootOf(guest))
+    const problem = mayBeFull ? fullDisk(guest).problem : undefined
+    throw problem === undefined ? cause : new Error(`${problem} (${cause.message})`, { cause })
+  })
 
 /** The size is left out, because `placement` would count it for each replica. */
 function fullSharedDisk ({ grows, replica }: Replica, file: string, usedPercent: number): Pick<Process, 'problem'> {
