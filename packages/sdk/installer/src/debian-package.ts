@@ -7,6 +7,7 @@ import { invariant } from '@hivemind/base'
 import { run } from '@hivemind/system'
 import { refusal } from './errors.ts'
 import type { Machine, Surveyed } from './machine/machine.ts'
+import { findDamage } from './package-damage.ts'
 
 export interface PackageFacts {
   readonly version: string
@@ -86,6 +87,8 @@ export async function givenPackages (paths: readonly string[], reader: Machine):
 async function givenPackage (path: string, reader: Machine): Promise<PackageSource> {
   const content = await readFile(path)
     .catch(({ message }: Error) => { throw refusal(`cannot read the package: ${message}`) })
+  const damage = await findDamage(content)
+  if (damage !== null) throw refusal(`the package ${path} is damaged: ${damage}; download or build it again`)
   const script = `head=$(mktemp); cat > "$head"
     dpkg-deb --show --showformat '\${Package} \${Version} \${Architecture}' "$head" || :; rm "$head"`
   const [name, version = '', architecture = ''] =

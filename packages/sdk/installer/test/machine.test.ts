@@ -3,7 +3,7 @@ import { isIPv4 } from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
 import { destinationWords, explainExit, quoted } from '../src/machine/ssh.ts'
-import { parseSurvey } from '../src/machine/survey.ts'
+import { parseSurvey, SURVEY_SCRIPT } from '../src/machine/survey.ts'
 
 const SURVEY = `clock 100
 address 2: eth0    inet 10.19.0.5/16 brd 10.19.255.255 scope global eth0
@@ -25,6 +25,14 @@ t.test('a survey ranks addresses, and counts what packages provide', async t => 
 
 t.test('a slow login does not look like a wrong clock', async t => {
   t.same([0, 50_000, 160_000].map(at => parseSurvey(SURVEY, at, at + 60_000).clockOffsetMs), [40_000, 0, -60_000])
+})
+
+t.test('a survey names the missing controllers under both versions of control groups', async t => {
+  const root = t.testdir({ 1: { cpu: {}, pids: {} }, 2: { 'cgroup.controllers': 'cpuset memory pids\n' } })
+  const [loop = ''] = /^for name in memory.*?^done/ms.exec(SURVEY_SCRIPT) ?? []
+  const printed = ['1', '2'].map(version =>
+    execFileSync('sh', ['-c', loop.replaceAll('/sys/fs/cgroup', version)], { cwd: root, encoding: 'utf8' }))
+  t.strictSame(printed.map(text => parseSurvey(text, 0, 0).missingControllers), [['memory'], ['cpu']])
 })
 
 t.test('a damaged survey gives only valid addresses and numbers', async t => {

@@ -69,6 +69,8 @@ t.test('the plan warns of what an agent can do without', async t => {
   const named = [empty('a', { system: 'ubuntu 24.04', hasLoopDevices: false, listeners: new Map([[80, 'apache2']]) })]
   t.match(plan({ named }).notes, [/a runs ubuntu 24.04/, /no loop devices/, /apache2 uses port 80/])
   t.match(plan({ named: [empty('a', { memoryBytes: 2 ** 30 })] }).notes, [/little or none for containers/])
+  t.match(plan({ named: [empty('a', { hasLoopDevices: true, missingControllers: ['memory'] })] }).notes,
+    [/^a cannot run containers, because its control groups cannot limit memory:/])
 })
 
 t.test('a new node needs a package of the release that its cluster runs', async t => {

@@ -22,6 +22,8 @@ export interface Survey {
   readonly architecture: string
   readonly hasSystemd: boolean
   readonly hasLoopDevices: boolean
+  /** What its control groups cannot limit, by the rule with which a hypervisor refuses containers. */
+  readonly missingControllers: readonly string[]
   readonly cores: number
   readonly memoryBytes: number
   readonly freeDiskBytes: number
@@ -47,6 +49,8 @@ export interface Survey {
   readonly isUpgrading: boolean
 }
 
+const CGROUPS = '/sys/fs/cgroup'
+
 /** Each line is a name and a value. */
 export const SURVEY_SCRIPT: string = `set +e
 [ ! -e ${LOCK} ] || flock -n ${LOCK} true || { echo 'hivemind: waiting for an earlier run' >&2; flock ${LOCK} true; }
@@ -64,6 +68,11 @@ ip -4 -o address show up scope global | sed 's/^/address /'
 ss -Hltnp | sed 's/^/listener /'
 test -d /run/systemd/system && echo systemd yes
 test -e /dev/loop-control && echo loop yes
+for name in memory cpu pids; do
+  if [ -e ${CGROUPS}/cgroup.controllers ]; then grep -qw $name ${CGROUPS}/cgroup.controllers && test -w ${CGROUPS}
+  else test -w ${CGROUPS}/$name
+  fi || echo "missing-controller $name"
+done
 ufw status | grep -q '^Status: active' && echo ufw yes
 command -v dockerd > /dev/null && echo docker yes
 dpkg-query -W -f '\${db:Status-Status} \${Package}, \${Provides}\\n'
@@ -106,6 +115,7 @@ export function parseSurvey (text: string, askedAt: number, answeredAt: number):
     architecture: one('architecture'),
     hasSystemd: lines.has('systemd'),
     hasLoopDevices: lines.has('loop'),
+    missingControllers: all('missing-controller'),
     cores: number('cores'),
     memoryBytes: number('memory') * 1_024,
     freeDiskBytes: number('disk') * 1_024,

@@ -292,7 +292,7 @@ function releaseRefusals (nodes: readonly NodePlan[], { cluster }: Inventory): s
 }
 
 const notesOf = ({
-  name, machine: { survey: { system, memoryBytes, hasLoopDevices, listeners } }
+  name, machine: { survey: { system, memoryBytes, hasLoopDevices, missingControllers, listeners } }
 }: NodePlan): string[] => [
   ...memoryBytes < APPLICATIONS_BYTES_MIN
     ? [`${name} has ${formatSize(memoryBytes)} of memory, which leaves little or none for containers; lower the ` +
@@ -300,6 +300,10 @@ const notesOf = ({
     : [],
   ...SYSTEMS.includes(system) ? [] : [`${name} runs ${system}; hivemind is tested only on ${SYSTEMS.join(' and ')}`],
   ...hasLoopDevices ? [] : [`${name} has no loop devices, which applications need for their disks and volumes`],
+  ...missingControllers.length > 0
+    ? [`${name} cannot run containers, because its control groups cannot limit ${missingControllers.join(', ')}: ` +
+      'mount them in /sys/fs/cgroup, writable; some systems need the kernel parameter cgroup_enable=memory']
+    : [],
   ...WEB_PORTS.filter(port => listeners.has(port))
     .map(port => `${listeners.get(port)} uses port ${port} of ${name}, so routes cannot be served there until it stops`)
 ]
