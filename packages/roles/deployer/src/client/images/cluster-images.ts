@@ -10,7 +10,7 @@ import { architectureName, imageNameOf } from '@hivemind/contracts'
 import type { TokenScope } from '@hivemind/role'
 import { NOT_ORDERED } from '../cluster/requests.ts'
 
-const PULL_FAILURES = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE']
+const IMAGE_FAILURES = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE']
 
 /** What a hypervisor says about an image that it has received. */
 interface Received { readonly sha256: string }
@@ -66,18 +66,21 @@ export async function pullImage (
     const input = { reference, ...architecture && { architecture } }
     return await receive(context, 'image-pull', input, undefined, sha256 => ({ name: imageNameOf(app, sha256) }))
   } catch (error) {
-    if (!(error instanceof HivemindError) || !PULL_FAILURES.includes(error.code)) throw error
+    if (!(error instanceof HivemindError) || !IMAGE_FAILURES.includes(error.code)) throw error
     const { scope } = (await (await context.client()).call('access-show')).item
-    throw new HivemindError({
-      ...error.details,
-      hint: platformHint(error) ?? grantHint(reference, scope) ?? error.hint
-    })
+    throw new HivemindError({ ...error.details, hint: grantHint(reference, scope) ?? error.hint })
   }
 }
 
-const platformHint = ({ message }: Error): string | undefined => /the image is for |0 images for /.test(message)
-  ? 'Set "platform" of the service to a processor that both its image and a node have, such as linux/amd64.'
-  : undefined
+/** A hypervisor's refusal names neither the service nor its image, so add them. Other errors stay as they are. */
+export function errorOfService (error: unknown, service: string, image: string): unknown {
+  if (!(error instanceof HivemindError) || !IMAGE_FAILURES.includes(error.code)) return error
+  const hint = /the image is for |0 images for /.test(error.message)
+    ? 'Use an image for the processor of the nodes, which "hivemind vm nodes" shows. To keep this image, the service ' +
+      'needs a node with its processor, and a "platform" that names it.'
+    : error.hint
+  return new HivemindError({ ...error.details, message: `service ${service}, image ${image}: ${error.message}`, hint })
+}
 
 /** A token without the grant does not see imported images, so it looks for their names in a registry. */
 export function grantHint (reference: string, scope: Pick<TokenScope, 'grants'> | undefined): string | undefined {
@@ -90,16 +93,8 @@ export function grantHint (reference: string, scope: Pick<TokenScope, 'grants'> 
 export async function uploadArchive (
   context: Context, app: string, file: string, architecture: string | undefined, source: string
 ): Promise<NamedImage> {
-  try {
-    const input = { content: 'archive', ...(architecture && { architecture }) }
-    return await receive(context, 'image-upload', input, { file }, sha256 => ({
-      name: imageNameOf(app, sha256),
-      source
-    }))
-  } catch (error) {
-    if (!(error instanceof HivemindError)) throw error
-    throw new HivemindError({ ...error.details, hint: platformHint(error) ?? error.hint })
-  }
+  const input = { content: 'archive', ...(architecture && { architecture }) }
+  return await receive(context, 'image-upload', input, { file }, sha256 => ({ name: imageNameOf(app, sha256), source }))
 }
 
 export const uploadLayout = async (context: Context, name: string, directory: string): Promise<NamedImage> =>

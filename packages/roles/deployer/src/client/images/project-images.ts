@@ -17,7 +17,8 @@ import { type Architectures, fetchArchitectures } from './architectures.ts'
 import { buildImage, saveImage } from './builder.ts'
 import { type Builder, chooseBuilder } from './builder-choice.ts'
 import {
-  findImported, findUploaded, listImages, type NamedImage, type PresentImages, pullImage, uploadArchive, uploadLayout
+  errorOfService, findImported, findUploaded, listImages, type NamedImage, type PresentImages, pullImage,
+  uploadArchive, uploadLayout
 } from './cluster-images.ts'
 import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
 
@@ -113,7 +114,8 @@ export class ProjectImages {
       image.platforms?.every(({ architecture }) => architecture !== this.#architectures.get(name)))
     return [
       ...names.length === 0 ? [] : [`left out of mounted folders: ${names.join(', ')}`],
-      ...overruled.map(({ name }) => `the "platform" of ${name} is not used: its image is for the processor of its nodes`)
+      ...overruled.map(({ name }) => `the "platform" of ${name} is not used: its image is for ` +
+        [this.#architectures.get(name), 'the processor of its nodes'].filter(Boolean).join(', '))
     ]
   }
 
@@ -142,6 +144,7 @@ export class ProjectImages {
   async #pull (context: Context, service: string, { reference }: Pull): Promise<NamedImage> {
     context.progress.step(`pulling ${reference}`)
     const pulled = await pullImage(context, this.#project.name, reference, this.#architectures.get(service))
+      .catch(error => { throw errorOfService(error, service, reference) })
     context.progress.done(`pulled ${reference}`)
     return pulled
   }
@@ -160,6 +163,7 @@ export class ProjectImages {
       const kept = await findUploaded(context, this.#reusable, source)
       const image = kept ??
         await uploadArchive(context, app, await saveImage(context, builder, id, work), architecture, source)
+          .catch(error => { throw errorOfService(error, service, job.tag) })
       progress.done(`built ${service}${kept === undefined ? '' : ': the cluster has this image'}`)
       return image
     })
