@@ -28,6 +28,9 @@ t.test('on macOS without a context, the advice is not to start an agent', async 
   const { exit, err } = await ran(['node', 'list', '--data-dir', directory(t)])
   t.equal(exit, 3)
   t.match(err, /An agent needs Linux.*hivemind setup/s)
+  const doctor = await ran(['doctor', '--data-dir', directory(t)])
+  t.match(doctor, { exit: 1, out: /An agent needs Linux.*hivemind setup/s })
+  t.notMatch(doctor.out, /hivemind (init|agent start)/)
 })
 
 t.test('on Windows, both programs say to use WSL', async t => {

@@ -10,7 +10,9 @@ import {type Check, type CheckRow,
   causeText, check, checksText, isOnlyListed, placeText
 } from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
+import { isLinux } from '../../agent/linux.ts'
 import { localChecks } from '../../agent/local-checks.ts'
+import { explainUnreachable } from '../../agent/unreachable.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { VERSION } from '../../version.ts'
 
@@ -24,7 +26,7 @@ export const doctor = defineCommand({
   options: { production: { kind: 'flag', about: 'Also check that backups and notices are set up.' } },
   async run ({ options }, context) {
     const { location } = context
-    const local = isLocal(location)
+    const local = isLinux() && isLocal(location)
       ? [...localChecks(location.dataDir), ...openDirectoryRows(location.dataDir).map(row => check('local', row))]
       : []
     const { checks, degraded } = await checkCluster(context, options.production)
@@ -97,7 +99,8 @@ async function checkCluster (context: Context, isProduction: boolean): Promise<{
       check('cluster', verdictRow(verdictOf(reply.item, reply.meta)))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }
-  } catch (error) {
+  } catch (cause) {
+    const error = await explainUnreachable(cause, context.location)
     if (!(error instanceof HivemindError)) throw error
     return {
       checks: [
