@@ -52,6 +52,8 @@ export const ROLE_TIMES = {
 
 /** Of the heap, the part for new objects. Each megabyte of it costs two to three in every role, for little speed. */
 const SEMI_SPACE_MB = 1
+/** Each of V8's compiling threads keeps the memory of its largest job: up to 10 MB. Node would start four. */
+const ONE_COMPILER = '--v8-pool-size=1'
 const CLOCK_DRIFT_MS_MAX = 100
 const MIB = 1024 * 1024
 /** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
@@ -102,7 +104,7 @@ export class RoleProcess {
     const conditions = process.execArgv.filter(word => word.startsWith('--conditions'))
     // With everything around the heap, a process needs up to about twice as much.
     const heap = [`--max-old-space-size=${Math.floor(limits.memoryMiB / 2)}`, `--max-semi-space-size=${SEMI_SPACE_MB}`]
-    this.#child = spawnChild(process.execPath, [...conditions, ...heap, main], {
+    this.#child = spawnChild(process.execPath, [...conditions, ...heap, ONE_COMPILER, main], {
       cwd: directory,
       env: {
         HIVEMIND_ROLE: role,
