@@ -68,7 +68,7 @@ t.test('what somebody removes comes back long before the slow check, and only th
   const [bridge, port] = [/hn\w{4}b\w+/, /hg\w{4}p\w+/].map(name => name.exec(on('b', 'ip link'))?.[0])
   const state = (): string => on('b', 'nft list tables | sort; ip route; cat /proc/sys/net/ipv4/ip_forward; ' +
     `ip -oneline link show up master ${bridge} | wc -l`)
-  const before = state()
+  const [before, log] = [state(), join(fleet.agent('b').dataDir, 'agent.log')]
   for (const harm of [
     'nft flush ruleset', `ip address flush dev ${bridge}`, `ip route flush dev ${bridge}`, `ip link set ${port} down`,
     'echo 0 > /proc/sys/net/ipv4/ip_forward', `ip link delete ${bridge}`
@@ -77,6 +77,8 @@ t.test('what somebody removes comes back long before the slow check, and only th
     const startMs = performance.now()
     await until(harm, () => state() === before, 10_000)
     t.comment(`${harm}: back after ${Math.round(performance.now() - startMs)} ms`)
+    // A repair that is still under way would mend the second harm too, without ever seeing it.
+    await until('the end of the first repair', () => readFileSync(log, 'utf8').includes('restored the nftables rules'))
   }
   await works()
   await problem('network-repaired', /nftables rules.*the address .* on the bridge/)
