@@ -151,9 +151,10 @@ t.test('a disk grows with its files, and restarts no other application', async t
 t.test('a grown disk that a neighbour keeps is a problem, whose remedy frees it', async () => {
   leaveOnlyFloor()
   await cluster.hivemind('app', 'restart', 'blog', 'web')
+  runSystem('fallocate', '-l', `${freeMiB() - 768}M`, pathOf('a/more')) // Only the open disk can take a replica now.
   await followAdvice(/worker.* keeps a shared disk that has grown to 2.0 GiB/)
   await awaitDisks([1_024, 1_024])
-  rmSync(pathOf('a/ballast'))
+  for (const name of ['a/ballast', 'a/more']) rmSync(pathOf(name))
 })
 
 t.test('the previews of a deployer share one disk, which does not grow and is not that of production', async t => {

@@ -49,6 +49,8 @@ const ON_NODES = casesOf('hypervisor', [
       const guests = [replica, { ...volume as Volume, grows: true }, undefined]
         .map(vm => ({ name: vm?.name ?? 'box', vm, shouldRun: true, failure: 'no space is left' }))
       return [
+        ...['its disk is full', 'its shared disk is running out of space'].flatMap(failure =>
+          hypervisorProblems([{ name: replica.name, vm: replica, shouldRun: true, failure }], new Map(), 'a')),
         ...hypervisorProblems(guests, new Map([['san', 'it is not mounted']]), 'a'),
         ...[replica, { name: 'box' }].map(vm => refusedPortProblem(vm, 'a', 'a program has it')),
         memoryKillProblem(replica as Replica, 'a', 1, 0), oversizedDiskProblem(replica, 'a', 4_096)

@@ -102,6 +102,8 @@ export interface Process {
   readonly usedPercent?: number
   /** The real size of a volume, or of a disk that grows. */
   readonly sizeMiB?: number
+  /** For a replica: the disk that it shares with others. */
+  readonly sharedDisk?: GuestFact['sharedDisk']
   /** For a volume: whether it has btrfs. */
   readonly isProtected?: boolean
   /** The last transfer of a standby that has a complete copy. */

@@ -52,8 +52,25 @@ function restoreRemedy (vm: Vm, name: string): string {
   return `The restore is tried further, and a new one takes its place. To give it up${way}`
 }
 
+/** How the driver `container` begins its report of a full disk. */
+const FULL_DISK =
+  /^(its disk|(?<shared>its shared disk|the disk that it shares [a-z ]+)) is (full|running out of space)/
+
+function replicaRemedy ({ replica: { application, service } }: Replica, failure: string): string {
+  const full = FULL_DISK.exec(failure)
+  if (full === null) {
+    return `Read its output (hivemind app logs ${application} ${service}). Correct the node, ` +
+      `or correct the service ${service} in the Compose file and apply that again.`
+  }
+  const effect = full.groups?.['shared'] === undefined
+    ? 'Replacing the replica deletes its files outside of volumes.'
+    : 'Restart the service that has filled the disk, which deletes its files outside of volumes and so helps all ' +
+      "replicas there. The node's page in the console shows the disk use of each running replica."
+  return `${effect} If the service needs that much, give it a volume or a sufficient storage_opt.size.`
+}
+
 /** The remedy depends on the type: for example, `vm define` refuses to change a replica. */
-function remedyFor (vm: Vm): string {
+function remedyFor (vm: Vm, failure: string): string {
   const { name } = vm
   const state = volumeStateOf(vm)
   if (state.name === 'replacement' && hasDisks(vm)) return restoreRemedy(vm, state.set.name)
@@ -62,9 +79,7 @@ function remedyFor (vm: Vm): string {
       return vm.grows === true
         ? `Make space on the node, or move the volume with its containers (hivemind vm migrate ${name} --to NODE).`
         : 'Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.'
-    case 'replica':
-      return `Read its output (hivemind app logs ${vm.replica.application} ${vm.replica.service}). Correct the node, ` +
-        `or correct the service ${vm.replica.service} in the Compose file and apply that again.`
+    case 'replica': return replicaRemedy(vm, failure)
     default: return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`
   }
 }
@@ -84,7 +99,7 @@ export const hypervisorProblems = (
         cause: `${titleOf(vm ?? { name })} on ${node}: ${failure}`,
         remedy: vm === undefined
           ? `The node no longer has to run it. See why it cannot clean up: hivemind role logs hypervisor --on ${node}`
-          : `${remedyFor(vm)} For details: ${showCommand(vm)}`
+          : `${remedyFor(vm, failure)} For details: ${showCommand(vm)}`
       })
     ),
   ...[...storages].map(

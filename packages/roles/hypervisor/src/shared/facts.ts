@@ -49,6 +49,8 @@ export const guestFact = z.object({
   usedPercent: z.int().optional(),
   /** The real size of a volume, or of a disk that grows. Absent up to release 0.1.2. */
   sizeMiB: z.int().min(0).optional(),
+  /** For a replica: its shared disk, and whether that is empty enough for more. Only a running replica can tell. */
+  sharedDisk: z.object({ id: z.string(), isOpen: z.boolean() }).optional(),
   /** For a volume: whether it has btrfs, and so takes `protectedFileMiB`. It keeps that when `backup` is removed. */
   isProtected: z.boolean().optional(),
   copiedAt,

@@ -124,6 +124,27 @@ t.test('replicas that arrive together need one disk for every 16 of a group, and
   t.equal(await countPlaced(() => undefined), 3)
 })
 
+t.test('a node without space for a new disk gets as many replicas as the open disk of their group takes', async t => {
+  async function countPlaced (diskGroup: string, isOpen: boolean): Promise<number> {
+    const cluster = new Replicas({ memoryMiB: 100_000, storages: { local: { freeMiB: 768, shared: false } } })
+    const resources = Array.from({ length: 20 }, (_, number) => ({
+      id: `web-${number}`, kind: 'vm', name: `web-${number}`, parent: number < 2 ? 'a' : '', tags: {}, keys: [],
+      version: 1, definition: replicaOf({}, { diskGroup: number < 2 ? 'previews' : diskGroup })
+    }))
+    cluster.more['a'] = {
+      ...Object.fromEntries(resources.map(row => [row.id, { state: 'installing', install: 0 }])),
+      'web-0': { state: 'running', install: 1, sharedDisk: { id: 'one', isOpen } },
+      'web-1': { state: 'stopped', install: 1, sharedDisk: { id: 'one', isOpen: false } }
+    }
+    cluster.role.apply({ resources })
+    await cluster.settle()
+    return cluster.rows.filter(({ parent }) => parent !== '').length - 2
+  }
+  t.equal(await countPlaced('previews', true), 14)
+  t.equal(await countPlaced('previews', false), 0)
+  t.equal(await countPlaced('app/shop', true), 0)
+})
+
 t.test('a stopped replica does not hold up a drain', async t => {
   const cluster = new Replicas()
   await cluster.add('failed', { ...WEB, wanted: 'stopped', hint: 'a' })

@@ -216,6 +216,7 @@ export class GuestWorker {
       ...isReplica(vm) && vm.wanted === 'stopped' && { calledOff: vm.run },
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
+      ...local.sharedDisk !== undefined && { sharedDisk: local.sharedDisk },
       ...local.isProtected === true && { isProtected: true },
       ...local.received !== undefined && { received: local.received },
       ...copiedAt !== undefined && { copiedAt },

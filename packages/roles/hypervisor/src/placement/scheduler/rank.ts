@@ -39,11 +39,21 @@ interface Allocation {
   readonly reservedMiB: Map<string, number>
   /** By `diskGroup`: the number of replicas that have yet to get their shared disk. */
   readonly joining: Map<string, number>
+  /** By `diskGroup`: the number of replicas that the node's shared disks still take. */
+  readonly openPlaces: Map<string, number>
   readonly tags: Map<string, number>
   /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
   readonly handedOverMiB: Map<string, number>
   /** Guests with published ports. */
   readonly publishing: Declared[]
+}
+
+interface SharedDisk {
+  readonly node: string
+  readonly group: string
+  /** How many more replicas fit on it. */
+  readonly places: number
+  readonly isOpen: boolean
 }
 
 type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks'>>
@@ -58,13 +68,26 @@ const spreadTags = (vm: Vm): readonly string[] => vm.type !== 'replica'
 /** Whether a replica stops before its successor starts, so that the node needs memory for only one of them. */
 const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
 
-/**
- * The part of a replica's disk that is already reserved for others of its group. Only the node knows whether its
- * present shared disks take more replicas, so those that arrive together count as if they began new ones.
- */
-function sharedMiB (vm: Vm, { joining }: Allocation): number {
-  const others = joining.get(vm.replica?.diskGroup ?? '') ?? 0
-  return others % SHARED_DISK_REPLICAS_MAX === 0 ? 0 : diskMiB(vm)
+/** The part of a replica's disk that is already reserved: as an open disk, or for others that arrive with it. */
+function sharedMiB (vm: Vm, { joining, openPlaces }: Allocation): number {
+  const group = vm.replica?.diskGroup ?? ''
+  const onNewDisks = (joining.get(group) ?? 0) - (openPlaces.get(group) ?? 0)
+  return onNewDisks >= 0 && onNewDisks % SHARED_DISK_REPLICAS_MAX === 0 ? 0 : diskMiB(vm)
+}
+
+/** The shared disks that take more replicas, according to the facts of the replicas on them. */
+function openDisks ({ hosts, vms }: View): readonly SharedDisk[] {
+  const disks = new Map<string, SharedDisk>()
+  for (const vm of vms.values()) {
+    const [node, group] = [vm.parent, vm.replica?.diskGroup]
+    if (group === undefined) continue
+    const fact = hosts.get(node)?.guests.get(factName(vm.id))
+    if (fact?.sharedDisk === undefined || !matchesInstallation(vm, fact)) continue
+    const key = `${node}/${fact.sharedDisk.id}`
+    const { places = SHARED_DISK_REPLICAS_MAX, isOpen = false } = disks.get(key) ?? {}
+    disks.set(key, { node, group, places: places - 1, isOpen: isOpen || fact.sharedDisk.isOpen })
+  }
+  return [...disks.values()].filter(({ places, isOpen }) => isOpen && places > 0)
 }
 
 /**
@@ -87,6 +110,10 @@ export class ClusterCapacity {
     this.#networks = networks
     this.#score = score
     this.#images = new Map(images.map(image => [image.name, image]))
+    for (const { node, group, places } of openDisks({ hosts, vms })) {
+      const { openPlaces } = this.#of(node)
+      openPlaces.set(group, (openPlaces.get(group) ?? 0) + places)
+    }
     for (const vm of vms.values()) {
       this.add(vm.parent, vm)
       if (!isMoving(vm)) continue
@@ -100,7 +127,7 @@ export class ClusterCapacity {
     if (known !== undefined) return known
     const used = {
       memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
-      handedOverMiB: new Map(), joining: new Map()
+      handedOverMiB: new Map(), joining: new Map(), openPlaces: new Map()
     }
     this.#used.set(node, used)
     return used

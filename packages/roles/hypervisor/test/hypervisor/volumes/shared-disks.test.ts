@@ -6,24 +6,26 @@ import {
 import { basename, join } from 'node:path'
 import t, { type Test } from 'tap'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
-import { mountOverlay, unmount } from '../../../src/hypervisor/drivers/container/mounts/root.ts'
-import { sharedDiskOf } from '../../../src/hypervisor/drivers/container/mounts/shared-disks.ts'
-import { explainingFullDisk, mountChanges } from '../../../src/hypervisor/drivers/container/mounts/volumes.ts'
+import { explainingFullDisk } from '../../../src/hypervisor/drivers/container/mounts/full-disk.ts'
+import { mayBeMounted, mountOverlay, unmount } from '../../../src/hypervisor/drivers/container/mounts/root.ts'
+import { sharedDiskOf, sharedDiskStatus } from '../../../src/hypervisor/drivers/container/mounts/shared-disks.ts'
+import { mountChanges } from '../../../src/hypervisor/drivers/container/mounts/volumes.ts'
 import { rootOf } from '../../../src/hypervisor/drivers/container/paths.ts'
 import type { Guest } from '../../../src/hypervisor/own-driver.ts'
+import { hypervisorProblems } from '../../../src/hypervisor/problems.ts'
 import { fileSystemProblem } from '../../../src/hypervisor/volumes/file-system.ts'
 import { declared, restoreVm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 
 const skip = fileSystemProblem() ?? false
 
-/** Two replicas that have one disk mounted. */
-async function createPair (t: Test) {
+/** Two replicas that have their disk mounted, which by default is the same. */
+async function createPair (t: Test, order: { diskGroup?: string } = { diskGroup: 'previews' }) {
   const home = mkdtempSync('/var/tmp/hm-')
   function guestOf (id: string, storage = 'disks'): Guest {
     const [directory, disks] = [join(home, 'guests', id), join(home, storage, id)]
     for (const path of [directory, disks]) mkdirSync(path, { recursive: true })
-    const vm = declared(restoreVm(id, id, replicaOf({ container: { diskMiB: 64 } }, { diskGroup: 'previews' })))
+    const vm = declared(restoreVm(id, id, replicaOf({ container: { diskMiB: 64 } }, order)))
     return { vm, directory, disks, image: null, links: [], signal: new AbortController().signal, log: () => {} }
   }
   const [one, other] = [guestOf('one'), guestOf('other')]
@@ -32,6 +34,7 @@ async function createPair (t: Test) {
     rmSync(home, { recursive: true })
   })
   const [folder] = await Promise.all([mountChanges(one), mountChanges(other)])
+  mkdirSync(join(folder, 'upper'), { recursive: true })
   const file = join(folder, 'upper/file')
   writeFileSync(file, 'kept')
   return { home, guestOf, one, other, folder, file }
@@ -60,6 +63,33 @@ t.test('on a full disk, a start names the remedy, and works once the writer is r
   await t.rejects(start(other), /shares with other previews is full.* hivemind app restart shop web /)
   await container.deprovision(one)
   await t.resolves(start(other))
+})
+
+for (const [kind, order, remedy] of [
+  ['shared', { diskGroup: 'previews' }, /^Restart the service that has filled the disk.* page in the console/],
+  ['private', {}, /^Replacing the replica deletes its files/]
+] as const) {
+  t.test(`a start on a ${kind} disk without inodes names cause and remedy, and leaves no mount`, { skip }, async t => {
+    const { home, one, folder } = await createPair(t, order)
+    t.throws(() => { for (let name = 0; ; name++) writeFileSync(join(folder, `${name}`), '') }, { code: 'ENOSPC' })
+    const image = { sha256: 'a'.repeat(64), format: 'rootfs', path: join(home, 'image.tar'), parameters: '' } as const
+    execFileSync('tar', ['-cf', image.path, '-C', join(folder, 'upper'), '.'])
+    writeFileSync(join(one.disks, 'root/image.json'), JSON.stringify(image))
+    const failure = await container.define({ ...one, image }).then(() => '', (error: Error) => error.message)
+    t.match(failure, /is full.* It lacks inodes.* hivemind app restart shop web /)
+    t.match(hypervisorProblems([{ name: 'one', vm: one.vm, shouldRun: true, failure }], new Map(), 'a'), [{ remedy }])
+    t.equal(mayBeMounted(one), false)
+  })
+}
+
+t.test('a disk is reported as open until it fills up, and a deleted file does not undo that', { skip }, async t => {
+  const { one, other, file } = await createPair(t)
+  const id = sharedDiskStatus(other, false).sharedDisk?.id
+  t.strictSame(sharedDiskStatus(one, true), { sharedDisk: { id, isOpen: true } })
+  execFileSync('fallocate', ['--length', '20M', file])
+  t.strictSame(sharedDiskStatus(one, true), { sharedDisk: { id, isOpen: false } })
+  rmSync(file)
+  t.strictSame(sharedDiskStatus(other, true), { sharedDisk: { id, isOpen: false } })
 })
 
 t.test('a damaged file neither holds up a removal, nor returns', { skip }, async t => {

@@ -20,10 +20,11 @@ import { execute } from './exec/exec.ts'
 import { HealthChecks } from './health/checks.ts'
 import { endpointsOf } from './health/stage.ts'
 import { UnpackedImages } from './images/unpack.ts'
+import { explainingFullDisk, fullDisk } from './mounts/full-disk.ts'
 import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
-import { leaveSharedDisk } from './mounts/shared-disks.ts'
-import { explainingFullDisk, fullDisk, ROOT_FILE } from './mounts/volumes.ts'
+import { leaveSharedDisk, sharedDiskStatus } from './mounts/shared-disks.ts'
+import { ROOT_FILE } from './mounts/volumes.ts'
 import { dial } from './network/dial.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
@@ -64,23 +65,30 @@ export const container: Driver = {
   fileSystem: { name: ROOT_FILE, pointOf: rootOf },
   checkDisks (place) { if (exists('directory', diskOf(place))) ownEntries(diskOf(place)) },
   async prepare (guest) { if (guest.image !== null) await lowerOf(guest, guest.image) },
-  define: explainingFullDisk(async guest => {
-    await removeContainer(guest)
-    await writeBundle(guest)
-  }),
   async undefine (place) {
     await stop(place)
     await leaveSharedDisk(place) // A guest that has moved within a shared storage was not deprovisioned.
     await new UnpackedImages(unpackedOf(place)).keep(imagesOfContainers(place))
   },
   start: explainingFullDisk(start),
-  stop, shutdown, status, execute, attach, dial,
+  define, stop, shutdown, status, execute, attach, dial,
   nextLookMs: place => healthChecks.nextLookMs(place),
   output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),
   listeners: place => endpointsOf(readRun(place)?.pid ?? 0),
   resume: async () => { throw new Error('a container does not move while it runs') },
   console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
+}
+
+async function define (guest: Guest): Promise<void> {
+  await removeContainer(guest)
+  try {
+    await explainingFullDisk(writeBundle)(guest)
+  } catch (error) {
+    // Otherwise a program such as find could enter the mounts before the next attempt, whose unmount would then fail.
+    await unmount(guest).catch(() => {}) // `status` tries again.
+    throw error
+  }
 }
 
 async function start (guest: Guest): Promise<void> {
@@ -157,7 +165,8 @@ async function status (place: GuestPlace): Promise<Process> {
   await endPause(place)
   const found = await findProcess(place)
   if (found.process === 'none' && mayBeMounted(place)) await unmount(place)
-  return found.process === 'running' ? { ...found, ...fullDisk(place) } : found
+  const isRunning = found.process === 'running'
+  return { ...found, ...isRunning && fullDisk(place), ...sharedDiskStatus(place, isRunning) }
 }
 
 /** This runs every second for each guest, so it reads files and avoids starting runc. */

@@ -10,17 +10,18 @@
  * start corrects the link.
  */
 import { hash, randomUUID } from 'node:crypto'
-import { chmodSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { chmodSync, existsSync, lstatSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { renameDurably, syncFile } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { SHARED_DISK_REPLICAS_MAX, sizeOf } from '../../../../shared/volume.ts'
+import type { Process } from '../../../driver.ts'
 import { withFileLock } from '../../../os/file-lock.ts'
-import { removeTree } from '../../../os/files.ts'
+import { MIB, removeTree } from '../../../os/files.ts'
 import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
-import { fillAt, makeFileSystem, mountAt, sizeMiBOf } from '../../../volumes/file-system.ts'
+import { fillAt, makeFileSystem, mountAt } from '../../../volumes/file-system.ts'
 import { EXT4 } from '../../../volumes/formats/ext4.ts'
 import { deviceOf, mounts, unmountAt } from '../../../volumes/mounts.ts'
 import { linkAt, rootOf } from '../paths.ts'
@@ -29,6 +30,8 @@ type Place = Pick<GuestPlace, 'directory'>
 
 /** From this usage on, a disk takes no more replicas. */
 const CLOSED_PERCENT = 25
+/** How long a disk is reported as closed, so that facts do not change with each file that comes and goes. */
+const CLOSED_MS = 30_000
 /** The directory of these disks in a storage. */
 const DIRECTORY = 'shared-disks'
 
@@ -92,10 +95,30 @@ async function mountOpenDisk (place: GuestPlace, prefix: string): Promise<string
 
 /** @throws for a damaged disk, which the replicas that try to run on it report */
 async function takesReplica (place: GuestPlace, file: string): Promise<boolean> {
-  if (!exists('file', file) || sizeMiBOf(file) !== sizeOf(place.vm)) return false
+  if (!hasFirstSize(place, file)) return false
   // A replica that is installed afresh must not meet files that `removeFolder` has left.
-  return await mountWritable(place, file) && !existsSync(folderOf(place)) &&
-    fillAt(rootOf(place)).usedPercent < CLOSED_PERCENT
+  return await mountWritable(place, file) && !existsSync(folderOf(place)) && isMostlyEmpty(place)
+}
+
+const hasFirstSize = ({ vm }: GuestPlace, file: string): boolean =>
+  lstatSync(file, { throwIfNoEntry: false })?.size === sizeOf(vm) * MIB
+
+const isMostlyEmpty = (place: Place): boolean => fillAt(rootOf(place)).usedPercent < CLOSED_PERCENT
+
+const recentlyClosed = new Set<string>()
+
+/** What `placement` needs to count the free places on a replica's disk. Only a mounted disk can be measured. */
+export function sharedDiskStatus (place: GuestPlace, isMounted: boolean): Pick<Process, 'sharedDisk'> {
+  const file = place.vm.replica?.diskGroup === undefined ? null : locateDisk(place)
+  if (file === null) return {}
+  const id = basename(file.slice(prefixOf(file).length + 1), '.ext4')
+  const mayBeOpen = isMounted && !recentlyClosed.has(id) && existsSync(rootOf(place))
+  const isOpen = mayBeOpen && hasFirstSize(place, file) && isMostlyEmpty(place)
+  if (mayBeOpen && !isOpen) {
+    recentlyClosed.add(id)
+    setTimeout(() => recentlyClosed.delete(id), CLOSED_MS).unref()
+  }
+  return { sharedDisk: { id, isOpen } }
 }
 
 /** @returns false if the disk is missing or has become read-only */

@@ -7,18 +7,17 @@ import { rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
-import { isReplica, type Replica } from '../../../../shared/vm.ts'
 import { sizeOf } from '../../../../shared/volume.ts'
-import { DisksBusyError, type Process, type VolumeFile } from '../../../driver.ts'
+import { DisksBusyError, type VolumeFile } from '../../../driver.ts'
 import { withFileLock } from '../../../os/file-lock.ts'
 import { exists, namesIn, ownDirectory, pathIn } from '../../../os/untrusted-paths.ts'
 import type { Guest, GuestPlace } from '../../../own-driver.ts'
 import { contentOf } from '../../../volumes/driver.ts'
-import { fillAt, makeFileSystem, mountFileSystem, sizeMiBOf } from '../../../volumes/file-system.ts'
+import { makeFileSystem, mountFileSystem } from '../../../volumes/file-system.ts'
 import { EXT4 } from '../../../volumes/formats/ext4.ts'
-import { floorProblem, sizeToMount, URGENT_PERCENT } from '../../../volumes/growth.ts'
+import { sizeToMount } from '../../../volumes/growth.ts'
 import { forgetLastWrite } from '../../../volumes/last-write.ts'
-import { isMounted, unmountAt } from '../../../volumes/mounts.ts'
+import { unmountAt } from '../../../volumes/mounts.ts'
 import { type BindMount, directoryInside, diskOf, mountsOf, rootOf } from '../paths.ts'
 import { ensureFolder, folderOf, joinSharedDisk, sharedDiskOf, unmountDisk } from './shared-disks.ts'
 
@@ -26,7 +25,6 @@ type Place = Pick<GuestPlace, 'directory'>
 
 /** How long a container waits for a volume, which may be made or arrive a moment later. */
 const WAIT = { limitMs: 3_000, pollMs: 25 } as const
-const FULL_PERCENT = 98
 
 /** The file system with the changes of a container whose disk has a size. */
 export const ROOT_FILE = 'root.ext4'
@@ -125,43 +123,6 @@ async function provideDisk (guest: Guest, own: string, unlimited: readonly strin
 export function changesOf (place: GuestPlace): string {
   if (sharedDiskOf(place) !== null) return folderOf(place)
   return existsSync(rootOf(place)) ? rootOf(place) : diskOf(place)
-}
-
-/** @returns what to add to the status of a container that runs */
-export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
-  if (!existsSync(rootOf(place))) return {}
-  const { usedPercent } = fillAt(rootOf(place))
-  const shared = place.vm.replica?.diskGroup === undefined ? null : sharedDiskOf(place)
-  if (shared !== null && isReplica(place.vm)) return fullSharedDisk(place.vm, shared, usedPercent)
-  if (place.vm.grows === true) {
-    const file = join(place.disks, ROOT_FILE)
-    const sizeMiB = sizeMiBOf(file)
-    const problem = floorProblem('its disk', file, { sizeMiB, usedPercent })
-    return { sizeMiB, ...problem && { problem } }
-  }
-  if (usedPercent < FULL_PERCENT) return {}
-  if (isReplica(place.vm))
-    return { problem: 'its disk is full; give its service a volume for that data, or a larger disk' }
-  return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
-}
-
-/** Add the cause and the remedy to a step that fails on a full disk. Linux mounts an overlay read-only there. */
-export const explainingFullDisk = (step: (guest: Guest) => Promise<void>) =>
-  async (guest: Guest): Promise<void> => await step(guest).catch((cause: Error) => {
-    const mayBeFull = /no space left|read-only file system/i.test(cause.message) && isMounted(rootOf(guest))
-    const problem = mayBeFull ? fullDisk(guest).problem : undefined
-    throw problem === undefined ? cause : new Error(`${problem} (${cause.message})`, { cause })
-  })
-
-/** The size is left out, because `placement` would count it for each replica. */
-function fullSharedDisk ({ grows, replica }: Replica, file: string, usedPercent: number): Pick<Process, 'problem'> {
-  if (usedPercent < (grows === true ? URGENT_PERCENT : FULL_PERCENT) || !existsSync(file)) return {}
-  const cause = grows === true
-    ? floorProblem('its shared disk', file, { sizeMiB: sizeMiBOf(file), usedPercent })
-    : 'the disk that it shares with other previews is full'
-  const remedy = 'With storage_opt.size a service has its own disk. For a fresh shared one, run: ' +
-    `hivemind app restart ${replica.application} ${replica.service}`
-  return cause === '' ? {} : { problem: `${cause}. ${remedy}` }
 }
 
 export const hasMounts = (place: Place): boolean =>

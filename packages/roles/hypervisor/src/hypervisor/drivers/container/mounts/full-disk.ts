@@ -1,0 +1,61 @@
+/** Says that the disk of a container is full, and what helps. `FULL_DISK` of problems.ts recognizes these texts. */
+import { existsSync, statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import { isReplica, isServiceReplica, type Replica } from '../../../../shared/vm.ts'
+import type { Process } from '../../../driver.ts'
+import type { Guest, GuestPlace } from '../../../own-driver.ts'
+import { fillAt, sizeMiBOf } from '../../../volumes/file-system.ts'
+import { floorProblem, URGENT_PERCENT } from '../../../volumes/growth.ts'
+import { isMounted } from '../../../volumes/mounts.ts'
+import { rootOf } from '../paths.ts'
+import { sharedDiskOf } from './shared-disks.ts'
+import { ROOT_FILE } from './volumes.ts'
+
+const FULL_PERCENT = 98
+
+/** @returns what to add to the status of a container that runs */
+export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
+  if (!existsSync(rootOf(place))) return {}
+  const { vm } = place
+  const { usedPercent } = fillAt(rootOf(place))
+  const shared = vm.replica?.diskGroup === undefined ? null : sharedDiskOf(place)
+  // The size of a shared disk is left out, because `placement` would count it for each replica.
+  if (shared !== null && isReplica(vm)) return explain(place, sharedDiskProblem(vm, shared, usedPercent))
+  if (vm.grows === true) {
+    const file = join(place.disks, ROOT_FILE)
+    const sizeMiB = sizeMiBOf(file)
+    return { sizeMiB, ...explain(place, floorProblem('its disk', file, { sizeMiB, usedPercent })) }
+  }
+  if (usedPercent < FULL_PERCENT) return {}
+  const advice = isReplica(vm)
+    ? 'give its service a volume for that data, or a larger disk'
+    : `enlarge it (hivemind vm define ${vm.name} --disk SIZE), and reboot it`
+  return explain(place, `its disk is full; ${advice}`)
+}
+
+function sharedDiskProblem ({ grows }: Replica, file: string, usedPercent: number): string {
+  if (usedPercent < (grows === true ? URGENT_PERCENT : FULL_PERCENT) || !existsSync(file)) return ''
+  return grows === true
+    ? floorProblem('its shared disk', file, { sizeMiB: sizeMiBOf(file), usedPercent })
+    : 'the disk that it shares with other previews is full'
+}
+
+/** Add a lack of inodes, which `df` does not show by default, and the command for another disk. */
+function explain (place: GuestPlace, problem: string): Pick<Process, 'problem'> {
+  if (problem === '') return {}
+  const { vm } = place
+  const { bavail, blocks, ffree, files } = statfsSync(rootOf(place))
+  const sentences = [problem]
+  if (ffree / files < bavail / blocks) sentences.push('It lacks inodes, because it has too many files')
+  if (isReplica(vm) && isServiceReplica(vm))
+    sentences.push(`For a fresh disk, run: hivemind app restart ${vm.replica.application} ${vm.replica.service}`)
+  return { problem: sentences.join('. ') }
+}
+
+/** Add the cause and the remedy to a step that fails on a full disk. Linux may mount an overlay read-only there. */
+export const explainingFullDisk = (step: (guest: Guest) => Promise<void>) =>
+  async (guest: Guest): Promise<void> => await step(guest).catch((cause: Error) => {
+    const mayBeFull = /no space left|read-only file system/i.test(cause.message) && isMounted(rootOf(guest))
+    const problem = mayBeFull ? fullDisk(guest).problem : undefined
+    throw problem === undefined ? cause : new Error(`${problem} (${cause.message})`, { cause })
+  })
