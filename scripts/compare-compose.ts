@@ -4,9 +4,7 @@
  *
  *   npm run compare:compose -- FOLDER [PATH-OF-DOCKER-COMPOSE]
  *
- * The figure in docs/reference/performance.md is of two sets of projects, each with its example `.env` if it has one.
- * Of all 39 of docker/awesome-compose and 11 from eight applications such as NetBox, n8n and Zammad, 43 pass. Of 12 of
- * Haxxnet/Compose-Examples and 8 other repositories, 17 do.
+ * bench/README.md says which projects the published figure counts.
  */
 import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync, realpathSync } from 'node:fs'

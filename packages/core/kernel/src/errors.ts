@@ -116,7 +116,7 @@ export const errors = defineErrors({
   },
   HIVE_AGENT_CLONED: {
     about: 'The cluster has accepted another agent with the same identity, so this one stops.',
-    hint: 'If the data directory was copied, run hivemind agent stop --guests and hivemind agent reset on the copy, and join that node as a new one. To keep this agent instead, stop the other one, then start this one again.',
+    hint: 'If the data directory was copied, run hivemind agent stop --guests and hivemind agent reset on the copy, and join that node as a new one. To keep this agent instead, stop the other one, delete the file refused-copy if this data directory has one, and start this one again.',
     exit: 79,
     status: 409,
     changed: 'no',

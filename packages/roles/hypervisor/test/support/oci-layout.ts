@@ -7,7 +7,7 @@ import { goArchitecture } from '@hivemind/contracts'
 import { tarArchive } from './tar-archive.ts'
 
 export const MB = 1_000_000
-/** Size of the part of an image that stays. docs/reference/performance.md has the figures for 200. */
+/** Size of the part of an image that stays. */
 export const BASE_BYTES = Number(process.env['HIVEMIND_TEST_IMAGE_MB'] ?? 6) * MB
 
 export const digestOf = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`

@@ -12,8 +12,7 @@ export const joinTokenCreate = defineCommand({
   about: 'Create a join token.',
   details:
     'The token is shown only once. It is the only output on stdout, for use in scripts; the details go to stderr. ' +
-    'A token brings roles through its tags: after hivemind role enable dns -l dns, every node that joins with a ' +
-    'token of --tags dns runs that role.',
+    'A token brings roles through its tags: a node that joins with it runs each role whose selector matches them.',
   examples: [
     'hivemind join-token create',
     'hivemind join-token create --voter --ttl 10m',

@@ -24,7 +24,7 @@ export const join = defineCommand({
   name: 'join',
   about: 'Join a cluster.',
   details:
-    'PEER can be any node of the cluster. With a token, the node joins immediately; without one, an operator must ' +
+    'PEER can be any node of the cluster. With a token, the node joins immediately; without one, an admin must ' +
       'approve it with hivemind join-request approve. The command then waits until other nodes provide the ' +
       'capabilities that the roles of this node need to start (bootstrapRequires). Exit code 8 means that --wait is ' +
       'over. Ctrl-C stops the wait; the agent keeps running in the background.',
@@ -274,7 +274,7 @@ export class JoinSteps {
   /** Capabilities that the roles of this node are waiting for. */
   get lacks (): Joining['lacks'] { return this.#lacks }
 
-  /** @param id the node ID of this node, for the operator who approves it */
+  /** @param id the node ID of this node, for the admin who approves it */
   update (joining: Joining, id: string): void {
     if (joining.request !== '') this.#request = joining.request
     const lacked = this.#lacks
@@ -291,7 +291,7 @@ export class JoinSteps {
     else this.#progress.step(this.#stepText(joining.step, joining))
   }
 
-  /** Only the ID is proved to the cluster, so the operator compares it before approving the request. */
+  /** Only the ID is proved to the cluster, so the admin compares it before approving the request. */
   #showId (id: string): void {
     if (this.#showedId) return
     this.#showedId = true

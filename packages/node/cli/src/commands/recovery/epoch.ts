@@ -65,7 +65,7 @@ export const epochBump = defineCommand({
     'HIVE_EPOCH_STALE if members.stale is stop. With it, a node that does not answer within seven seconds gets no ' +
     'log, feed or secret until hivemind join-request approve NAME, and then returns with its data. No token replaces ' +
     'that approval, and no later bump lifts it. A stolen machine still has what is on its disk, so a theft needs ' +
-    'hivemind node remove, hivemind secret rotate, and new values for the secrets.',
+    'hivemind node remove and new values for its secrets, and for a voter also hivemind secret rotate.',
   examples: [
     'hivemind epoch bump --require-approval --reason "the old rack must not return unseen"',
     'hivemind epoch bump --reason "drop used join tokens" --yes'

@@ -152,7 +152,7 @@ export const roleDisable = defineCommand({
   name: 'role disable',
   about: 'Disable a role on all nodes or on one. Its process stops; its side effects remain.',
   details: 'Disabled on all nodes, a role loses its settings. To use them again, save them first: hivemind role show ' +
-    'NAME -o json | jq .item.config. Disabling it on one node cancels a running update.',
+    'NAME -o json has them as item.config. Disabling it on one node cancels a running update.',
   examples: ['hivemind role disable pages', 'hivemind role disable pages --on b --yes'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {
