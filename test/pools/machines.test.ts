@@ -72,6 +72,15 @@ t.test('a killed holder or leader leaves no orphan, no duplicate and no dead nod
   t.same(cluster.deletedInUse, [])
 })
 
+t.test('a pool with machines cannot be renamed, at any node', async t => {
+  await cluster.settled(1)
+  for (const node of ['a', 'b', 'c']) {
+    const { code, stderr } = await cluster.fleet.run(node, ['resource', 'change', 'pool/px', '--name', 'other'])
+    t.not(code, 0)
+    t.match(stderr, /renaming pool px would delete its machines/)
+  }
+})
+
 t.test('a pool that must shrink cancels a refused order, and keeps the machine that works', async t => {
   const [working] = await cluster.settled(1)
   const resize = async (size: string): Promise<unknown> =>

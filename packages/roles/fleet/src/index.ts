@@ -14,7 +14,7 @@ import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
 import { fleetMetrics } from './metrics.ts'
 import { DECISION_EVENT } from './policy/decision-log.ts'
-import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem } from './pool.ts'
+import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem, renameProblem } from './pool.ts'
 import { fleetProblems } from './problems.ts'
 import { LOAD_KIND, SPENDING_KIND, selectView } from './view.ts'
 
@@ -51,8 +51,9 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   config,
   checkConfig,
   select: selectView,
-  checkResource: (row, { pools }, config) =>
-    row.kind === POOLS.name ? providerProblem(row, config) ?? poolRowProblem(row, pools) : null,
+  checkResource: (row, { pools, machines }, config) => row.kind === POOLS.name
+    ? renameProblem(row, pools, machines) ?? providerProblem(row, config) ?? poolRowProblem(row, pools)
+    : null,
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems (context) {
     const status = holder.status(context)

@@ -129,6 +129,15 @@ export function poolRowProblem (
   return other === undefined ? poolProblem(data) : `pool ${other.name} is for service ${data.service} already`
 }
 
+/** Why a pool must keep its name, or null. Its machines know it by that name, so it would count as removed. */
+export function renameProblem (
+  { id, name }: Pick<ResourceRow, 'id' | 'name'>, pools: readonly PoolRow[], machines: readonly MachineRow[]
+): string | null {
+  const oldName = pools.find(pool => pool.id === id)?.name ?? name
+  if (oldName === name || !machines.some(({ pool }) => pool === oldName)) return null
+  return `renaming pool ${oldName} would delete its machines; add a second pool, and then remove this one`
+}
+
 /** Why the provider of a pool is unknown, or null. A shipped provider passes, because it may be configured later. */
 export function providerProblem (
   { definition: { provider } }: Pick<ResourceRow, 'definition'>,
