@@ -75,7 +75,8 @@ time.`
 
 const EVENTS = `Server-sent events (\`text/event-stream\`) carry JSON in \`data\`. Even an idle stream sends data every
 ${API_TIMES.heartbeatMs / 1_000} seconds. In \`/v1/log/follow\` the ID of an event is the index of its entry, so a
-client can reconnect with \`Last-Event-ID\` and miss nothing.
+client can reconnect with \`Last-Event-ID\` and miss nothing. If the node has dropped those entries meanwhile, the
+answer is \`HIVE_LOG_COMPACTED\`; ask a node that keeps more, or read the present state and follow from there.
 
 \`GET /v1/tunnel\` is the WebSocket of a [tunnel](../internals/tunnels.md). It has the permission of the ask that it
 carries, and is closed to web pages.

@@ -46,7 +46,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'A replica that was healthy and has become unhealthy is restarted, and then replaced.',
     why: `Docker only marks it, and a service that hangs would wait for a person. \`restart: "no"\` turns
-      [healing](../concepts/healing.md) off. It also pauses without a quorum.`
+      [healing](../concepts/healing.md) off. Healing needs a quorum.`
   },
   {
     what: 'The first health check runs before `interval` if an exposed port accepts connections.',
