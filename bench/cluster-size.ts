@@ -35,7 +35,8 @@ const { values } = parseArgs({
 const [members, voters] = [Number(values.members), Number(values.voters)]
 const light = members - voters
 const fleet = new Fleet()
-const children = Array.from({ length: PROCESSES }, () => fork(new URL('measure/light-members.ts', import.meta.url)))
+const program = new URL('measure/membership/light-members.ts', import.meta.url)
+const children = Array.from({ length: PROCESSES }, () => fork(program))
 process.on('exit', () => { for (const child of children) child.kill('SIGKILL'); fleet.killAll() })
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
 for (const child of children) child.on('exit', () => process.exit(1))

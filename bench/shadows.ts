@@ -71,7 +71,7 @@ async function judge ({ name, isPlanted, both, candidate }: Release, shadowed: R
 
 async function timeClients (shadowed: Route) {
   const workerData = { socketPath, host: shadowed.host }
-  const clients = new Worker(new URL('measure/shadow-clients.ts', import.meta.url), { workerData })
+  const clients = new Worker(new URL('measure/traffic/shadow-clients.ts', import.meta.url), { workerData })
   const [port] = await once(clients, 'message') as [number]
   await rig.setOld(shadowed, [instanceAt('127.0.0.1', port, 'old')])
   const clones = {
