@@ -1,7 +1,9 @@
-/** The packages of Debian that tests use. Starts dpkg, apt and systemctl. */
+/** The packages of Debian that tests use. Starts dpkg-query and `install-packages.sh`. */
 // @ts-check
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
+import { relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { runProgram } from './program.js'
 
 /** Guests boot any kernel in /boot. Containers have none. */
@@ -31,7 +33,7 @@ export const QUICK_PACKAGES = words(`
  * - Virtual machines: qemu, ovmf, genisoimage, and a kernel.
  * - Workloads: postgresql, mariadb, python3-django with gunicorn and haproxy, python3-grpcio, ruby-sinatra with puma,
  *   and their database drivers.
- * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry.
+ * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry, tinyproxy.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
  *   (examples of the manual), fish and zsh (completion scripts).
  * - Faults: xfsprogs (power cuts, full disks), faketime (wrong clocks), strace (failing syncs).
@@ -41,7 +43,7 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   qemu-system-x86 qemu-utils ovmf genisoimage
   postgresql mariadb-server-core mariadb-client-core
   python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
-  knot unbound prometheus docker-registry
+  knot unbound prometheus docker-registry tinyproxy-bin
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
   xfsprogs faketime strace
   mmdebstrap systemd-container
@@ -53,58 +55,35 @@ export const MACHINE_PACKAGES = words(`
   busybox-static curl
 `)
 
-/** Installing the kernel would take half a minute and change how the machine boots; its files are enough. */
-const UNPACK_KERNEL = `set -euo pipefail
-  directory=$(mktemp -d) && trap 'rm --recursive "$directory"' EXIT && cd "$directory"
-  apt-get download --quiet "$(apt-cache depends "$0" | sed -n 's/.*Depends: //p')"
-  dpkg-deb --fsys-tarfile ./*.deb | tar --extract --directory=/ --keep-directory-symlink --wildcards ./boot '*/lib/modules'`
-
-/** Debian starts these services, on ports that others can reach, when it installs their packages. */
-const SERVICES = new Map([
-  ['knot', 'knot'], ['nginx', 'nginx'], ['openssh-server', 'ssh'], ['prometheus', 'prometheus'], ['unbound', 'unbound'],
-  ['haproxy', 'haproxy'], ['postgresql', 'postgresql'], ['docker-registry', 'docker-registry']
-])
-
-const INSTALL = ['apt-get', 'install', '--yes', '--no-install-recommends']
+const INSTALLER = fileURLToPath(new URL('install-packages.sh', import.meta.url))
 
 /**
+ * A package is not missing if an installed one provides it, as Docker's `containerd.io` provides `runc`.
+ *
  * @param {readonly string[]} wanted
- * @returns {string[]} those that are not installed; none on a system without dpkg, where each test says what it lacks
+ * @returns {string[]} those that are missing; none on a system without dpkg, where each test says what it lacks
  */
 export function missingPackages (wanted) {
   // biome-ignore lint/suspicious/noTemplateCurlyInString: these are fields of dpkg-query
-  const format = '--showformat=${db:Status-Status} ${Package}\\n'
-  const { stdout, error } = spawnSync('dpkg-query', ['--show', format, ...wanted], { encoding: 'utf8' })
+  const format = '--showformat=${db:Status-Status} ${Package} ${Provides}\\n'
+  const { stdout, error } = spawnSync('dpkg-query', ['--show', format], { encoding: 'utf8', maxBuffer: Infinity })
   if (error !== undefined) return []
-  const lines = stdout.split('\n')
+  const installed = stdout.split('\n').filter(line => line.startsWith('installed '))
+  const names = new Set(installed.flatMap(line => line.split(/[ ,]/)))
   const hasKernel = existsSync('/boot') && readdirSync('/boot').some(name => name.startsWith('vmlinuz-'))
-  return wanted.filter(name => name === KERNEL ? !hasKernel : !lines.includes(`installed ${name}`))
+  return wanted.filter(name => name === KERNEL ? !hasKernel : !names.has(name))
 }
 
 /** @param {readonly string[]} packages */
-export const installLine = packages => `sudo apt-get update && sudo ${[...INSTALL, ...packages].join(' ')}`
+export const installLine = packages => `sudo bash ${relative('.', INSTALLER)} ${packages.join(' ')}`
 
 /**
- * Install packages as root. Tests start the servers among them by themselves, so their services are turned off.
+ * Install packages as root.
  *
  * @param {readonly string[]} packages
  * @returns {Promise<void>}
  */
 export async function installPackages (packages) {
   console.error(`Installing packages of Debian for the tests: ${packages.join(' ')}`)
-  const programs = packages.filter(name => name !== KERNEL)
-  const install = async () => {
-    const waitForLock = '--option=DPkg::Lock::Timeout=600'
-    if (programs.length > 0)
-      await runProgram([...INSTALL, '--quiet', waitForLock, ...programs], { DEBIAN_FRONTEND: 'noninteractive' })
-    if (packages.includes(KERNEL)) await runProgram(['bash', '-c', UNPACK_KERNEL, KERNEL])
-  }
-  // A new machine has no lists of packages, or old ones.
-  await install().catch(async () => {
-    await runProgram(['apt-get', 'update', '--quiet'])
-    await install()
-  })
-  const services = programs.flatMap(name => SERVICES.get(name) ?? [])
-  const hasSystemd = existsSync('/run/systemd/system')
-  if (hasSystemd && services.length > 0) await runProgram(['systemctl', 'disable', '--now', ...services])
+  await runProgram(['bash', INSTALLER, ...packages])
 }

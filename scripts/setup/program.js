@@ -4,12 +4,11 @@ import { spawn } from 'node:child_process'
 
 /**
  * @param {readonly string[]} words
- * @param {NodeJS.ProcessEnv} [env]
  * @returns {Promise<void>} rejects unless it exits with 0
  */
-export function runProgram ([program = '', ...words], env = {}) {
+export function runProgram ([program = '', ...words]) {
   return new Promise((resolve, reject) => {
-    spawn(program, words, { stdio: ['ignore', 2, 2], env: { ...process.env, ...env } })
+    spawn(program, words, { stdio: ['ignore', 2, 2] })
       .on('error', reject)
       .on('exit', (code, signal) => {
         if (code === 0) resolve()

@@ -42,15 +42,14 @@ step() {
 apt_install() (
   umask 022
   [ "$attempt" = 1 ] || { dpkg --force-confold --configure --pending; apt-get update; }
-  apt-get -o DPkg::Lock::Timeout=60 install --yes "$@"
+  apt-get -o DPkg::Lock::Timeout=60 install --yes --no-remove "$@"
 )
 
 # install_role_packages ATTEMPTS PACKAGE...
 install_role_packages() {
   limit=$1 had_nginx=$(command -v nginx || :) outcome=0
   shift
-  step 'install the packages of the roles' "$limit" apt_install --no-install-recommends --no-upgrade --no-remove "$@" ||
-    outcome=1
+  step 'install the packages of the roles' "$limit" apt_install --no-install-recommends --no-upgrade "$@" || outcome=1
   # Debian starts an nginx of its own, which takes the port of the role.
   [ "$had_nginx" = "$(command -v nginx || :)" ] ||
     step 'stop the nginx of Debian' 3 systemctl disable --now nginx || exit

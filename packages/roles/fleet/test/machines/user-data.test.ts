@@ -109,10 +109,10 @@ const JOIN = 'hivemind join 10.0.0.1:7400 [2001:db8::1]:7400 --name px-1 --token
 
 t.test('the default script outlasts a busy apt, and prepares the machine for its roles before it joins', async t => {
   const { status, calls, reports } = await boot(t, { locked: 4 })
-  const install = 'apt-get -o DPkg::Lock::Timeout=60 install --yes'
+  const install = 'apt-get -o DPkg::Lock::Timeout=60 install --yes --no-remove'
   t.same([status, calls[0], ...calls.slice(5)], [
     0, 'chage today', `${install} curl ca-certificates`,
-    `${install} --no-install-recommends --no-upgrade --no-remove nginx`,
+    `${install} --no-install-recommends --no-upgrade nginx`,
     'systemctl disable --now nginx', `${install} ./hivemind.deb`, 'ufw allow 7400/tcp', 'ufw allow 80/tcp',
     'ufw allow 53/udp', 'ufw allow 2222/tcp', 'ufw allow 8000:8099/tcp', 'ufw allow in on hn+',
     'ufw route allow in on hn+', 'ufw route allow out on hn+', JOIN, 'chage 0'

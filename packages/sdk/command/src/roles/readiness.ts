@@ -27,7 +27,8 @@ export function readinessOf (role: Role, nodes: readonly RoleNode[]): Readiness 
     return { state: 'absent', isFinal: true, lines: [`${name} starts when a role provides ${awaited.join(', ')}`] }
   if (holdingCount === 0) {
     const packages = shippedRoleAt(source)?.systemPackages ?? []
-    const needs = packages.length === 0 ? [] : [`its nodes need system packages: ${installLine(packages)}`]
+    // No command is offered: it would replace a package that provides one of these, as Docker's provides runc.
+    const needs = packages.length === 0 ? [] : [`its nodes need these system packages: ${packages.join(' ')}`]
     return {
       state: 'absent',
       isFinal: holders === 0,
