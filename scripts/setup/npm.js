@@ -29,7 +29,8 @@ export function missingModules (root) {
 /** @returns {Promise<void>} */
 export async function installModules () {
   console.error('Installing the npm packages, among them Node 24, and building hivemind. This takes a few minutes.')
-  const install = () => runProgram(['npm', 'ci', '--include=dev', '--no-audit', '--no-fund'])
+  // npm would warn that libraries need a newer Node than its own, although they run on the Node that it installs.
+  const install = () => runProgram(['npm', 'ci', '--include=dev', '--no-audit', '--no-fund', '--loglevel=error'])
   // npm does not try again when a connection breaks in the middle of a package.
   await install().catch(install)
 }

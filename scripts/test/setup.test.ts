@@ -1,5 +1,6 @@
 /** Goal: `npm start` and `npm test` notice what is missing, and install nothing else. */
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { installLine, missingPackages } from '../setup/debian.js'
@@ -38,6 +39,16 @@ const skip = spawnSync('dpkg-query', ['--version']).error !== undefined && 'need
 
 t.test('the line to run names only the missing packages of Debian', { skip }, async t => {
   const line = installLine(missingPackages(['dpkg', 'hivemind-absent']))
-  t.match(line, /^sudo apt-get update && sudo apt-get install .* hivemind-absent\b/)
-  t.notMatch(line, /dpkg/)
+  t.equal(line, 'sudo bash scripts/setup/install-packages.sh hivemind-absent')
+})
+
+t.test("a user's allow-scripts does not break the npm that a script of the project starts", async t => {
+  const cwd = t.testdir({
+    '.npmrc': readFileSync(join(ROOT, '.npmrc')),
+    'user.npmrc': 'allow-scripts=some-tool\n',
+    'package.json': JSON.stringify({ scripts: { start: 'npm install --offline --no-audit' } })
+  })
+  const env = { PATH: process.env['PATH'], HOME: cwd, npm_config_userconfig: join(cwd, 'user.npmrc') }
+  const { status, stderr } = spawnSync('npm', ['start'], { cwd, env, encoding: 'utf8' })
+  t.equal(status, 0, stderr)
 })
