@@ -8,8 +8,12 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import { tryDirectIo } from './direct-io.ts'
+
+const RELEASE_WAIT_MS = 3_000
+const RELEASE_POLL_MS = 10
 
 export async function mount (type: string, options: string, file: string, point: string): Promise<void> {
   mkdirSync(point, { recursive: true, mode: 0o700 })
@@ -20,8 +24,21 @@ export async function mount (type: string, options: string, file: string, point:
 /** Removing the directory also ends the copies of the mount in other mount namespaces. */
 export async function unmountAt (point: string): Promise<void> {
   if (!existsSync(point)) return
+  const device = deviceAt(point)
+  const file = device === undefined ? '' : backingFileOf(device)
   while (isMounted(point)) await run('umount', [point])
   rmdirSync(point)
+  if (device !== undefined && file !== '') await waitForRelease(device, file)
+}
+
+/**
+ * A file counts as used while it has a device. The device outlives its last mount for as long as any program has it
+ * open, as udev and `mount` do for a moment.
+ */
+async function waitForRelease (device: string, file: string): Promise<void> {
+  const endMs = performance.now() + RELEASE_WAIT_MS
+  const lingers = (): boolean => backingFileOf(device) === file && !mounts().some(one => one.device === device)
+  while (lingers() && performance.now() < endMs) await setTimeout(RELEASE_POLL_MS)
 }
 
 /** Give a loop device the settings for which `mount` has no option. The device may be in use. */

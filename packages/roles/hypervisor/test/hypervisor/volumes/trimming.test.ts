@@ -1,6 +1,6 @@
 /** Neither the real `fstrim` nor growth takes reserved space from a volume. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync, openSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
@@ -10,7 +10,7 @@ import {
 import { BTRFS } from '../../../src/hypervisor/volumes/formats/btrfs.ts'
 import { EXT4 } from '../../../src/hypervisor/volumes/formats/ext4.ts'
 import type { Format } from '../../../src/hypervisor/volumes/formats/format.ts'
-import { unmountAt } from '../../../src/hypervisor/volumes/mounts.ts'
+import { deviceOf, unmountAt } from '../../../src/hypervisor/volumes/mounts.ts'
 import { holdMount } from '../../../src/hypervisor/volumes/protected/held-mounts.ts'
 
 const SIZE_MIB = 64
@@ -65,6 +65,22 @@ t.test('a volume takes back the space that its growth has zeroed', { skip }, asy
   })
   t.equal(await mountFileSystem(file, point, 2 * SIZE_MIB), '')
   t.ok(statSync(file).blocks * 512 >= 2 * SIZE_MIB * 2 ** 20)
+})
+
+t.test('a volume is unused once it is unmounted, although another program was probing its device', { skip }, async t => {
+  const directory = mkdtempSync('/var/tmp/hm-')
+  const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  await makeFileSystem(file, { sizeMiB: SIZE_MIB, format: EXT4 }, point)
+  await mountFileSystem(file, point, SIZE_MIB)
+  const probe = openSync(deviceOf(file) ?? '', 'r')
+  const watch = setInterval(() => {
+    if (existsSync(point)) return
+    clearInterval(watch)
+    closeSync(probe)
+  })
+  await unmountAt(point)
+  t.equal(deviceOf(file), null)
 })
 
 t.test('a standby keeps its space', { skip }, async t => {
