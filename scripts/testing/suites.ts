@@ -112,7 +112,10 @@ const SAFETY: readonly RegExp[] = [
 
 export const guardsSafety = (file: string): boolean => SAFETY.some(pattern => pattern.test(file))
 
-/** Why tests may be skipped in CI, which runs as root and installs what they need. */
-const EXPECTED_SKIPS: readonly RegExp[] = [/^this machine may use KVM$/]
+/** Why tests may be skipped in CI, which runs as root and installs what they need, but cannot choose its kernel. */
+const EXPECTED_SKIPS: readonly string[] = [
+  'this machine may use KVM', 'this machine can run guests with that processor', 'needs version 1 of control groups',
+  'needs a kernel that counts swap'
+]
 
-export const isExpectedSkip = (reason: string): boolean => EXPECTED_SKIPS.some(pattern => pattern.test(reason))
+export const isExpectedSkip = (reason: string): boolean => EXPECTED_SKIPS.includes(reason)

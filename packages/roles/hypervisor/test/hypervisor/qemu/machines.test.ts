@@ -116,7 +116,7 @@ t.test('a guest keeps its processor, its other disks and the variables of UEFI w
 })
 
 t.test('a guest does not start if a feature of its processor is missing', {
-  skip: skip || (features.includes('processor icelake') && 'this machine has it')
+  skip: skip || (features.includes('processor icelake') && 'this machine can run guests with that processor')
 }, async t => {
   await t.rejects(startGuest(t, { processor: 'icelake' }), { message: /doesn't support requested features/ })
 })
