@@ -13,7 +13,8 @@ import type { IdleProcess } from '../spec/runtime-config.ts'
 const INSIDE = '/dev/.hivemind'
 
 export async function copyIdleProcess (place: GuestPlace): Promise<IdleProcess> {
-  const sleep = findProgram('sleep') ?? '/bin/sleep'
+  // Ubuntu's `sleep` is that of uutils, which refuses to start through the loader.
+  const sleep = findProgram('gnusleep') ?? findProgram('sleep') ?? '/bin/sleep'
   const libraries = (await run('ldd', [sleep])).stdout.match(/\/\S+(?= \(0x)/g) ?? []
   const loader = libraries.map(path => basename(path)).find(name => /^ld(64)?[-.]/.test(name))
   if (loader === undefined) throw new Error(`ldd names no loader for ${sleep}; use "app run --detach" on this node`)
@@ -23,6 +24,6 @@ export async function copyIdleProcess (place: GuestPlace): Promise<IdleProcess> 
   for (const path of [sleep, ...libraries]) await copyFile(path, join(source, basename(path)))
   return {
     files: { source, path: INSIDE, readOnly: true },
-    args: [join(INSIDE, loader), '--library-path', INSIDE, join(INSIDE, 'sleep'), 'infinity']
+    args: [join(INSIDE, loader), '--library-path', INSIDE, join(INSIDE, basename(sleep)), 'infinity']
   }
 }
