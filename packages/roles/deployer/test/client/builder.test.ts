@@ -1,5 +1,6 @@
 /** Goal: a build gets its processor, caches and secrets. Method: the real buildah, with a store of its own. */
 import { execFileSync } from 'node:child_process'
+import { chmodSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Context } from '@hivemind/command'
 import { goArchitecture } from '@hivemind/contracts'
@@ -52,4 +53,19 @@ t.test('each builder gets the caches in its own form, and no secret as an argume
   t.strictSame(argumentsOf('docker', job, { BUILDX_BUILDER: 'ci' }).slice(2, -2),
     ['--load', secret, '--cache-from=type=registry,ref=r.test:5000/web:cache', '--cache-to=type=local,dest=/cache'])
   t.strictSame(argumentsOf('buildah', job, {}).slice(5, -2), [secret, '--cache-from=r.test:5000/web'])
+})
+
+t.test('a docker that cannot reach our temporary files, like its snap, builds and saves an image', async t => {
+  const work = t.testdir({ docker: `#!/bin/sh
+    case "$*" in
+      *--output=/*|*--file=/*) exit 1;;
+      build*) cat > "$0.image";;
+      save*) cat "$0.image";;
+    esac` })
+  chmodSync(join(work, 'docker'), 0o755)
+  const env = { PATH: `${work}:/usr/bin:/bin` }
+  const context = { io: { env, stop: new AbortController().signal }, progress: { hint () {} } } as unknown as Context
+  const { id } = await buildImage(context, 'docker', jobOf(work, OWN, { dockerfileText: 'FROM scratch\n' }))
+  t.equal(readFileSync(await saveImage(context, 'docker', id, work), 'utf8'), 'FROM scratch\n')
+  await t.rejects(saveImage(context, 'docker', id, join(work, 'absent')), { code: 'HIVE_CLI_BUILD', message: /ENOENT/ })
 })

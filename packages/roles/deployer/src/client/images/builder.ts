@@ -1,9 +1,10 @@
 /** Builds an image with the user's podman, buildah or docker, and saves it as an archive. Runs those programs. */
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { createWriteStream, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream/promises'
 import { HivemindError } from '@hivemind/base'
 import { type Context, type Environment, errorOf, throwIfInterrupted } from '@hivemind/command'
 import type { BaseBuild, Build, BuildCache } from '@hivemind/compose'
@@ -31,8 +32,12 @@ export interface BuiltImage {
 }
 
 const idFileOf = ({ work }: BuildJob): string => join(work, 'id')
-const dockerfileOf = ({ build, work }: BuildJob): string | undefined =>
-  build.dockerfileText === undefined ? build.dockerfile : join(work, 'Dockerfile')
+
+/** Docker gets an inline Dockerfile on stdin, because its snap does not see our temporary files. */
+function dockerfileOf (builder: Builder, { build, work }: BuildJob): string | undefined {
+  if (build.dockerfileText === undefined) return build.dockerfile
+  return builder === 'docker' ? '-' : join(work, 'Dockerfile')
+}
 
 const isNative = ({ architecture }: BuildJob): boolean => fitsArchitecture(architecture, goArchitecture(process.arch))
 
@@ -69,7 +74,7 @@ const secretsOf = ({ build: { secrets = {} } }: BuildJob) =>
 /** The arguments that build the image. Pure. */
 export function argumentsOf (builder: Builder, job: BuildJob, env: Environment): readonly string[] {
   const { build: { context, target, args, options, caches = [], bases = [] }, tag } = job
-  const [dockerfile, platform] = [dockerfileOf(job), platformOf(job)]
+  const [dockerfile, platform] = [dockerfileOf(builder, job), platformOf(job)]
   return [
     'build', `--tag=${tag}`,
     // Cached layers make an unchanged build the same image. The format of OCI would drop its health check.
@@ -110,7 +115,10 @@ async function runBuild (context: Context, builder: Builder, job: BuildJob): Pro
   const usable = caches.flatMap(cache => cacheOptions(builder, cache))
   if (usable.length < caches.length) progress.hint(`note: ${builder} uses only caches of the type registry`)
   const env = { ...io.env, ...Object.fromEntries(secretsOf(job).map(({ variable, value }) => [variable, value])) }
-  const status = await runShown(context, builder, argumentsOf(builder, job, env), env)
+  const status = await runShown(context, builder, argumentsOf(builder, job, env), {
+    env,
+    stdin: job.build.dockerfileText
+  })
   if (status === 0 || usable.length === 0) return status
   progress.hint('note: the build has failed, and is tried once more without cache_from and cache_to')
   return await runBuild(context, builder, { ...job, build: uncached })
@@ -128,23 +136,31 @@ async function inspectWithDocker (tag: string, env: Environment): Promise<BuiltI
 /** @returns the path of the archive @throws {HivemindError} HIVE_CLI_BUILD */
 export async function saveImage (context: Context, builder: Builder, id: string, work: string): Promise<string> {
   const archive = join(work, 'image.tar')
-  const words = builder === 'buildah'
-    ? ['push', '--quiet', '--', id, `docker-archive:${archive}`]
-    : ['save', `--output=${archive}`, '--', id]
-  const status = await runShown(context, builder, words, context.io.env)
+  const words = {
+    buildah: ['push', '--quiet', '--', id, `docker-archive:${archive}`],
+    podman: ['save', `--output=${archive}`, '--', id],
+    docker: ['save', '--', id] // Docker's snap has a /tmp of its own, so it cannot write our file.
+  }[builder]
+  const stdout = builder === 'docker' ? { stdoutFile: archive } : {}
+  const status = await runShown(context, builder, words, { env: context.io.env, ...stdout })
   if (status !== 0) throw failure(`${builder} ${words[0]} of ${id} ended with ${status}`)
   return archive
 }
 
+interface ShownOptions { readonly env: Environment, readonly stdin?: string | undefined, readonly stdoutFile?: string }
+
 /** A build takes minutes, so its lines are shown as they come. @returns its exit code, signal or error */
 async function runShown (
-  { io, progress }: Context, program: string, words: readonly string[], env: Environment
+  { io, progress }: Context, program: string, words: readonly string[], { env, stdin, stdoutFile }: ShownOptions
 ): Promise<unknown> {
   const { spawn } = process.getBuiltinModule('node:child_process')
-  const child = spawn(program, words, { env, signal: io.stop, stdio: ['ignore', 'pipe', 'pipe'] })
-  for (const stream of [child.stdout, child.stderr])
+  const child = spawn(program, words, { env, signal: io.stop })
+  child.stdin.on('error', () => {}).end(stdin) // The exit code says why it has not read its input.
+  for (const stream of stdoutFile === undefined ? [child.stdout, child.stderr] : [child.stderr])
     createInterface(stream).on('line', line => progress.hint(`  ${line}`))
-  const status = await once(child, 'close').then(([code, signal]) => code ?? signal, (error: Error) => error.message)
+  const written = stdoutFile === undefined ? null : pipeline(child.stdout, createWriteStream(stdoutFile))
+  const status = await Promise.all([once(child, 'close'), written])
+    .then(([[code, signal]]) => code ?? signal, (error: Error) => error.message)
   throwIfInterrupted(io.stop, NOT_ORDERED)
   return status
 }
