@@ -20,12 +20,17 @@ const HOSTS = {
   registry: 'registry-1.docker.io', ca: 'acme-v02.api.letsencrypt.org', cloud: 'api.hetzner.cloud',
   webhook: 'hooks.example.org'
 } as const
-const priced = (gross: string): object =>
-  ({ prices: [{ location: 'fsn1', price_monthly: { gross }, price_hourly: { gross: '0.01' } }] })
-/** The size and images that the manual orders. */
+const priced = (gross: string): object => ({
+  prices: ['fsn1', 'nbg1', 'hel1']
+    .map(location => ({ location, price_monthly: { gross }, price_hourly: { gross: '0.01' } }))
+})
+/** The sizes and images that the manual orders. */
 const CATALOGUE = {
   '/pricing': {
-    pricing: { server_types: [{ name: 'cx23', ...priced('4.00') }], primary_ips: [{ type: 'ipv4', ...priced('0.50') }] }
+    pricing: {
+      server_types: [{ name: 'cx23', ...priced('4.00') }, { name: 'cpx22', ...priced('8.00') }],
+      primary_ips: [{ type: 'ipv4', ...priced('0.50') }]
+    }
   },
   '/images': { images: [{ id: 1 }] }
 }
