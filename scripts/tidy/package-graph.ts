@@ -31,7 +31,7 @@ const BY_PACKAGE: Readonly<Record<string, Names>> = {
   role: ['base'],
   api: ['base'],
   // Each role's process loads these, so they must not lead to the command line.
-  clouds: [],
+  clouds: ['system'],
   contracts: ['base'],
   system: ['base'],
   installer: ['base', 'system'],

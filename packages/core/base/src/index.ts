@@ -1,4 +1,5 @@
 export * from './backoff.ts'
+export * from './conventions/address-attempt.ts'
 export * from './conventions/closed-tags.ts'
 export * from './conventions/command-names.ts'
 export * from './conventions/join-token-id.ts'

@@ -5,10 +5,11 @@
  */
 
 import { flushCompileCache } from 'node:module'
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { resolve } from 'node:path'
 import { isatty } from 'node:tty'
 import { parseArgs } from 'node:util'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { ADDRESS_ATTEMPT_MS, EXIT, HivemindError } from '@hivemind/base'
 import { Agent } from './agent.ts'
 import { printLines, standardError, standardOutput } from './os/logging.ts'
 import { endProcess, printError } from './os/process-exit.ts'
@@ -132,6 +133,7 @@ process.on('unhandledRejection', stopOnBug)
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stopOn(signal))
 process.on('SIGHUP', () => { for (const output of [standardOutput, standardError]) output.reopen() })
 process.on('SIGUSR1', () => {}) // Node would open a debugger.
+setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_ATTEMPT_MS)
 endWithLauncher()
 flushCompileCache() // Node saves compiled code at the exit otherwise, which a killed process does not reach.
 await endProcess(await main())

@@ -3,6 +3,7 @@
  * to further pages that answers contain are not followed.
  */
 import { setTimeout } from 'node:timers/promises'
+import { fetchOutside } from '@hivemind/system/outside'
 import * as z from 'zod'
 
 export interface ProviderErrorOptions {
@@ -59,11 +60,9 @@ export class HttpClient {
   ): Promise<z.output<Schema>> {
     const what = `${method} ${path.replace(/\?.*/, '')}`
     const response = await this.#send(method, path, body).catch((error: Error) => {
-      throw new ProviderError(`${what}: no answer: ${causeOf(error)}`)
+      throw new ProviderError(`${what}: no answer: ${error.message}`)
     })
-    const text = await response.text().catch((error: Error) => {
-      throw new ProviderError(`${what}: the answer is incomplete: ${causeOf(error)}`)
-    })
+    const text = await response.text()
     if (!response.ok) throw errorOf(what, response, text, this.#options.secret)
     const read = schema.safeParse(parseJson(text))
     if (read.success) return read.data
@@ -118,8 +117,8 @@ export class HttpClient {
 
   async #send (method: Method, path: string, body?: object): Promise<Response> {
     const { url, token, signal, timeoutMs } = this.#options
-    return await fetch(`${url.replace(/\/+$/, '')}${path}`, {
-      method, redirect: 'error', signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+    return await fetchOutside(`${url.replace(/\/+$/, '')}${path}`, {
+      method, signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       ...body === undefined ? {} : { body: JSON.stringify(body) }
     })
@@ -153,8 +152,9 @@ function errorOf (what: string, { status, headers }: Response, text: string, sec
   const advice = status === 401 ? `; check the token in the secret ${secret}` : ''
   const message = `${what}: ${status} ${text.replaceAll(/\s+/g, ' ').slice(0, 200)}${advice}`
   if (status === 429) return new ProviderError(message, { status, refused: true, retryMs: retryMsOf(headers) })
-  // 408 and 409 may be about a request that was carried out.
-  return new ProviderError(message, { status, refused: status < 500 && status !== 408 && status !== 409 })
+  // A redirect, 408 and 409 may be about a request that was carried out.
+  const refused = status >= 400 && status < 500 && status !== 408 && status !== 409
+  return new ProviderError(message, { status, refused })
 }
 
 /**
@@ -175,5 +175,3 @@ function parseJson (text: string): unknown {
     return text === '' ? null : JSON.parse(text)
   } catch { return undefined }
 }
-
-const causeOf = (error: Error): string => error.cause instanceof Error ? error.cause.message : error.message

@@ -75,7 +75,7 @@ for (const name of FAKED) {
     await using fake = await new FakeProvider(name).listen()
     await using other = await new FakeProvider(name).listen()
     fake.faults.push({ status: 307, headers: { location: `${other.url}/elsewhere` } })
-    t.match(await failure((await open(fake)).list(CLUSTER)), { message: /no answer/ })
+    t.match(await failure((await open(fake)).list(CLUSTER)), { message: /: 30\d/, refused: false })
     t.same(other.requests, [])
   })
 }

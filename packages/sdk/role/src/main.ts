@@ -5,8 +5,8 @@
  */
 
 import { flushCompileCache } from 'node:module'
-import { Socket } from 'node:net'
-import type { ErrorDetails, } from '@hivemind/base'
+import { Socket, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
+import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
 import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
 import { refusalError } from './errors.ts'
@@ -187,5 +187,6 @@ class RoleMain {
   }
 }
 
+setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_ATTEMPT_MS)
 provideSdk()
 new RoleMain(new Socket({ fd: 3, readable: true, writable: true }))

@@ -1,4 +1,5 @@
 /** Sends a notice to a web hook or by mail. Their URLs contain keys and passwords, so no error quotes them. */
+import { proxyFor, requestOutside } from './outside/index.ts'
 
 export interface Mail {
   readonly from: string
@@ -27,15 +28,15 @@ export async function postJson (webHook: string, body: object, signal: AbortSign
   const credentials =
     url.username === '' ? '' : Buffer.from(decode(`${url.username}:${url.password}`)).toString('base64')
   url.username = url.password = ''
-  const response = await fetch(url, {
-    method: 'POST', redirect: 'manual', body: JSON.stringify(body),
+  const response = await requestOutside(url, {
+    method: 'POST', body: JSON.stringify(body),
     headers: { 'content-type': 'application/json', ...credentials !== '' && { authorization: `Basic ${credentials}` } },
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
   }).catch((error: Error) => {
-    throw new Error(`the web hook did not answer: ${error.cause instanceof Error ? causeOf(error.cause) : error.name}`)
+    throw new Error(`the web hook did not answer: ${error instanceof DOMException ? error.name : causeOf(error)}`)
   })
-  await response.body?.cancel()
-  if (!response.ok) throw new Error(`the web hook answered ${response.status}`)
+  const { statusCode = 0 } = response.destroy()
+  if (statusCode < 200 || statusCode > 299) throw new Error(`the web hook answered ${statusCode}`)
 }
 
 /**
@@ -46,10 +47,11 @@ export async function postJson (webHook: string, body: object, signal: AbortSign
 export async function sendMail (
   server: string, { from, to, subject, text, id }: Mail, guardsPassword = false
 ): Promise<readonly string[]> {
-  const { password } = parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
+  const url = parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
+  const proxy = proxyFor(url)
   const { createTransport } = await import('nodemailer')
   const transport = createTransport({
-    url: server.trim(), requireTLS: guardsPassword && password !== '',
+    url: server.trim(), requireTLS: guardsPassword && url.password !== '', ...proxy !== undefined && { proxy },
     connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS
   })
   try {

@@ -1,5 +1,5 @@
 /** Probes: one HTTP request, TCP connection or run of a program that shows whether something works. */
-import { parseHostPort, parsePort } from '@hivemind/base'
+import { ADDRESS_ATTEMPT_MS, parseHostPort, parsePort } from '@hivemind/base'
 import { sendSignal } from './processes.ts'
 
 type HttpProbe = {
@@ -79,10 +79,13 @@ export async function runProbe (
 ): Promise<ProbeResult> {
   const timeout = AbortSignal.timeout(timeoutMs)
   const ending = signal === undefined ? timeout : AbortSignal.any([signal, timeout])
+  // A name's first address may be dead, so leave time for the others.
+  const attemptMs = Math.min(Math.ceil(timeoutMs / 4), ADDRESS_ATTEMPT_MS)
+  const dialing = { signal: ending, autoSelectFamilyAttemptTimeout: attemptMs }
   try {
     ending.throwIfAborted()
-    const running = probe.type === 'http' ? request(probe, ending, accepts)
-      : probe.type === 'tcp' ? connect(probe, ending) : runScript(probe, ending)
+    const running = probe.type === 'http' ? request(probe, dialing, accepts)
+      : probe.type === 'tcp' ? connect(probe, dialing) : runScript(probe, ending)
     return { ok: true, reason: oneLine(await Promise.race([running, rejectWhenAborted(ending)])) }
   } catch (error) {
     return { ok: false, reason: timeout.aborted ? `no answer in ${timeoutMs} ms` : oneLine(messageOf(error as Error)) }
@@ -99,14 +102,16 @@ const rejectWhenAborted = (signal: AbortSignal): Promise<never> => new Promise((
   signal.addEventListener('abort', () => reject(new Error('it was aborted')), { once: true })
 })
 
-const request = (probe: HttpProbe, signal: AbortSignal, accepts: (status: number) => boolean): Promise<string> =>
+interface Dialing { readonly signal: AbortSignal, readonly autoSelectFamilyAttemptTimeout: number }
+
+const request = (probe: HttpProbe, dialing: Dialing, accepts: (status: number) => boolean): Promise<string> =>
   new Promise((resolve, reject) => {
     const url = new URL(probe.url)
     const headers = { 'user-agent': 'hivemind', host: url.host, ...parseProbeHeaders(probe.headers ?? []) }
     const { get } = url.protocol === 'https:'
       ? process.getBuiltinModule('node:https')
       : process.getBuiltinModule('node:http')
-    get(url, { signal, agent: false, headers }, response => {
+    get(url, { ...dialing, agent: false, headers }, response => {
       const { statusCode = 0 } = response
       response.destroy() // Only the status matters.
       const cause = likelyCause(statusCode, response.headers.location, headers.host)
@@ -115,8 +120,8 @@ const request = (probe: HttpProbe, signal: AbortSignal, accepts: (status: number
     }).on('error', reject)
   })
 
-const connect = ({ host, port }: TcpProbe, signal: AbortSignal): Promise<string> => new Promise((resolve, reject) => {
-  const socket = process.getBuiltinModule('node:net').connect({ host, port, signal })
+const connect = ({ host, port }: TcpProbe, dialing: Dialing): Promise<string> => new Promise((resolve, reject) => {
+  const socket = process.getBuiltinModule('node:net').connect({ host, port, ...dialing })
   socket.on('error', reject).on('connect', () => {
     socket.destroy()
     resolve(`connected to ${host}:${port}`)

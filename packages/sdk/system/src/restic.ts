@@ -10,6 +10,7 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
+import { proxyVariables } from './outside/proxy.ts'
 import { bootId } from './processes.ts'
 import { findProgram } from './programs.ts'
 
@@ -203,6 +204,7 @@ export async function listSnapshots (access: ResticAccess, options?: ResticOptio
 
 const environmentFor = ({ repository, password, keys }: ResticAccess): NodeJS.ProcessEnv => ({
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => INHERITED.test(name))),
+  ...proxyVariables(),
   ...Object.fromEntries(Object.entries(keys).filter(([name]) => S3_VARIABLES.includes(name))),
   RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: password, RESTIC_PROGRESS_FPS: '1'
 })

@@ -1,6 +1,7 @@
 /** Runs the code of a role without granting the role: to read its manifest, to check its settings, or as a standby. */
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
   DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, type NodeNeeds, protocolProblem, roleErrorOf
@@ -71,7 +72,7 @@ export class RoleInspection {
     const { directory, account, path } = await this.#prepare({ source, user })
     const hello = await new Promise<FromRole | string>(resolve => {
       const process = new RoleProcess({
-        role: 'described', main, directory, account, log,
+        role: 'described', main, directory, account, log, isShipped: shippedRoleAt(source) !== undefined,
         limits: { ...DEFAULT_LIMITS, nice: 0 }, // A caller waits for the result.
         received: message => { resolve(message); process.kill('its manifest was read') },
         exited: reason => { clearInterval(timeout); resolve([reason, ...process.lastLines].join('; ')) }

@@ -32,6 +32,8 @@ export interface RoleProcessOptions {
   readonly directory: string
   /** The account it runs as; null for the agent's own. */
   readonly account: Account | null
+  /** Only a shipped role learns of the proxy, whose URL may contain a password. */
+  readonly isShipped?: boolean
   readonly limits?: ProcessLimits
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** The agent's wall clock. Without it, the role has only the system's. */
@@ -111,7 +113,10 @@ export class RoleProcess {
         PATH: SYSTEM_PATH,
         HOME: directory,
         ...MALLOC_SETTINGS,
-        // Of the agent's environment, a role gets only which certificate authorities to trust, and Node's cache.
+        // Of the agent's environment, a role gets only the proxy, the authorities to trust, and Node's cache.
+        ...options.isShipped && process.env['HIVEMIND_PROXY'] && {
+          HIVEMIND_PROXY: process.env['HIVEMIND_PROXY'], NO_PROXY: process.env['NO_PROXY'] || process.env['no_proxy']
+        },
         NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
         NODE_USE_SYSTEM_CA: process.env['NODE_USE_SYSTEM_CA'],
         // The agent runs the compiled code in that folder, so it is only for roles of the same account.

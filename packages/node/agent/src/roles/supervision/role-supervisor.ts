@@ -5,6 +5,7 @@
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Role, RoleSpec } from '@hivemind/control'
 import {
   type ActionResult, type AskTerms, bootMs, type FromRole, type HeldRoleProgress, LIST_METRICS, LIST_PROBLEMS,
@@ -319,6 +320,7 @@ export class RoleSupervisor {
     try {
       started = new RoleProcess({
         role: role.id, main, directory, account: launch.account, log, now, limits: this.#limits.present,
+        isShipped: shippedRoleAt(role.source) !== undefined,
         drained: () => { if (this.#process === started) this.#reconcile() },
         received: message => { if (this.#process === started) this.#receive(message) },
         exited: reason => { if (this.#process === started) this.#handleExit(reason) }

@@ -13,7 +13,8 @@ import {
   checkVoterOnly, PERSON_KIND, type Permission, permissionOfGroups, type Resource, readProvider, type SignOnProvider,
   TOKEN_KIND
 } from '@hivemind/control'
-import type { Configuration } from 'openid-client'
+import { fetchOutside } from '@hivemind/system/outside'
+import type { Configuration, CustomFetch } from 'openid-client'
 import { timeText } from '../../../os/time.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
 import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -110,10 +111,16 @@ function makeRoom (): void {
     throw new HivemindError(errorOf('HIVE_BUSY', `${people} people are signing in at this agent`))
 }
 
+/** The library sends only forms. */
+const fetchFromProvider: CustomFetch = async (url, { method, headers, body, signal }) =>
+  await fetchOutside(url, { method, headers, body: body?.toString(), signal })
+
 async function configure (oidc: typeof import('openid-client'), provider: SignOnProvider): Promise<Configuration> {
   const issuer = new URL(provider.issuer)
   const isLocal = issuer.protocol === 'http:' && LOOPBACK.test(issuer.hostname)
   return await oidc.discovery(issuer, provider.clientId, undefined, oidc.None(), {
+    // Without our proxy, Node's `fetch` stays, which an admin may have given one with NODE_USE_ENV_PROXY.
+    ...process.env['HIVEMIND_PROXY'] && { [oidc.customFetch]: fetchFromProvider },
     // Signatures are checked too, not only the connection to the provider.
     execute: [oidc.enableNonRepudiationChecks, ...isLocal ? [oidc.allowInsecureRequests] : []]
   })

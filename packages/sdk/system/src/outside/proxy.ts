@@ -1,0 +1,62 @@
+/**
+ * Decides whether a call goes through the HTTP proxy in `HIVEMIND_PROXY`. `HTTPS_PROXY` alone turns nothing on, because
+ * many machines have it for other programs.
+ *
+ * Node's own reading of `NO_PROXY` knows no networks, no subdomains of a plain name, and no loopback. We read it like
+ * Go, so that one list serves us, restic and credential helpers: https://pkg.go.dev/golang.org/x/net/http/httpproxy
+ */
+import { BlockList, isIP } from 'node:net'
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+/** At a proxy, loopback and link-local addresses would mean another machine. */
+const ALWAYS_DIRECT = ['localhost', '127.0.0.0/8', '::1', '169.254.0.0/16', 'fe80::/10']
+
+/**
+ * @returns the URL of the proxy; undefined for a direct connection
+ * @throws if the proxy is needed and its URL is invalid
+ */
+export function proxyFor (target: URL, env: Environment = process.env): string | undefined {
+  const proxy = env['HIVEMIND_PROXY']
+  return !proxy || directHosts(env).some(entry => covers(entry, target)) ? undefined : parseProxy(proxy)
+}
+
+/** The same settings for a program that calls the outside, under the names that it knows. */
+export function proxyVariables (env: Environment = process.env): Environment {
+  if (!env['HIVEMIND_PROXY']) return {}
+  const proxy = parseProxy(env['HIVEMIND_PROXY'])
+  return { HTTPS_PROXY: proxy, HTTP_PROXY: proxy, NO_PROXY: directHosts(env).join() }
+}
+
+/** The URL may contain a password, so the error does not quote it. */
+function parseProxy (text: string): string {
+  const url = URL.parse(text.includes('://') ? text : `http://${text}`)
+  if (url?.protocol === 'http:' || url?.protocol === 'https:') return url.href
+  throw new Error('the URL of the proxy is invalid; expected one like HIVEMIND_PROXY=http://USER:PASSWORD@HOST:PORT')
+}
+
+const directHosts = (env: Environment): readonly string[] =>
+  [...ALWAYS_DIRECT, ...(env['NO_PROXY'] || env['no_proxy'])?.toLowerCase().match(/[^\s,]+/g) ?? []]
+
+const withoutBrackets = (host: string): string => host.replace(/^\[|\]$/g, '')
+
+function covers (entry: string, target: URL): boolean {
+  if (entry === '*') return true
+  const [, pattern = entry, port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? []
+  if (port !== undefined && port !== (target.port || (target.protocol === 'http:' ? '80' : '443'))) return false
+  const host = withoutBrackets(target.hostname).toLowerCase()
+  if (isIP(host) !== 0) return isInNetwork(host, withoutBrackets(pattern))
+  return host === pattern || host.endsWith(pattern.replace(/^(\*?\.)?/, '.'))
+}
+
+/** @param network - an address, with or without the length of a prefix. Any other text contains no address. */
+function isInNetwork (address: string, network: string): boolean {
+  const familyOf = (ip: string): 'ipv4' | 'ipv6' => isIP(ip) === 4 ? 'ipv4' : 'ipv6'
+  const [, first = network, prefix] = /^(.*)\/(\d+)$/.exec(network) ?? []
+  const bitsMax = isIP(first) === 4 ? 32 : 128
+  const bits = Number(prefix ?? bitsMax)
+  if (isIP(first) === 0 || bits > bitsMax) return false
+  const list = new BlockList()
+  list.addSubnet(first, bits, familyOf(first))
+  return list.check(address, familyOf(address))
+}
