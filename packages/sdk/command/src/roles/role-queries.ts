@@ -80,7 +80,7 @@ const RETRY_MS = 300
 export const hasMoved = (error: unknown): boolean =>
   error instanceof HivemindError && error.code === 'HIVE_ROLE_REVOKED'
 
-const isTransient = (error: unknown): boolean => error instanceof HivemindError &&
+export const isTransient = (error: unknown): boolean => error instanceof HivemindError &&
   (error.details.retry !== 'no' || error.details.changed === 'unknown' || hasMoved(error))
 
 /**

@@ -4,7 +4,7 @@
  */
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
-import { crossChecked, lastValue, sendCommand, withRetries } from '@hivemind/command/roles'
+import { crossChecked, isTransient, lastValue, sendCommand, withRetries } from '@hivemind/command/roles'
 import type { OfferedFiles } from '@hivemind/command/uploads'
 import { architectureName, imageNameOf } from '@hivemind/contracts'
 import type { TokenScope } from '@hivemind/role'
@@ -106,6 +106,9 @@ async function receive (
   recordOf: (sha256: string) => { readonly name: string, readonly source?: string }
 ): Promise<NamedImage> {
   const request = (ask: string) => ({ name: ask, ask, reads: false, fields: [] })
+  // The hypervisor has already asked the registry as often as that allows.
+  const isWorthRetry = (error: unknown): boolean =>
+    isTransient(error) && !(ask === 'image-pull' && (error as HivemindError).code === 'HIVE_ROLE_INCOMPLETE')
   return await withRetries(context, NOT_ORDERED, async () => {
     const received = await crossChecked(await context.client(), 'hypervisor', async on => {
       const options = { on, ...files !== undefined && { files } }
@@ -115,5 +118,5 @@ async function receive (
     const record = recordOf(received.sha256)
     await sendCommand(context, 'placement', request('image-add'), { ...received, ...record }, { on: undefined })
     return { name: record.name, sha256: received.sha256 }
-  })
+  }, isWorthRetry)
 }

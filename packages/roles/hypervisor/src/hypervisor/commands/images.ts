@@ -12,6 +12,7 @@ import type { Config } from '../config.ts'
 import type { ImageStore } from '../images/image-store.ts'
 import { pullImage, type RegistryAccess } from '../images/registry/client.ts'
 import { credentialsFor, REGISTRY_SECRET } from '../images/registry/credentials.ts'
+import { ManifestCache } from '../images/registry/manifest-cache.ts'
 import { defaultName, parseReference, registryName } from '../images/registry/reference.ts'
 import { PART_BYTES, type Uploads, withProgress } from '../images/sources/client-files.ts'
 import { isFile } from '../images/sources/import.ts'
@@ -97,18 +98,21 @@ const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(upload
     stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ content }) => content === 'any' }
   })
 
-const pullAsk = (store: Store): ImageAsk => defineAsk(pullInput, (input, context: ImageContext) => {
-  const reference = parseReference(input.reference)
-  const chosen = name.safeParse(input.name ?? defaultName(reference)).data
-  if (chosen === undefined) throw new Error('its name is too long for an image; choose one with --name')
-  return withProgress(async say => {
-    const access = await accessTo(reference.registry, context)
-    const request = { reference, access, bytesMax: bytesMaxOf(context.config), architecture: input.architecture }
-    const { signal, caller: { scope } } = context
-    const facts = await store.make(async tools => await pullImage(request, tools), signal, say, scope)
-    return { name: chosen, ...recordedFacts(facts, context.view.recordsArchitectures) }
-  })
-}, { ...BRINGS, audit: ({ reference }) => reference })
+const pullAsk = (store: Store, manifests: ManifestCache): ImageAsk =>
+  defineAsk(pullInput, (input, context: ImageContext) => {
+    const reference = parseReference(input.reference)
+    const chosen = name.safeParse(input.name ?? defaultName(reference)).data
+    if (chosen === undefined) throw new Error('its name is too long for an image; choose one with --name')
+    return withProgress(async say => {
+      const access = await accessTo(reference.registry, context)
+      const request = {
+        reference, access, manifests, bytesMax: bytesMaxOf(context.config), architecture: input.architecture
+      }
+      const { signal, caller: { scope } } = context
+      const facts = await store.make(async tools => await pullImage(request, tools), signal, say, scope)
+      return { name: chosen, ...recordedFacts(facts, context.view.recordsArchitectures) }
+    })
+  }, { ...BRINGS, audit: ({ reference }) => reference })
 
 async function accessTo (registry: string, { config, secret, caller }: ImageContext): Promise<RegistryAccess> {
   const { plainHttp = false, caFile } =
@@ -124,8 +128,10 @@ async function accessTo (registry: string, { config, secret, caller }: ImageCont
   return { plainHttp, credentials, ca: [...getCACertificates(), await readFile(caFile, 'utf8')] }
 }
 
-export const imageAsks = (store: Store, uploads: Uploads): Readonly<Record<string, ImageAsk>> =>
-  ({ 'image-import': importAsk(store), 'image-upload': uploadAsk(store, uploads), 'image-pull': pullAsk(store) })
+export const imageAsks = (store: Store, uploads: Uploads): Readonly<Record<string, ImageAsk>> => ({
+  'image-import': importAsk(store), 'image-upload': uploadAsk(store, uploads),
+  'image-pull': pullAsk(store, new ManifestCache())
+})
 
 const ADD = { columns: ['name', 'format', 'size', 'sha256'], next: { role: 'placement', ask: 'image-add' } }
 

@@ -1,6 +1,7 @@
 /** What we parse ourselves: references of images, credentials, and the headers of archives. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
@@ -72,7 +73,8 @@ t.test('each registry gets only its own credentials', async t => {
 t.test('a credential helper of the node gives the password of its registry', async t => {
   const bin = t.testdir({})
   const scripts = {
-    good: `printf '{"Username":"%s","Secret":"%s"}' "$1" "$(cat)"`, odd: 'echo hunter2', bad: 'echo no token; exit 1'
+    good: `printf '{"Username":"%s","Secret":"%s"}' "$1" "$(cat)"`, odd: 'echo hunter2', bad: 'echo no token; exit 1',
+    home: `printf '{"Username":"%s","Secret":"%s"}' "$HOME" "$HTTPS_PROXY"`
   }
   for (const [name, script] of Object.entries(scripts))
     writeFileSync(`${bin}/docker-credential-${name}`, `#!/bin/sh\n${script}`, { mode: 0o755 })
@@ -82,6 +84,8 @@ t.test('a credential helper of the node gives the password of its registry', asy
   t.same([await ask('good'), await ask('good', 'c.d'), await ask('absent')], [btoa('get:a.b'), null, null])
   await t.rejects(ask('odd'), { message: /^(?!.*hunter2).*has printed no JSON/ })
   await t.rejects(ask('bad'), /docker-credential-bad exited with 1: no token/)
+  Object.assign(process.env, { HOME: bin, HIVEMIND_PROXY: 'http://proxy.test/' })
+  t.equal(atob(await ask('home') ?? ''), `${userInfo().homedir}:http://proxy.test/`, "it has the account's home")
 })
 
 t.test('the driver learns the volumes, ports and health check of an image', async t => {

@@ -2,13 +2,15 @@
 import { sign, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
-import { createServer, type RequestListener } from 'node:http'
+import { createServer, type IncomingMessage, type RequestListener, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { imageNameOf } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { pullImage, type RegistryAccess } from '../../../src/hypervisor/images/registry/client.ts'
+import { ManifestCache } from '../../../src/hypervisor/images/registry/manifest-cache.ts'
 import { parseReference } from '../../../src/hypervisor/images/registry/reference.ts'
 import { assemble } from '../../../src/hypervisor/images/sources/assemble.ts'
 import type { Image } from '../../../src/shared/image.ts'
@@ -44,6 +46,7 @@ writeFileSync(join(directory, 'htpasswd'), HTPASSWD)
 const BASIC = { htpasswd: { realm: 'test', path: join(directory, 'htpasswd') } }
 const account = (text: string) => ({ credentials: async () => btoa(text) })
 
+const manifests = new ManifestCache()
 let nodes = 0
 const newNode = (): StoreNode => new StoreNode(`N${nodes++}`, directory, images)
 
@@ -53,7 +56,7 @@ async function pull (
   { port }: { readonly port: number }, name: string, { node = newNode(), bytesMax = 1e9, ...more }: How = {}
 ): Promise<Image> {
   const access = { plainHttp: true, credentials: async () => null, ...more }
-  const request = { reference: parseReference(`127.0.0.1:${port}/${name}`), access, bytesMax }
+  const request = { reference: parseReference(`127.0.0.1:${port}/${name}`), access, manifests, bytesMax }
   return { id: name, name, ...await node.store.make(async tools => await pullImage(request, tools), signal, () => {}) }
 }
 
@@ -163,6 +166,74 @@ void t.test('a token opens public images for everybody, and private ones for an 
   await t.resolves(pull(registry, 'docker'))
   await t.rejects(pull(registry, 'team/app:small'), { message: /does not exist, or needs an account/ })
   await t.resolves(pull(registry, 'team/app:small', account('ann:secret')))
+})
+
+/** Pass requests on to the open registry. @param isCut - whether only half of the answer arrives */
+const relay = (isCut: (asked: IncomingMessage) => boolean): RequestListener => (asked, answer) => {
+  const cuts = isCut(asked)
+  const { url: path, method, headers } = asked
+  request({ host: '127.0.0.1', port: open.port, path, method, headers }, found => void buffer(found).then(body => {
+    answer.writeHead(found.statusCode ?? 500, found.headers)
+    if (cuts) answer.write(body.subarray(0, body.length >> 1), () => answer.destroy())
+    else answer.end(body)
+  })).end()
+}
+
+void t.test('a pull outlasts a 503, a lost connection and a 429, and waits as long as it is told', async t => {
+  const times: number[] = []
+  const faults: RequestListener[] = [
+    (_, answer) => answer.writeHead(429, { 'retry-after': '2' }).end(),
+    (_, answer) => answer.writeHead(503).end(),
+    (_, answer) => answer.destroy()
+  ]
+  const front = await serve(t, (asked, answer) => {
+    times.push(performance.now())
+    const respond = faults.shift() ?? relay(() => false)
+    respond(asked, answer)
+  })
+  t.match(await pull(front, 'team/app:small'), { source: smallImage.digest })
+  const [first = 0, second = 0] = times
+  t.ok(second - first > 1_900)
+})
+
+for (const knowsRanges of [true, false]) {
+  void t.test(`a cut download goes on at a server that ${knowsRanges ? 'knows' : 'ignores'} ranges`, async t => {
+    const hasRange: boolean[] = []
+    const front = await serve(t, relay(({ headers }) => {
+      hasRange.push(headers.range !== undefined)
+      if (!knowsRanges) delete headers.range
+      return hasRange.length % 2 === 1
+    }))
+    t.match(await pull(front, 'team/app:small'), { source: smallImage.digest })
+    t.equal(hasRange.length, 6, 'the manifest, the configuration and the layer, twice each')
+    t.same(hasRange.slice(0, 4), [false, false, false, true])
+  })
+}
+
+void t.test('a failure that lasts says whether a later pull may work', async t => {
+  const table = [[503, '', 5, 'yes'], [429, '3600', 1, 'yes'], [403, '', 1, undefined]] as const
+  for (const [status, wait, attempts, retry] of table) {
+    let requests = 0
+    const front = await serve(t, (_, answer) => answer.writeHead(status, { 'retry-after': wait }).end(`${++requests}`))
+    const advice: unknown = await pull(front, 'app').catch(error => error.details?.retry)
+    t.strictSame([requests, advice], [attempts, retry], String(status))
+  }
+})
+
+void t.test('a known manifest costs only a HEAD, until its tag moves or the caller may not read it', async t => {
+  const methods: unknown[] = []
+  const front = await serve(t, relay(({ method, url = '' }) => {
+    if (url.includes('/manifests/')) methods.push(method)
+    return false
+  }))
+  await push(`oci:${layout.path}:both`, open, 'moving:latest', '--all')
+  t.same(await pull(front, 'moving'), await pull(front, 'moving'))
+  t.same(methods, ['GET', 'GET', 'HEAD', 'HEAD'])
+  await push(`oci:${layout.path}:small`, open, 'moving:latest')
+  t.match(await pull(front, 'moving'), { source: smallImage.digest })
+  const closed = await registryWith(t, { auth: BASIC })
+  await pull(closed, 'moving', account('ann:secret'))
+  await t.rejects(pull(closed, 'moving'), /needs an account/)
 })
 
 void t.test('what goes wrong is said, and leaves no image', async t => {

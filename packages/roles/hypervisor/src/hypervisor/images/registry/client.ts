@@ -8,18 +8,23 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
+import { incomplete } from '@hivemind/role'
+import type { OutsideRequest } from '@hivemind/system/outside'
 import { limitBytes } from '@hivemind/system/transfer'
 import * as z from 'zod'
 import { checkPlatform, followIndexes, JSON_BYTES_MAX } from '../formats/oci.ts'
 import { assemble, type LayerTools } from '../sources/assemble.ts'
 import { request } from '../sources/download.ts'
 import type { Imported } from '../sources/import.ts'
+import { failure, isTransient, Retries } from '../sources/retries.ts'
 import { REGISTRY_SECRET } from './credentials.ts'
+import type { ManifestCache } from './manifest-cache.ts'
 import { DOCKER_HUB, formatReference, type Reference } from './reference.ts'
 
 export interface PullRequest {
   readonly reference: Reference
   readonly access: RegistryAccess
+  readonly manifests: ManifestCache
   readonly bytesMax: number
   /** By default that of this node. */
   readonly architecture?: string | undefined
@@ -30,20 +35,20 @@ const imageConfig = z.object({
 })
 
 export async function pullImage (request: PullRequest, tools: LayerTools): Promise<Imported> {
-  const { reference, access, bytesMax, architecture = process.arch } = request
+  const { reference, access, manifests, bytesMax, architecture = process.arch } = request
   const client = new RegistryClient(reference, access, tools.signal)
-  const read = async (kind: string, name: string): Promise<unknown> =>
-    checkedJson(await client.read(`${kind}/${digestIn(name)}`), digestIn(name))
+  const readManifest = async (name: string): Promise<unknown> =>
+    checkedJson(await client.manifest(digestIn(name), manifests), digestIn(name))
   tools.say(`asking ${reference.registry}`)
-  const top = await client.read(`manifests/${reference.digest || reference.tag}`)
+  const top = await client.manifest(reference.digest || reference.tag, manifests)
   const digest = reference.digest || digestOf(top, 'sha256')
-  const files = await followIndexes(checkedJson(top, digest), async name => await read('manifests', name), architecture)
-  const config = await read('blobs', files.config)
+  const files = await followIndexes(checkedJson(top, digest), readManifest, architecture)
+  const config = checkedJson(await readSmall(client.blob(digestIn(files.config))), digestIn(files.config))
   if (!imageConfig.safeParse(config).success)
     throw new Error('this is no image for containers, but another thing that registries keep')
   checkPlatform(config, request.architecture)
   // `assemble` checks the layers against the hashes in the configuration.
-  const layers = files.layers.map(name => () => client.stream(`blobs/${digestIn(name)}`))
+  const layers = files.layers.map(name => () => client.blob(digestIn(name)))
   const { path, facts } = await assemble({ config, layers }, bytesMax, tools)
   return { path, facts: { ...facts, source: formatReference({ ...reference, digest }) } }
 }
@@ -57,10 +62,16 @@ const digestOf = (bytes: Buffer, algorithm: string): string =>
 function checkedJson (bytes: Buffer, digest: string): unknown {
   if (digestOf(bytes, digest.replace(/:.*/, '')) !== digest)
     throw new Error(`what the registry has sent for ${digest} has another hash`)
+  return parseJson(bytes)
+}
+
+function parseJson (bytes: Buffer): unknown {
   try { return JSON.parse(bytes.toString()) } catch { return null }
 }
 
 const REDIRECTS_MAX = 10
+/** An attempt that has brought this much does not count as a failure, so a large layer also crosses a bad link. */
+const PROGRESS_BYTES = 1_048_576
 const MANIFEST_TYPES = [
   'oci.image.index.v1', 'oci.image.manifest.v1', 'docker.distribution.manifest.list.v2',
   'docker.distribution.manifest.v2'
@@ -95,28 +106,69 @@ class RegistryClient {
     this.#base = new URL(`${access.plainHttp ? 'http' : 'https'}://${host}/v2/${reference.repository}/`)
   }
 
-  /** A manifest or a configuration. @param path - below the repository: `manifests/TAG`, `blobs/DIGEST` */
-  async read (path: string): Promise<Buffer> { return await readSmall(this.stream(path)) }
-
-  async * stream (path: string): AsyncGenerator<Buffer, void, void> {
-    const response = await this.#open(new URL(`./${path}`, this.#base))
-    try { yield * response } catch (error) {
-      this.#signal.throwIfAborted()
-      throw new Error(`the download from ${this.#reference.registry} broke off: ${(error as Error).message}; ` +
-        'pull it again, which keeps the layers that are complete')
-    } finally { response.destroy() }
+  /** The registry is asked also for a known manifest, so it still decides who may have it. */
+  async manifest (tagOrDigest: string, cache: ManifestCache): Promise<Buffer> {
+    const url = new URL(`./manifests/${tagOrDigest}`, this.#base)
+    const headers = { accept: MANIFEST_TYPES }
+    const known = cache.get(url)
+    if (known !== undefined) {
+      const head = (await this.#open(url, { method: 'HEAD', headers })).destroy()
+      if (head.statusCode === 200 && head.headers['docker-content-digest'] === digestOf(known, 'sha256')) return known
+    }
+    const manifest = await this.#readWhole(async () => await this.#open(url, { headers }))
+    cache.set(url, manifest)
+    return manifest
   }
 
-  async #open (url: URL): Promise<IncomingMessage> {
-    let { from, response } = await this.#follow(url, this.#authorization)
-    // Sign in, or renew an expired token. A server that we were redirected to never gets the registry's password.
-    if (response.statusCode === 401 && from.origin === url.origin) {
-      response.destroy()
-      this.#authorization = await this.#signIn(response.headers['www-authenticate'] ?? '')
-      response = (await this.#follow(url, this.#authorization)).response
+  /** A layer or a configuration. Its content cannot change, so a download that breaks off goes on where it ended. */
+  async * blob (digest: string): AsyncGenerator<Buffer, void, void> {
+    const url = new URL(`./blobs/${digest}`, this.#base)
+    let retries = new Retries(this.#signal)
+    for (let received = 0; ;) {
+      const start = received
+      const response = await this.#open(url, start === 0 ? {} : { headers: { range: `bytes=${start}-` } })
+      if (response.statusCode !== 200 && response.statusCode !== 206) throw await this.#refusal(response)
+      let position = response.statusCode === 206 ? start : 0 // A server may ignore the range.
+      try {
+        for await (const chunk of response as AsyncIterable<Buffer>) {
+          const unseen = chunk.subarray(received - position)
+          position += chunk.length
+          received += unseen.length
+          yield unseen
+        }
+        return
+      } catch (error) {
+        if (received - start >= PROGRESS_BYTES) retries = new Retries(this.#signal)
+        await this.#pauseAfterCut(error, retries)
+      } finally { response.destroy() }
     }
-    if (response.statusCode === 200) return response
-    throw await this.#refusal(response)
+  }
+
+  /** A manifest or a token. It may differ the next time, so a download that breaks off begins anew. */
+  async #readWhole (open: () => Promise<IncomingMessage>): Promise<Buffer> {
+    for (const retries = new Retries(this.#signal); ;) {
+      const response = await open()
+      if (response.statusCode !== 200) throw await this.#refusal(response)
+      try { return await readSmall(response) } catch (error) { await this.#pauseAfterCut(error, retries) }
+    }
+  }
+
+  /** @throws unless another attempt is worthwhile */
+  async #pauseAfterCut (error: unknown, retries: Retries): Promise<void> {
+    this.#signal.throwIfAborted()
+    if (!isTransient(error)) throw error
+    if (await retries.pause()) return
+    throw incomplete(`the download from ${this.#reference.registry} broke off: ${(error as Error).message}; ` +
+      'pull it again, which keeps the layers that are complete')
+  }
+
+  async #open (url: URL, options: OutsideRequest): Promise<IncomingMessage> {
+    const { from, response } = await this.#follow(url, this.#authorization, options)
+    // Sign in, or renew an expired token. A server that we were redirected to never gets the registry's password.
+    if (response.statusCode !== 401 || from.origin !== url.origin) return response
+    response.destroy()
+    this.#authorization = await this.#signIn(response.headers['www-authenticate'] ?? '')
+    return (await this.#follow(url, this.#authorization, options)).response
   }
 
   async #signIn (challenge: string): Promise<string | null> {
@@ -130,24 +182,23 @@ class RegistryClient {
     if (url === null) throw new Error(`${this.#reference.registry} wants a token, and does not say from where`)
     if (parameter('service') !== '') url.searchParams.set('service', parameter('service'))
     url.searchParams.set('scope', `repository:${this.#reference.repository}:pull`)
-    const { response } = await this.#follow(url, basic)
-    if (response.statusCode !== 200) throw await this.#refusal(response)
-    const { token, access_token: other } = tokenAnswer.safeParse(await jsonIn(response)).data ?? {}
+    const answer = await this.#readWhole(async () => (await this.#follow(url, basic)).response)
+    const { token, access_token: other } = tokenAnswer.safeParse(parseJson(answer)).data ?? {}
     if (!/^[!-~]+$/.test(token || other || '')) throw new Error(`${url.host} has answered without a token`)
     return `Bearer ${token || other}`
   }
 
   /** Only the first server gets `authorization`: layers often come from the storage of another company. */
-  async #follow (url: URL, authorization: string | null): Promise<Answer> {
+  async #follow (url: URL, authorization: string | null, options: OutsideRequest = {}): Promise<Answer> {
     const { plainHttp, ca } = this.#access
     for (let [from, left] = [url, REDIRECTS_MAX]; left >= 0; left--) {
       if (from.protocol !== 'https:' && !(plainHttp && from.protocol === 'http:'))
         throw new Error(`${this.#reference.registry} leads to ${from.protocol}//${from.host}, which is not HTTPS`)
       const headers = {
-        accept: url.pathname.includes('/manifests/') ? MANIFEST_TYPES : '*/*', 'user-agent': 'hivemind',
+        accept: '*/*', ...options.headers,
         ...authorization !== null && from.origin === url.origin && { authorization }
       }
-      const response = await request(from, this.#signal, { headers, ca }).catch(explainTls)
+      const response = await request(from, this.#signal, { ...options, headers, ca }).catch(explainTls)
       const { statusCode = 0, headers: { location } } = response
       if (statusCode < 300 || statusCode > 399 || location === undefined) return { from, response }
       response.destroy()
@@ -165,10 +216,10 @@ class RegistryClient {
     const [image, secret] = [formatReference(this.#reference), `the secret ${REGISTRY_SECRET}`]
     if (statusCode === 404) return new Error(`there is no image ${image}: ${answer}; check its name and its tag`)
     if (statusCode === 429) {
-      return new Error(`${answer}: too many requests; try again ${/^\d+$/.test(wait) ? `in ${wait} s` : 'later'}` +
+      return incomplete(`${answer}: too many requests; try again ${/^\d+$/.test(wait) ? `in ${wait} s` : 'later'}` +
         (this.#hasCredentials ? '' : `, or put an account with a higher limit into ${secret}`))
     }
-    if (statusCode !== 401 && statusCode !== 403) return new Error(`cannot pull ${image}: ${answer}`)
+    if (statusCode !== 401 && statusCode !== 403) return failure(response, `cannot pull ${image}: ${answer}`)
     const cause = this.#hasCredentials
       ? `the account in ${secret} is wrong or may not read it`
       : `needs an account in ${secret}, or a credential helper that this node has; a deployer needs --grant registries`
@@ -179,9 +230,8 @@ class RegistryClient {
 const readSmall = async (chunks: AsyncIterable<Buffer>): Promise<Buffer> =>
   await buffer(limitBytes(chunks, JSON_BYTES_MAX, () => new Error('a manifest or a configuration has more than 4 MiB')))
 
-async function jsonIn (response: IncomingMessage): Promise<unknown> {
-  try { return JSON.parse((await readSmall(response)).toString()) } catch { return null }
-}
+const jsonIn = async (response: IncomingMessage): Promise<unknown> =>
+  await readSmall(response).then(parseJson, () => null)
 
 function explainTls (error: Error): never {
   const setting = 'in the setting "registries" of the role hypervisor'

@@ -2,7 +2,9 @@
  * Passwords for registries: a secret with what `docker login` and `podman login` write. Starts the programs that it
  * names under `credHelpers`; see https://github.com/docker/docker-credential-helpers
  */
+import { userInfo } from 'node:os'
 import { findProgram, run } from '@hivemind/system'
+import { proxyVariables } from '@hivemind/system/outside'
 import * as z from 'zod'
 import { registryName } from './reference.ts'
 
@@ -39,7 +41,9 @@ export async function credentialsFor (registry: string, secret: string): Promise
 }
 
 async function askForPassword (program: string, server: string): Promise<string> {
-  const { stdout } = await run(program, ['get'], { input: server, timeoutMs: ANSWER_MS })
+  // A role has a home of its own, but an admin configures the helper in that of the account, as in ~/.aws.
+  const env = { ...process.env, ...proxyVariables(), HOME: userInfo().homedir }
+  const { stdout } = await run(program, ['get'], { input: server, env, timeoutMs: ANSWER_MS })
   const answer = parseSecret(printedAccount, stdout, `${program} has printed no JSON with "Username" and "Secret"`)
   return basicAuth(answer.Username, answer.Secret)
 }
