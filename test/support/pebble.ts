@@ -1,6 +1,6 @@
 /**
- * The CA pebble behind a proxy of ours, which counts its orders, and can hold back requests, be away, or add ARI
- * (RFC 9773), which Debian's pebble lacks. Everything listens on 127.0.0.1.
+ * The CA pebble behind a proxy of ours, which counts its orders, and can hold back or fail requests, be away, or add
+ * ARI (RFC 9773), which Debian's pebble lacks. Everything listens on 127.0.0.1.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -17,12 +17,16 @@ const RENEWAL_INFO = '/renewal-info/'
 
 export interface RenewalAnswer { readonly status?: number, readonly retryAfter?: string, readonly body: unknown }
 
+/** An answer in place of pebble's, or a cut of the connection before pebble gets the request, or within its answer. */
+export type Fault = RenewalAnswer | 'cut' | 'cut-answer'
+
 export class Pebble {
   readonly caFile: string
   /** Orders that were placed. */
   orders = 0
   /** Answers requests for renewal information; null for a CA without ARI. */
   renewalInfo: ((id: string) => RenewalAnswer) | null = null
+  fault: (path: string) => Fault | null = () => null
   /** The field `replaces` of the orders that had it. One that is here already is refused. */
   readonly replaced: string[] = []
   readonly #keyFile: string
@@ -94,6 +98,9 @@ export class Pebble {
     const { url = '', method, headers } = asked
     const body = await buffer(asked)
     if (this.#held?.test(url) === true) await new Promise<void>(resolve => this.#waiting.push(resolve))
+    const fault = this.fault(url)
+    if (fault === 'cut') return void answer.destroy()
+    if (fault !== null && fault !== 'cut-answer') return send(answer, fault)
     const replaces = url.startsWith('/order-plz') ? replacesIn(body) : undefined
     if (replaces !== undefined && this.replaced.includes(replaces))
       return send(answer, {
@@ -112,7 +119,9 @@ export class Pebble {
       this.orders++
       if (replaces !== undefined) this.replaced.push(replaces)
     }
-    found.pipe(answer.writeHead(found.statusCode ?? 500, found.headers))
+    answer.writeHead(found.statusCode ?? 500, found.headers)
+    if (fault === 'cut-answer') answer.write((await buffer(found)).subarray(0, 10), () => answer.destroy())
+    else found.pipe(answer)
   }
 
   /** Refuse connections. */

@@ -165,7 +165,7 @@ export class Orders {
       const key = stored ?? newKey()
       if (stored === null) await context.writeSecret(ACCOUNT_SECRET, key)
       const hmacKey = await readOptional(EXTERNAL_ACCOUNT_SECRET, context)
-      return { client: await openAccount(context.config, key, hmacKey), thumbprint: thumbprintOf(key) }
+      return { client: await openAccount(context.config, key, hmacKey, context.signal), thumbprint: thumbprintOf(key) }
     })()
     return await this.#account
   }

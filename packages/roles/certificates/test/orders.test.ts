@@ -12,7 +12,9 @@ import { role } from '../src/index.ts'
 
 const skip = spawnSync('openssl', ['version']).status !== 0 && 'needs openssl'
 
-let onRequest = (socket: Socket): unknown => socket.destroy()
+/** A connection that was merely cut would be tried again. */
+const refuse = (socket: Socket): unknown => socket.resume().end('this is no TLS')
+let onRequest = refuse
 const authority = createServer(socket => onRequest(socket.on('error', () => {})))
 t.teardown(() => authority.close())
 await new Promise<void>(resolve => authority.listen(0, '127.0.0.1', resolve))
@@ -31,7 +33,6 @@ async function start (...resources: RoleState['resources']) {
 
 // The two tests of sleep come first, because all harnesses share the memory of the role.
 t.test('the role stays awake during an order', async t => {
-  const refuse = onRequest
   const asked = new Promise<Socket>(resolve => { onRequest = resolve })
   const cluster = await start(route)
   const socket = await asked
@@ -118,7 +119,7 @@ t.test('an order that is under way leaves an imported certificate alone', { skip
   t.ok(cluster.written.some(({ reason }) => reason === 'it was imported'))
   await cluster.settled()
   const { reconciled } = cluster
-  socket.destroy()
+  refuse(socket)
   while (cluster.reconciled === reconciled) await new Promise(setImmediate) // It looks for the next order.
   t.match(await cluster.ask('certificate-list'), [
     { names: ['shop.test'], source: 'imported', state: /^valid$/, problem: '' }

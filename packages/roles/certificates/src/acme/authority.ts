@@ -1,10 +1,12 @@
-/** The CA: the client of `acme-client` with our trust, time limits and errors. */
+/** The CA: the client of `acme-client` with our trust, time limits, retries and errors. */
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { Agent } from 'node:https'
+import { setTimeout as delay } from 'node:timers/promises'
 import { createSecureContext, getCACertificates } from 'node:tls'
 import type { Client } from 'acme-client'
 import type { Config } from '../config.ts'
+import { isInDoubt, resendDelayMs } from './retries.ts'
 
 /**
  * Loading the library blocks the process, on a busy machine for seconds. So it is loaded at the start of the process,
@@ -34,10 +36,19 @@ export class AuthorityError extends Error {
   }
 }
 
+/** A request of `axios`, which passes on the fields that it does not know. */
+interface Request {
+  /** The JWS of a POST, as JSON. */
+  readonly data?: string
+  /** Why its earlier attempts have failed. */
+  readonly failures?: readonly AuthorityError[]
+}
+
 /** An error of `axios`; without a response if the CA cannot be reached. */
 interface Failure {
   readonly message: string
   readonly code?: string
+  readonly config?: Request
   readonly response?: {
     readonly status: number, readonly data: unknown, readonly headers: Readonly<Record<string, unknown>>
   }
@@ -60,10 +71,12 @@ export function thumbprintOf (key: string): string {
  *
  * @throws {AuthorityError}
  */
-export async function openAccount (config: Config, accountKey: string, hmacKey: string | null): Promise<Client> {
+export async function openAccount (
+  config: Config, accountKey: string, hmacKey: string | null, signal: AbortSignal
+): Promise<Client> {
   const { directory, contact, externalAccount } = config
   const { default: acme } = await loaded
-  await openHttp(config)
+  await openHttp(config, signal)
   const external = externalAccount === undefined || hmacKey === null
     ? {} : { externalAccountBinding: { kid: externalAccount, hmacKey: hmacKey.trim() } }
   const client = new acme.Client({ directoryUrl: directory, accountKey, ...external })
@@ -77,14 +90,18 @@ export async function openAccount (config: Config, accountKey: string, hmacKey: 
 
 type Http = typeof import('acme-client')['axios']
 
-/** Set up the HTTP client of the library, which all requests to the CA use. */
-export async function openHttp ({ caFile }: Pick<Config, 'caFile'>): Promise<Pick<Http, 'get'>> {
+/**
+ * Set up the HTTP client of the library, which all requests to the CA use.
+ *
+ * @param signal - ends the retries when this node loses the role
+ */
+export async function openHttp ({ caFile }: Pick<Config, 'caFile'>, signal: AbortSignal): Promise<Pick<Http, 'get'>> {
   const { default: { axios } } = await loaded
   axios.defaults.timeout = TIMEOUT_MS
   const ca = caFile === undefined ? null : [...getCACertificates('default'), readFileSync(caFile, 'utf8')]
   // With `ca`, each connection would parse all root certificates again.
   axios.defaults.httpsAgent = new Agent(ca === null ? {} : { secureContext: createSecureContext({ ca }) })
-  reportProblems(axios)
+  interceptFailures(axios, signal)
   return axios
 }
 
@@ -99,21 +116,47 @@ export function retryAfterMs (headers: Readonly<Record<string, unknown>>): numbe
 }
 
 /**
- * Replace the library's interceptor, which retries by itself and reduces errors to their text. The role has its own
- * backoff, and needs the type of each error.
+ * Replace the library's interceptor, which waits as long as any `Retry-After` says, may perform a write twice, and
+ * reduces errors to their text.
  */
-function reportProblems (http: Http): void {
+function interceptFailures (http: Http, signal: AbortSignal): void {
   http.interceptors.response.clear()
-  http.interceptors.response.use(null, ({ response, message, code }: Failure) => {
+  http.interceptors.response.use(null, async (failure: Failure) => {
+    const { config = {}, response, code = '' } = failure
+    const { failures = [] } = config
+    const error = errorIn(failure)
     // The library configures axios to reject every answer, so good answers arrive here too.
-    if (response === undefined) throw new AuthorityError(UNREACHABLE, `the CA cannot be reached: ${message || code}`)
-    const { type = '', detail = '' } = Object(response.data) as Problem
-    if (response.status < 400 || type.endsWith(':badNonce')) return response
-    const isProblem = type.startsWith(PREFIX)
-    throw new AuthorityError(
-      isProblem ? type.slice(PREFIX.length) : UNREACHABLE,
-      detail || `the CA answered with status ${response.status}`,
-      { waitMs: retryAfterMs(response.headers), status: response.status }
-    )
+    if (error === null) return response
+    if (error.type === 'badNonce') {
+      // The library now signs the request anew, which is wrong for a write whose earlier attempt has used the nonce.
+      const doubtful = failures.find(isInDoubt)
+      if (doubtful === undefined || isRead(config)) return response
+      throw new AuthorityError(UNREACHABLE, doubtful.message)
+    }
+    const waitMs = resendDelayMs(error, code, failures.length + 1)
+    if (waitMs === null) throw error
+    await delay(waitMs, undefined, { signal })
+    const again: Request = { ...config, failures: [...failures, error] }
+    return await http.request(again)
   })
 }
+
+/** @returns null for a good answer */
+function errorIn ({ config = {}, response, message, code }: Failure): AuthorityError | null {
+  // An answer that was cut off has a status, but no data.
+  if (response?.data === undefined)
+    return new AuthorityError(UNREACHABLE, `the CA cannot be reached: ${message.trim() || code}`)
+  const { status, data, headers } = response
+  if (status < 400) return null
+  const { type = '', detail = '' } = Object(data) as Problem
+  const isUnavailable = isRead(config) && (status === 429 || status >= 500)
+  return new AuthorityError(
+    type.startsWith(PREFIX) && !isUnavailable ? type.slice(PREFIX.length) : UNREACHABLE,
+    detail || `the CA answered with status ${status}`,
+    { waitMs: retryAfterMs(headers), status }
+  )
+}
+
+/** A POST with an empty payload is a read too (RFC 8555 6.3). */
+const isRead = ({ data }: Request): boolean =>
+  data === undefined || (JSON.parse(data) as { readonly payload: string }).payload === ''

@@ -3,6 +3,7 @@
  * can continue an order that the previous holder has begun.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { backoffMs } from '@hivemind/system'
 import type { Client, Order } from 'acme-client'
 import { wildcardBases } from '../certificate.ts'
 import { AuthorityError, loaded } from './authority.ts'
@@ -36,6 +37,9 @@ const POLL_MS = 100
 const POLL_MS_MAX = 5_000
 /** A CA needs seconds. After this time the order is left open, and continued later. */
 const ORDER_TIMEOUT_MS = 90_000
+/** The replicas of a CA learn of new orders and certificates a little later. What is missing for longer is lost. */
+const REPLICATION_MS = 20_000
+const MISSING_STATUSES: ReadonlySet<number> = new Set([404, 410])
 
 /**
  * @param replaces - the certificate that it renews (RFC 9773 5), for which a CA may waive its limits
@@ -58,7 +62,23 @@ export async function placeOrder (
 }
 
 /** @returns the certificate chain in PEM, or null when the CA needs more time */
-export async function completeOrder ({ url, names, key }: OpenOrder, context: OrderContext): Promise<string | null> {
+export async function completeOrder (open: OpenOrder, context: OrderContext): Promise<string | null> {
+  let waitedMs = 0
+  for (let misses = 1; ; misses++) {
+    try {
+      return await advanceOrder(open, context)
+    } catch (error) {
+      if (!(error instanceof AuthorityError && MISSING_STATUSES.has(error.status))) throw error
+      if (waitedMs >= REPLICATION_MS)
+        throw new AuthorityError('forgotten', `the CA no longer knows the order: ${error.message}`)
+    }
+    const waitMs = backoffMs(misses, POLL_MS, POLL_MS_MAX)
+    await delay(waitMs, undefined, { signal: context.signal })
+    waitedMs += waitMs
+  }
+}
+
+async function advanceOrder ({ url, names, key }: OpenOrder, context: OrderContext): Promise<string | null> {
   const { client, signal, confirm } = context
   let endMs = performance.now() + ORDER_TIMEOUT_MS
   let isChallenged = false

@@ -21,7 +21,7 @@ export interface Suggestion {
 
 /** @returns null for a CA without ARI @throws {AuthorityError} */
 export async function renewalInfoUrl (config: Config, signal: AbortSignal): Promise<string | null> {
-  const { data } = await (await openHttp(config)).get<unknown>(config.directory, { signal })
+  const { data } = await (await openHttp(config, signal)).get<unknown>(config.directory, { signal })
   return directory.safeParse(data).data?.renewalInfo.replace(/\/$/, '') ?? null
 }
 
