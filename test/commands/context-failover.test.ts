@@ -56,7 +56,9 @@ t.test('release 0.1.3 uses the same file', async t => {
   else t.match(expectOk(await laptop('auth whoami', old.hivemind)).stdout, /person:ann/)
 })
 
-t.test('a frozen voter is passed over, and stays known', async t => {
+t.test('a frozen voter is passed over for one with a renewed certificate, and stays known', async t => {
+  writeFileSync(signedFile, signedPem())
+  await on('b', 'agent https on')
   process.kill(fleet.agent('a').pid, 'SIGSTOP')
   t.match(expectOk(await laptop('auth whoami')).stdout, /^node +b,/m)
   await fleet.kill('a')
@@ -87,6 +89,11 @@ t.test('a server with another certificate gets no request', async t => {
 })
 
 t.test('neither does one with another certificate of the same authority', async t => {
+  // A voter of release 0.1.4 reports only the certificate of the authority.
+  const certificate = await on('b', 'agent https --pem')
+  const voters = knownVoters(env, saved()).voters
+    .map(one => one.addr.endsWith(`:${ports.b}`) ? { ...one, certificate } : one)
+  keepVoters(env, saved(), { voters })
   await fleet.kill('b')
   const pem = signedPem()
   let [connections, requests] = [0, 0]

@@ -69,8 +69,8 @@ export const errors = defineErrors({
   },
   HIVE_API_UNTRUSTED: {
     about: 'The certificate of the agent is not the expected one, so nothing was sent.',
-    hint: 'If an admin replaced the certificate, add the context again with a new login link. Otherwise somebody may ' +
-      'be intercepting the connection.',
+    hint: 'If an admin replaced the certificate, add the context again with a new login link. For a private CA, name ' +
+      'its certificate in NODE_EXTRA_CA_CERTS. Otherwise somebody may be intercepting the connection.',
     exit: EXIT.permission, status: 502, changed: 'no', retry: 'no'
   },
   HIVE_SIGN_ON: {

@@ -2,11 +2,14 @@
 import type { Agent, AgentOptions, RequestOptions, request } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
+import { withPort } from '@hivemind/base'
 import { parseAddress } from '../address.ts'
 
 export interface Endpoint {
   /** The address as error messages show it. */
   readonly name: string
+  /** A reverse proxy may choose the agent by this value of `Host`. */
+  readonly hostHeader: string
   readonly options: RequestOptions & ConnectionOptions
   readonly request: typeof request
   readonly agent: (options: AgentOptions) => Agent
@@ -31,6 +34,7 @@ export function endpointOf (addr: string, certificate: string | undefined): Endp
   const http = process.getBuiltinModule('node:http')
   return {
     name: address.type === 'unix' ? address.path : `${address.host}:${address.port}`,
+    hostHeader: address.type === 'unix' ? 'agent' : withPort(address.host, address.port),
     options: address.type === 'unix'
       ? { ...NO_TLS, socketPath: address.path }
       : { ...NO_TLS, host: address.host, port: address.port },
@@ -43,26 +47,48 @@ export function endpointOf (addr: string, certificate: string | undefined): Endp
 
 function httpsEndpoint (host: string, port: number, certificate: string | undefined): Endpoint {
   const https = process.getBuiltinModule('node:https')
-  const options = { host, port, ...certificate === undefined ? {} : pinnedTo(certificate) }
+  const options = { host, port, servername: serverNameOf(host), ...certificate !== undefined && pinnedTo(certificate) }
   return {
     name: `https://${host}:${port}`,
+    hostHeader: withPort(host, port).replace(/:443$/, ''),
     options,
     request: https.request,
     agent: options => new https.Agent(options),
-    connect () {
-      const servername = process.getBuiltinModule('node:net').isIP(host) === 0 ? host : ''
-      return process.getBuiltinModule('node:tls').connect({ servername, ...options })
-    },
+    connect: () => process.getBuiltinModule('node:tls').connect(options),
     connected: 'secureConnect'
   }
 }
 
+/** The name for SNI, which must not be an address (RFC 6066 3). */
+export const serverNameOf = (host: string): string => process.getBuiltinModule('node:net').isIP(host) === 0 ? host : ''
+
+/**
+ * A client tells by this entry of ALPN (RFC 7301) which certificate it has pinned. So an agent can go on showing its
+ * own certificate to that client, while all others get that of an authority. SNI is left to proxies, which route by it.
+ */
+export const pinProtocol = (pin: string): string => `hivemind-pin/${pin}`
+
+export const askingFor = (pin: string): ConnectionOptions => ({ ALPNProtocols: ['http/1.1', pinProtocol(pin)] })
+
+/** The SHA-256 of a certificate in base64url. */
+export const pinFor = ({ fingerprint256 }: { readonly fingerprint256: string }): string =>
+  Buffer.from(fingerprint256.replaceAll(':', ''), 'hex').toString('base64url')
+
 /** Accept the first certificate of a chain, and no other one that the same authority has signed. */
-const pinnedTo = (pem: string): ConnectionOptions => ({
-  ...NO_TLS, ca: pem, allowPartialTrustChain: true,
-  checkServerIdentity (_host, { fingerprint256 }) {
-    const { X509Certificate } = process.getBuiltinModule('node:crypto')
-    if (fingerprint256 === new X509Certificate(pem).fingerprint256) return undefined
-    return Object.assign(new Error('it is not the pinned certificate'), { code: 'CERT_REJECTED' })
+function pinnedTo (pem: string): ConnectionOptions {
+  const pin = firstPinIn(pem)
+  return {
+    ...askingFor(pin), ca: pem, allowPartialTrustChain: true,
+    checkServerIdentity: (_host, shown) => pinFor(shown) === pin
+      ? undefined
+      : Object.assign(new Error('it is not the pinned certificate'), { code: 'CERT_REJECTED' })
   }
-})
+}
+
+/** A damaged certificate has the empty pin, which no agent matches. */
+function firstPinIn (pem: string): string {
+  const { X509Certificate } = process.getBuiltinModule('node:crypto')
+  try {
+    return pinFor(new X509Certificate(pem))
+  } catch { return '' }
+}

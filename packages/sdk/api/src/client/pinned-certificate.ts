@@ -1,6 +1,7 @@
 /** Certificate pinning: fetches an agent's self-signed certificate, and compares its hash before anything is sent. */
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
+import { askingFor, pinFor, serverNameOf } from './endpoint.ts'
 
 const TIMEOUT_MS = 10_000
 
@@ -15,10 +16,12 @@ export async function pinnedCertificate (host: string, port: number, pin: string
   const unreachable = (message: string, cause?: unknown): void =>
     reject(new HivemindError(errorOf('HIVE_AGENT_UNREACHABLE', `${host}:${port}: ${message}`), { cause }))
   // No certificate authority has signed the certificate, so the comparison with the pin replaces the usual check.
-  const socket = tls.connect({ host, port, servername: '', rejectUnauthorized: false, timeout: TIMEOUT_MS })
+  const socket = tls.connect({
+    host, port, servername: serverNameOf(host), ...askingFor(pin), rejectUnauthorized: false, timeout: TIMEOUT_MS
+  })
   socket.once('secureConnect', () => {
     const certificate = socket.getPeerX509Certificate()
-    const found = Buffer.from(certificate?.fingerprint256.replaceAll(':', '') ?? '', 'hex').toString('base64url')
+    const found = certificate === undefined ? '' : pinFor(certificate)
     socket.destroy()
     if (certificate !== undefined && found === pin) return resolve(certificate.toString())
     const message = `the certificate of ${host}:${port} has the SHA-256 ${found}, and the link expects ${pin}`

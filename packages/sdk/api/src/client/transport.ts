@@ -25,7 +25,7 @@ export class Transport {
   constructor (endpoint: Endpoint, token: string | undefined) {
     this.#endpoint = endpoint
     this.#agent = endpoint.agent({ keepAlive: true, maxFreeSockets: 8, scheduling: 'lifo' })
-    this.#headers = { host: 'agent', ...(token === undefined ? {} : { authorization: `Bearer ${token}` }) }
+    this.#headers = { host: endpoint.hostHeader, ...(token === undefined ? {} : { authorization: `Bearer ${token}` }) }
     this.#rpc = new RpcConnection(endpoint, this.#headers)
   }
 

@@ -76,7 +76,7 @@ export class Upstream {
   #headersFor (given: IncomingHttpHeaders, rights: Rights): OutgoingHttpHeaders {
     return {
       ...Object.fromEntries(Object.entries(given).filter(([name]) => REQUEST_HEADERS.includes(name))),
-      host: 'agent',
+      host: this.#endpoint.hostHeader,
       ...rights === 'write' ? {} : { [READ_ONLY_HEADER]: 'true' },
       ...rights === 'files' || this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }
     }

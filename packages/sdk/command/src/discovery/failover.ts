@@ -100,11 +100,11 @@ async function learnVoters (client: Client, known: readonly KnownVoter[]): Promi
 
 /** A voter that is down stays as it was known, and one that reports the same URL keeps its address. Pure. */
 export const updatedVoters = (known: readonly KnownVoter[], listed: readonly VoterPort[]): readonly KnownVoter[] =>
-  listed.flatMap(({ id, state, url, certificate }) => {
+  listed.flatMap(({ id, state, url, certificate, ownCertificate }) => {
     const before = known.find(one => one.id === id)
     if (state === 'unknown') return before ?? []
     if (state === 'closed' || certificate === '' || !url.startsWith('https://')) return []
-    return { id, url, addr: before?.url === url ? before.addr : url, certificate }
+    return { id, url, addr: before?.url === url ? before.addr : url, certificate: ownCertificate ?? certificate }
   })
 
 function remember (env: Environment, context: NamedContext, learned: Partial<KnownVoters>): void {

@@ -2,6 +2,7 @@
 import { createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { errorOf } from '@hivemind/api'
+import { pinFor } from '@hivemind/api/endpoint'
 import { HivemindError, ipFamily } from '@hivemind/base'
 
 export interface KeyPair {
@@ -93,7 +94,7 @@ export const certificatesIn = (pem: string): string =>
 /** SHA-256 of a certificate that no authority signed, which clients pin; empty for any other. */
 export function pinOf ({ certificate }: Pick<KeyPair, 'certificate'>): string {
   const read = new X509Certificate(certificate)
-  return read.checkIssued(read) ? Buffer.from(read.fingerprint256.replaceAll(':', ''), 'hex').toString('base64url') : ''
+  return read.checkIssued(read) ? pinFor(read) : ''
 }
 
 /** The host for a URL that passes certificate validation: `host` if the certificate covers it, else its first name. */

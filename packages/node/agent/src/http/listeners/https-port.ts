@@ -5,6 +5,8 @@
 import type { Server } from 'node:http'
 import type { ServerOptions } from 'node:https'
 import type { AddressInfo, BlockList } from 'node:net'
+import type { SecureContext, TLSSocket } from 'node:tls'
+import { pinProtocol } from '@hivemind/api/endpoint'
 import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
 import type { Log } from '../../os/logging.ts'
 import { AnonymousConnections } from './anonymous-connections.ts'
@@ -47,7 +49,16 @@ export interface HttpsView extends HttpsSettings {
   readonly problem: string
 }
 
-interface Opened { readonly server: Server, readonly settings: HttpsSettings, readonly pair: KeyPair }
+/** The certificate that the agent has made, and the entry of ALPN by which a client asks for it. */
+interface OwnCertificate { readonly pem: string, readonly protocol: string, readonly context: SecureContext }
+
+interface Opened {
+  readonly server: Server
+  readonly settings: HttpsSettings
+  readonly pair: KeyPair
+  /** Set while `pair` comes from the files of an admin. */
+  readonly own: OwnCertificate | null
+}
 
 export class HttpsPort {
   readonly #options: HttpsPortOptions
@@ -61,6 +72,9 @@ export class HttpsPort {
   constructor (options: HttpsPortOptions) { this.#options = options }
 
   get server (): Server | null { return this.#opened?.server ?? null }
+
+  /** PEM of the certificate that only those clients get which have pinned it. */
+  get ownCertificate (): string | null { return this.#opened?.own?.pem ?? null }
 
   /** Open the port if it is on. The agent works without it, so a problem is logged, and it tries again. */
   async start (): Promise<void> {
@@ -118,6 +132,7 @@ export class HttpsPort {
   async #open (settings: HttpsSettings): Promise<void> {
     const monitors = networksOf(settings.monitors)
     const pair = await readKeyPair(this.#options.directory, settings.files)
+    const own = settings.files === null ? null : await this.#readOwnCertificate()
     const server = this.#opened?.settings.listen === settings.listen
       ? this.#opened.server
       : await this.#listen(settings, pair)
@@ -125,13 +140,26 @@ export class HttpsPort {
     this.stop()
     const { port } = server.address() as AddressInfo // The system has chosen it for port 0.
     const listen = withPort(parseHostPort(settings.listen).host, port)
-    this.#opened = { server, settings: { ...settings, listen }, pair }
+    this.#opened = { server, settings: { ...settings, listen }, pair, own }
     this.#monitors = monitors
     if (settings.files !== null) this.#timer = setTimeout(() => void this.#renew(), RENEWAL_MS).unref()
   }
 
+  /** The port opens without it, for example on a full disk. */
+  async #readOwnCertificate (): Promise<OwnCertificate | null> {
+    try {
+      const pair = await readKeyPair(this.#options.directory, null)
+      const { createSecureContext } = process.getBuiltinModule('node:tls')
+      const context = createSecureContext({ cert: pair.certificate, key: pair.key })
+      return { pem: certificatesIn(pair.certificate), protocol: pinProtocol(pinOf(pair)), context }
+    } catch (error) {
+      this.#options.log.warn({ error: String(error) }, 'the HTTPS port cannot show the agent\'s own certificate')
+      return null
+    }
+  }
+
   async #listen ({ listen }: HttpsSettings, { certificate: cert, key }: KeyPair): Promise<Server> {
-    const server = this.#options.serve({ ...LIMITS, cert, key })
+    const server = this.#options.serve({ ...LIMITS, cert, key, ALPNCallback: negotiator(() => this.#opened?.own) })
     server.maxConnections = CONNECTIONS_MAX
     server.on('connection', socket => this.#anonymous.add(socket))
     server.on('tlsClientError', (_error, socket) => socket.destroy())
@@ -170,6 +198,14 @@ export class HttpsPort {
     }
   }
 }
+
+/** Choose HTTP/1.1, and show the agent's own certificate to a client that has pinned it. */
+const negotiator = (findOwn: () => OwnCertificate | null | undefined): ServerOptions['ALPNCallback'] =>
+  function (this: TLSSocket, { protocols }) {
+    const own = findOwn()
+    if (own && protocols.includes(own.protocol)) this.setKeyCert(own.context)
+    return protocols.find(protocol => protocol === 'http/1.1')
+  }
 
 /** Replace the certificate of a server. Existing connections are not affected. */
 const secure = (server: Server, { certificate: cert, key }: KeyPair): void =>

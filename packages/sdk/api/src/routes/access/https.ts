@@ -33,7 +33,11 @@ const voterPort = z.object({
   name: z.string(),
   state: z.enum(['open', 'closed', 'unknown']).meta({ description: 'Unknown if the voter does not tell.' }),
   url: z.string().meta({ description: 'Empty unless the port is open.' }),
-  certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' })
+  certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' }),
+  ownCertificate: z.string().optional().meta({
+    description: 'PEM of the certificate that the agent has made, if it shows another by default. It is never renewed. ' +
+      'A client gets it by offering `hivemind-pin/PIN` in ALPN, where PIN is its SHA-256 in base64url.'
+  })
 }).meta({ id: 'VoterPort' })
 export type VoterPort = z.output<typeof voterPort>
 

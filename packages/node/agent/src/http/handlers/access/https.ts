@@ -47,18 +47,22 @@ async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
   if (peers === undefined || isUnreachable(node.control(), id)) return UNKNOWN
   try {
     for await (const answer of peers.calls.call(id, PORT_CALL, null, AbortSignal.timeout(VOTER_MS))) {
-      const { state, url, certificate } = answer as Port
-      return { state: state === 'open' ? state : 'closed', url: String(url), certificate: String(certificate) }
+      const { state, url, certificate, ownCertificate } = answer as Port
+      return {
+        state: state === 'open' ? state : 'closed', url: String(url), certificate: String(certificate),
+        ...typeof ownCertificate === 'string' && { ownCertificate }
+      }
     }
   } catch { /* The voter is down, or its release lacks the call. */ }
   return UNKNOWN
 }
 
-/** Clients pin this certificate even if an authority has signed it, because its names may lead to other machines. */
+/** Clients pin one of these certificates, because the names that an authority has signed may lead to other machines. */
 export function ownPort (listener: Listener): Port {
   const { on, problem, listen, certificate } = httpsOf(listener)
   if (!on || problem !== '') return { ...UNKNOWN, state: 'closed' }
-  return { state: 'open', url: urlOf(listener, listen), certificate }
+  const { ownCertificate } = listener.https
+  return { state: 'open', url: urlOf(listener, listen), certificate, ...ownCertificate !== null && { ownCertificate } }
 }
 
 /** The address at which the agent listens for other nodes. */
