@@ -67,8 +67,12 @@ async function editVariables (edit: Edit, context: OrderContext, now: number): P
     ...newSecret(text)
   }
   const answer = (plan: Plan): VariablesPlan => ({ ...plan, variables: [...assigned, ...removed].sort() })
-  // The rights are checked before any value is compared, so that a refusal tells nothing about one.
-  const admitted = await commitOrder(admission(set, assigned.length > 0, inventory, context), context, async () => {})
+  // The rights are checked before any value is measured or compared, so that a refusal tells nothing about one.
+  const check = async (plan: Plan): Promise<Plan> => await commitOrder(plan, context, async () => {})
+  const permitted = await check(admission(app, inventory, context))
+  const admitted = permitted.refusals.length > 0 || assigned.length === 0
+    ? permitted
+    : await check({ ...permitted, refusals: limitRefusals(set, inventory, context) })
   const unchanged = { ...admitted, changed: false, version: application?.app.version ?? 0 }
   if (admitted.refusals.length > 0) return answer(unchanged)
 
@@ -110,10 +114,9 @@ function applyNote (app: string, application: Application | undefined): string {
 }
 
 /** The caller must be able to apply the serving release, even if this change replaces none of its services. */
-function admission (set: VariableSet, mayGrow: boolean, inventory: Inventory, context: OrderContext): Plan {
-  const [{ app }, { view, caller: { scope } }] = [set, context]
+function admission (app: string, inventory: Inventory, { view, caller: { scope } }: OrderContext): Plan {
   const application = inventory.applications.get(app)
-  const refusals = [...stateRefusals(app, inventory), ...mayGrow ? limitRefusals(set, inventory, context) : []]
+  const refusals = stateRefusals(app, inventory)
   if (application === undefined)
     return {
       app,

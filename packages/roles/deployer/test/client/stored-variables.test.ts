@@ -332,3 +332,13 @@ t.test("an operator's plan for an admin-only application does not depend on the 
   }
   t.strictSame(await planWith('x'.repeat(40_000)), await planWith('x'))
 })
+
+t.test("an operator's refused change of a variable does not depend on the length of a value", async t => {
+  const refusalsWith = async (KEY: string, OTHER: string): Promise<unknown> => {
+    const shop = start()
+    await shop.set({ KEY, OTHER }, ADMIN)
+    await shop.ship(web('privileged: true'), {}, ADMIN)
+    return (await shop.set({ KEY: '', PAD: 'x'.repeat(40_000) }, { ...OPERATOR, dryRun: true })).refusals
+  }
+  t.strictSame(await refusalsWith('x', 'x'.repeat(40_000)), await refusalsWith('x'.repeat(40_000), 'x'))
+})
