@@ -58,13 +58,14 @@ export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly
   })
 }
 
-/** Whether a resource makes somebody an operator, directly or through a group of single sign-on. */
-function admitsOperator ({ kind, definition }: ResourceRow, now: number): boolean {
+/** Whether a resource lets somebody who is no admin choose images, directly or through a group of single sign-on. */
+function admitsImages ({ kind, definition }: ResourceRow, now: number): boolean {
   if (!ACCESS_KINDS.includes(kind)) return false
   const { permission, expiresAt = Infinity, groups = {} } = definition
-  return Number(expiresAt) > now && [permission, ...Object.values(Object(groups) as object)].includes('operator')
+  return Number(expiresAt) > now && [permission, ...Object.values(Object(groups) as object)]
+    .some(one => one === 'operator' || one === 'deployer')
 }
 
-/** Admins are root on every node anyway, so an escape is a problem only in a cluster that has operators. */
+/** Admins are root on every node anyway, so an escape is a problem only in a cluster with operators or deployers. */
 export const runcProblems = (view: Pick<PlacementView, 'hosts' | 'rows'>, now: number): readonly Problem[] =>
-  [...view.rows.values()].some(row => admitsOperator(row, now)) ? runcWarnings(view) : []
+  [...view.rows.values()].some(row => admitsImages(row, now)) ? runcWarnings(view) : []

@@ -19,12 +19,13 @@ t.test('a fix that a distribution has backported counts', async t => {
     ['CVE-2025-52881', 'CVE-2026-41579'])
 })
 
-t.test('a vulnerable runc is a problem while a person, a valid token or a sign-on group is an operator', async t => {
+t.test('a vulnerable runc is a problem while somebody who is no admin may choose an image', async t => {
   const hosts = new Map([['N1', { name: 'a', offer: { runc: { version: '1.1.5', escapes: ['CVE-2025-31133'] } } }]])
   const isProblem = (kind: string, definition: object): boolean =>
     runcProblems({ hosts, rows: new Map([['R1', { kind, definition }]]) } as unknown as PlacementView, 100).length === 1
   t.ok(isProblem('person', { permission: 'operator' }))
   t.ok(isProblem('access-token', { permission: 'operator', expiresAt: 101 }))
+  t.ok(isProblem('access-token', { permission: 'deployer', expiresAt: 101 }))
   t.ok(isProblem('access-token', { groups: { ops: 'admin', dev: 'operator' } }))
   t.notOk(isProblem('access-token', { permission: 'operator', expiresAt: 100 }))
   t.notOk(isProblem('person', { permission: 'admin' }))
