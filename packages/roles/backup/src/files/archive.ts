@@ -77,7 +77,7 @@ async function list ({ access, snapshot, options }: SnapshotSource, path: string
 }
 
 async function * namesInRest (source: SnapshotSource): AsyncGenerator<string> {
-  const { Parser } = await import('tar')
+  const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
   const names: string[] = []
   let [header, hasEnded] = ['', false]
   const take = (entry: ReadEntry): void => {
@@ -87,7 +87,7 @@ async function * namesInRest (source: SnapshotSource): AsyncGenerator<string> {
   }
   const parser = new Parser({ strict: true }).on('entry', take).on('ignoredEntry', take)
     .on('meta', (text: string) => { header = text }).on('eof', () => { hasEnded = true })
-  for await (const chunk of dump(source, VOLUME_BACKUP.rest)) {
+  for await (const chunk of refuseCompressed(dump(source, VOLUME_BACKUP.rest))) {
     if (!hasEnded) parser.write(chunk)
     yield * names.splice(0)
   }

@@ -18,6 +18,16 @@ const MAGIC_BYTES = 4
 
 export type Archive = AsyncIterable<Buffer> | Iterable<Buffer>
 
+/** Passes an archive on to the parser of `tar`, which has no option that turns gzip off. @throws if it is compressed */
+export async function * refuseCompressed (archive: Archive): AsyncGenerator<Buffer, void, void> {
+  let magic = ''
+  for await (const chunk of archive) {
+    if (magic.length < 2 * MAGIC_BYTES) magic += chunk.toString('hex', 0, MAGIC_BYTES)
+    if (COMPRESSED.test(magic)) throw Object.assign(new Error('the archive is compressed'), { code: 'TAR_BAD_ARCHIVE' })
+    yield chunk
+  }
+}
+
 const namesIn = (path: string): string[] => path.split('/').filter(name => name !== '' && name !== '.')
 
 /** A link may go up only at its start, since a later `..` could follow another link, and so lead anywhere. */
@@ -42,7 +52,7 @@ export function pathBelow (root: string, name: string): string {
 export async function readArchive (
   archive: Archive, root: string, take: (path: string, entry: ReadEntry, isMisread: boolean) => void
 ): Promise<void> {
-  let [magic, extendedHeader, isComplete] = ['', '', false]
+  let [extendedHeader, isComplete] = ['', false]
   const check = (entry: ReadEntry): void => {
     // `tar` drops a name that it cannot decode, and uses the shortened one of the plain header instead.
     const isMisread = (['path', 'linkpath'] as const).some(field => entry[field]?.includes('\uFFFD') === true ||
@@ -60,10 +70,6 @@ export async function readArchive (
     .on('entry', check)
     .on('ignoredEntry', check)
     .on('eof', () => { isComplete = true })
-  for await (const chunk of archive) {
-    if (magic.length < 2 * MAGIC_BYTES) magic += chunk.toString('hex', 0, MAGIC_BYTES)
-    if (COMPRESSED.test(magic)) throw new Error('the archive is compressed')
-    if (!isComplete) parser.write(chunk)
-  }
+  for await (const chunk of refuseCompressed(archive)) if (!isComplete) parser.write(chunk)
   if (!isComplete) throw new Error('the transfer has ended too early')
 }

@@ -6,6 +6,7 @@ export {
   PERMISSIONS,
   pathBelow,
   readArchive,
+  refuseCompressed,
   staysInside
 } from './archive-reader.ts'
 export { type FileTree, localTree } from './file-tree.ts'

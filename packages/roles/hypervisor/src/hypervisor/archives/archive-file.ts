@@ -70,7 +70,7 @@ function readDescription (text: string): Description {
  * Yield the entries, each of which the caller must read to its end. This ends once gzip has verified the whole archive.
  */
 async function * entriesIn (archive: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry, void, void> {
-  const { Parser } = await import('tar')
+  const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
   const entries = new Readable({ objectMode: true, read: () => {} })
   let last: ReadEntry | undefined
   const fail = (error: Error): void => {
@@ -85,10 +85,11 @@ async function * entriesIn (archive: AsyncIterable<Buffer>): AsyncGenerator<Read
   })
   const parsed = new Promise(resolve => parser.on('end', resolve))
   const unpacked = pipeline(archive, createGunzip({ chunkSize: CHUNK_BYTES }), error => {
-    if (error) fail(error)
+    if (error && error.name !== 'AbortError') fail(error) // A reader that stops has a better reason.
   })
   // The pipeline ends with its input, before gzip has verified the checksum. So wait for gzip itself.
-  unpacked.on('error', fail).on('end', () => { void parsed.then(() => entries.push(null)) })
-  unpacked.pipe(parser as unknown as NodeJS.WritableStream)
+  Readable.from(refuseCompressed(unpacked))
+    .on('error', fail).on('end', () => { void parsed.then(() => entries.push(null)) })
+    .pipe(parser as unknown as NodeJS.WritableStream)
   try { yield * entries } finally { unpacked.destroy() }
 }

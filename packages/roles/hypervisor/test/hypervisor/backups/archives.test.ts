@@ -71,6 +71,10 @@ t.test('only plain files with known names are taken', async t => {
   t.same(readdirSync(root).filter(name => !name.startsWith('work-')), [])
 })
 
+t.test('an archive that is compressed twice is refused', async t => {
+  await t.rejects(unpack(gzipSync(gzipSync(tarArchive([first, disk])))), /no intact archive.*compressed/)
+})
+
 const skip = findProgram('qemu-img') === undefined && 'qemu-utils is not installed'
 
 t.test('the disks of a machine need no image afterwards, and one that needs another file is refused', { skip }, async t => {
