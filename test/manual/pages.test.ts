@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { parse } from 'yaml'
 import { patternOf, stepsOf } from './page.ts'
 import { SESSIONS } from './sessions.ts'
 
@@ -21,6 +22,17 @@ t.test('each command of the workflow for GitHub Actions is also typed on its pag
   const typed = stepsOf(page).flatMap(step => step.type === 'commands' ? step.code.split('\n') : [])
   t.ok(commands.length >= 4)
   t.same(commands.filter(command => !typed.includes(command)), [])
+})
+
+t.test('the workflow checks its download, and gives the token only to the steps that need it', async t => {
+  const page = readFileSync(join(import.meta.dirname, '../../docs/how-to/previews.md'), 'utf8')
+  const { jobs, ...shared } = parse(/```yaml\n(name: deploy\n.*?)```/s.exec(page)?.[1] ?? '')
+  const hasSecret = (part: object): boolean => JSON.stringify(part).includes('secrets.')
+  for (const { steps, ...job } of Object.values<{ readonly steps: ReadonlyArray<{ readonly run?: string }> }>(jobs)) {
+    t.notOk(hasSecret([shared, job]))
+    t.strictSame(steps.filter(hasSecret), steps.filter(({ run }) => run?.includes('--context')))
+    t.match(steps.map(({ run }) => run).join('\n'), /^curl .*\n.*sha256sum --check\nnpm install /m)
+  }
 })
 
 t.test('commands go to the machine that their block or their comment names', async t => {

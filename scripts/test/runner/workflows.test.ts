@@ -32,7 +32,9 @@ t.test('actionlint finds nothing in the workflow of the manual', { skip }, async
 })
 
 t.test('each job in the manual has its token as its only secret', async t => {
-  t.strictSame(manual.match(/(?<=secrets\.)\w+/g), ['PRODUCTION_TOKEN', 'PREVIEW_TOKEN'])
+  const secrets = Object.values((parse(manual) as Workflow).jobs)
+    .map(job => [...new Set(JSON.stringify(job).match(/(?<=secrets\.)\w+/g))])
+  t.strictSame(secrets, [['PRODUCTION_TOKEN'], ['PREVIEW_TOKEN']])
 })
 
 t.test('only the job that drafts a release may write', async t => {
