@@ -34,14 +34,16 @@ export const tellsProgress = ({ members }: Members, id: NodeId): boolean =>
 /**
  * The manifest with which a role is enabled or updated. Every node is sent the resources that this manifest watches,
  * and a shipped role may declare that its code of earlier releases fails on some of them. While a member runs such a
- * release, the role watches only the kinds that are safe; `upgrade finish` adds the others.
+ * release, the role watches only the kinds that are safe, and lacks the capabilities that need the others.
+ * `upgrade finish` adds both.
  */
 export function forAllMembers<Spec extends Pick<RoleSpec, 'watches'>> (
   { members }: Members, name: string, source: Role['source'], spec: Spec
 ): Spec {
-  const limit = shippedRoleOf(name, source)?.compat?.watches
-  if (limit === undefined || ![...members.values()].some(({ version }) => limit.releases.includes(version))) return spec
-  return { ...spec, watches: { ...spec.watches, resources: [...limit.resources] } }
+  const limit = shippedRoleOf(name, source)?.compat?.manifests
+    ?.find(({ releases }) => [...members.values()].some(({ version }) => releases.includes(version)))
+  if (limit === undefined) return spec
+  return { ...spec, performs: [...limit.performs], watches: { ...spec.watches, resources: [...limit.resources] } }
 }
 
 /**

@@ -10,11 +10,13 @@ import {
   type StateChanges, type StateTracker
 } from '@hivemind/role'
 import { ChallengeRecords } from './challenges/records.ts'
+import { LOGGED_GUESTS } from './compat.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
 import { type Host, SERVERS, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'
+import { GUEST_RESOURCES, LoggedGuests } from './zone/guests.ts'
 import type { ZoneHistory } from './zone/history.ts'
 import { Machines } from './zone/machines.ts'
 import { type Apexes, hostRecords, nodeName, type Records, staticRecords } from './zone/records.ts'
@@ -38,11 +40,13 @@ export class Directory implements StateTracker<View> {
   readonly #services = new Map<string, ReturnType<typeof publishedServices> & Pick<Host, 'seq'>>()
   readonly #servers = new Map<string, Host['server']>()
   readonly #guests = new Map<string, readonly NamedGuest[]>()
+  readonly #logged = new LoggedGuests()
   readonly #hosts = new Map<string, Host>()
   readonly #machines = new Machines()
   readonly #availability = new ServiceAvailability()
   #self = { id: '', name: '' }
   #degraded = false
+  #checksGuests = false
   #view: View = { directory: this }
   #hasChanged = false
   /** What changed since the last commit: ids of members, and the records of static ones by id. */
@@ -68,18 +72,25 @@ export class Directory implements StateTracker<View> {
     return [...this.#hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1)
   }
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
     this.#hasChanged ||= [members, resources, feeds].some(({ put, drop }) => put.length > 0 || drop.length > 0)
+    if (capabilities !== undefined) {
+      this.#checksGuests = capabilities.includes(LOGGED_GUESTS)
+      this.#hasChanged = true
+      for (const id of this.#guests.keys()) this.#changedHosts.add(id)
+    }
     this.#updateMembers(members)
     this.#updateFeeds(feeds)
     for (const id of resources.drop) {
       this.#changedRecords.set(id, null)
       this.challenges.drop(id)
       this.#updateMachine(id, null)
+      this.#updateGuests(id, null)
     }
     for (const row of resources.put) {
       if (row.kind === CERTIFICATE.name) this.challenges.put(row)
       else if (row.kind === MACHINE.name) this.#updateMachine(row.id, row)
+      else if (GUEST_RESOURCES.includes(row.kind)) this.#updateGuests(row.id, row)
       else this.#changedRecords.set(row.id, this.#recordsOf(row))
     }
   }
@@ -108,6 +119,10 @@ export class Directory implements StateTracker<View> {
     const node = this.#machines.set(id, row)
     if (node === null) return
     for (const member of this.#members.values()) if (member.name === node) this.#changedHosts.add(member.id)
+  }
+
+  #updateGuests (id: string, row: ResourceRow | null): void {
+    for (const node of this.#logged.set(id, row)) if (this.#guests.has(node)) this.#changedHosts.add(node)
   }
 
   #updateFeeds ({ put, drop }: StateChanges['feeds']): void {
@@ -155,9 +170,10 @@ export class Directory implements StateTracker<View> {
     }
     const { services = [], seq = null } = this.#services.get(id) ?? {}
     const { name } = member
+    const guests = this.#guests.get(id) ?? []
     const host: Host = {
       id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
-      server: this.#servers.get(id) ?? null, guests: this.#guests.get(id) ?? [],
+      server: this.#servers.get(id) ?? null, guests: this.#checksGuests ? this.#logged.credible(id, guests) : guests,
       ...member.isDraining === true && { isDraining: true },
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }

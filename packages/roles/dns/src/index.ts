@@ -6,11 +6,13 @@ import { CERTIFICATE, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/cont
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
 import { SelfCheck } from '@hivemind/system'
 import { asksOf } from './commands.ts'
+import { LOGGED_GUESTS } from './compat.ts'
 import { config, initialConfig, portsOf } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { Directory } from './directory.ts'
 import { ServerHolder } from './holder.ts'
 import { SERVERS } from './view.ts'
+import { GUEST_RESOURCES } from './zone/guests.ts'
 
 const SAMPLES: readonly Sample[] = [
   { config: { listen: '127.0.0.1:0', workers: 0 }, state: {} },
@@ -35,10 +37,10 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // `_age` tells clients how old the records are.
   stallMs: 120_000,
-  performs: ['dns.records/1'],
+  performs: ['dns.records/1', LOGGED_GUESTS],
   watches: {
     members: true,
-    resources: [DNS_RECORD.name, CERTIFICATE.name, MACHINE.name],
+    resources: [DNS_RECORD.name, CERTIFICATE.name, MACHINE.name, ...GUEST_RESOURCES],
     feeds: [SERVICES, SERVERS, GUEST_NETWORKS.name]
   },
   protects: { reserved: ['dns-record'] },

@@ -46,8 +46,8 @@ export interface ShippedRole {
   }
   /** What the agents must respect while members run earlier releases. Its module exports this beside the role. */
   readonly compat?: {
-    /** While a member runs one of these releases, the role watches only these kinds of resources. */
-    readonly watches?: { readonly releases: readonly string[], readonly resources: readonly string[] }
+    /** The first entry with the release of a member says which kinds the role watches, and what it performs. */
+    readonly manifests?: ReadonlyArray<Readonly<Record<'releases' | 'resources' | 'performs', readonly string[]>>>
   }
   /** The Debian packages that the role needs. */
   readonly systemPackages: readonly string[]

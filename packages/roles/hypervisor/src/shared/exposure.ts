@@ -42,10 +42,6 @@ export const exposureProperties = {
   ports: { type: 'array', maxItems: 32, items: { type: 'object' } }
 }
 
-/** Turn the name of a guest into a DNS label, which allows fewer characters. */
-export const labelOf = (name: string): string =>
-  name.toLowerCase().replace(/[^a-z0-9-]+/g, '-').slice(0, 63).replace(/^-+|-+$/g, '') || 'guest'
-
 /** A port of a node. Without an address, it stands for that port on all addresses of the node. */
 export type NodePort = Omit<PublishedPort, 'target'>
 

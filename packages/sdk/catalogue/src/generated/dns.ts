@@ -44,5 +44,5 @@ export const dns: ShippedRole = {
   ],
   actions: [],
   commands: [],
-  compat: {"watches":{"releases":["0.1.0","0.1.1"],"resources":["dns-record"]}}
+  compat: {"manifests":[{"releases":["0.1.0","0.1.1"],"resources":["dns-record"],"performs":["dns.records/1"]},{"releases":["0.1.2","0.1.3","0.1.4"],"resources":["dns-record","certificate","machine"],"performs":["dns.records/1"]}]}
 }

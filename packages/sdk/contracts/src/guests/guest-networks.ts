@@ -5,12 +5,12 @@
 import * as z from 'zod'
 import type { Topic } from '../topic.ts'
 
-const label = z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/)
+export const guestName = z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/)
 
 const namedGuest = z.object({
   id: z.string().max(128),
   /** Its own name first, then its aliases. */
-  names: z.array(label).max(17),
+  names: z.array(guestName).max(17),
   addresses: z.array(z.ipv4()).max(8),
   /** False while its node has not found out yet whether it still runs. */
   isConfirmed: z.boolean()

@@ -42,3 +42,9 @@ t.test('name servers are sent only records while a node of 0.1.1 is a member', a
   t.same(watched('dns', TEAMS, '0.1.1'), spec.watches.resources)
   t.same(watched('nginx', OURS, '0.1.1'), spec.watches.resources)
 })
+
+t.test('beside a node of 0.1.4, name servers are neither sent guests nor told to expect them', async t => {
+  const spec = { performs: ['dns.records/1', 'dns.logged-guests/1'], watches: { members: true, resources: ['vm'] } }
+  const { performs, watches } = forAllMembers(cluster(OURS, '0.1.4'), 'dns', { ...OURS, at: 'dns' }, spec)
+  t.strictSame([performs, watches.resources], [['dns.records/1'], ['dns-record', 'certificate', 'machine']])
+})

@@ -7,7 +7,7 @@ import type { NamedGuest, ReplicaFields } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
 import { namedGuests, type PresentGuest } from '../networks/presence.ts'
-import type { NetworkView } from '../view.ts'
+import type { View } from '../view.ts'
 
 /** How long a guest counts as booting. This is a fixed time, because nothing tells us when it is ready. */
 const BOOT_MS = { machine: 5_000, other: 1_000 } as const
@@ -59,12 +59,16 @@ export class StartPace {
   }
 }
 
-/** The guests that run in the cluster. This node's own report may be from before a power cut, so `own` replaces it. */
+/**
+ * The guests that run in the cluster, each by the word of its own node. This node's report may be from before a power
+ * cut, so `own` replaces it.
+ */
 export const runningGuests = (
-  { members, reports }: NetworkView, self: string, own: readonly PresentGuest[]
+  { net: { members, reports }, vms }: Pick<View, 'net' | 'vms'>, self: string, own: readonly PresentGuest[]
 ): readonly NamedGuest[] => [
   ...namedGuests(own),
-  ...members.flatMap(({ id, reachable }) => id !== self && reachable ? reports.get(id)?.guests ?? [] : [])
+  ...members.filter(({ id, reachable }) => id !== self && reachable)
+    .flatMap(({ id }) => reports.get(id)?.guests.filter(guest => vms.get(guest.id)?.parent === id) ?? [])
 ]
 
 /**

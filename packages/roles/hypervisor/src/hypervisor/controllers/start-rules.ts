@@ -114,6 +114,6 @@ export class StartGate {
   #areDependenciesUp (vm: Vm): boolean {
     const { view, self } = this.#node.context()
     return areDependenciesUp(
-      vm, view.vms.values(), this.#guestsAtBegin, () => runningGuests(view.net, self.id, this.#node.networks.present))
+      vm, view.vms.values(), this.#guestsAtBegin, () => runningGuests(view, self.id, this.#node.networks.present))
   }
 }

@@ -1,9 +1,7 @@
 /** What this node tells others about the guests that run on it: their names, and the services that they offer. Pure. */
-import { isMoving, type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
-import { labelOf } from '../../shared/exposure.ts'
+import { guestLabel, guestNames, isMoving, type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import { type Declared, isReplica, withDefinition } from '../../shared/vm.ts'
-import { namesOf } from './resolver/records.ts'
 
 /** What the health check of a guest means for its services. */
 const BY_CHECK = { starting: 'unknown', healthy: 'passing', unhealthy: 'failing' } as const
@@ -55,7 +53,7 @@ const addressesOf = ({ networks }: Declared): string[] =>
 export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] => guests
   .filter(({ vm }) => isReplica(vm) || addressesOf(vm).length > 0)
   .map(({ vm, isConfirmed, health }) => ({
-    id: vm.id, names: namesOf(vm), addresses: addressesOf(vm),
+    id: vm.id, names: guestNames(vm.name, vm.aliases), addresses: addressesOf(vm),
     // Only ready replicas are confirmed, so a service's name leads to the others only while none is ready.
     isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
   }))
@@ -86,7 +84,7 @@ export const serviceFacts = (guests: readonly PresentGuest[]): Readonly<Record<s
         .slice(0, 1)
         .flatMap(address =>
           (vm.services ?? []).map(({ name, port, protocol = 'tcp' }) => [
-            `service/${name}/${labelOf(vm.id)}`,
+            `service/${name}/${guestLabel(vm.id)}`,
             { port, protocol, tags: isSoleWriter(vm) ? [SOLE_WRITER_TAG] : [], address, health }
           ])
         )

@@ -1,6 +1,6 @@
 /** In which order guests come back after a power cut. */
 import t from 'tap'
-import { areDependenciesUp, StartPace } from '../../../src/hypervisor/controllers/start-order.ts'
+import { areDependenciesUp, runningGuests, StartPace } from '../../../src/hypervisor/controllers/start-order.ts'
 import { namedGuests } from '../../../src/hypervisor/networks/presence.ts'
 import { type Declared, newVm } from '../../../src/shared/vm.ts'
 
@@ -56,4 +56,13 @@ t.test('a replica waits for its database, unless both are new', async t => {
 t.test('a healthy database ends the wait, even if it has no address of its own', async t => {
   t.same(db.networks, [])
   t.ok(mayWebStart(['web', 'db'], 'passing'))
+})
+
+t.test('only its own node can report that a dependency runs', async t => {
+  const members = ['b', 'c'].map(id => ({ id, reachable: true }))
+  const countFrom = (node: string): number => {
+    const net = { members, reports: new Map([[node, { guests: [{ id: 'db' }] }]]) }
+    return runningGuests({ net, vms: new Map([['db', { parent: 'b' }]]) } as never, 'a', []).length
+  }
+  t.strictSame(['b', 'c'].map(countFrom), [1, 0])
 })

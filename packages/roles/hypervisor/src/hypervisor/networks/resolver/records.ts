@@ -1,14 +1,11 @@
 /** The names of the cluster that guests may look up: other guests, and services. Pure. */
 import { createHash } from 'node:crypto'
-import type { NamedGuest } from '@hivemind/contracts'
+import { guestNames, isCredibleAddress, type NamedGuest } from '@hivemind/contracts'
 import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
-import { labelOf } from '../../../shared/exposure.ts'
-import { contains, type Network } from '../../../shared/network.ts'
+import { subnetText } from '../../../shared/network.ts'
 import { type Declared, declared, hasNode, readVm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
 import { type Applications, type ChosenServers, composeName, type NameRecord } from './scopes.ts'
-
-export const namesOf = ({ name, aliases = [] }: Declared): string[] => [...new Set([labelOf(name), ...aliases])]
 
 /** Twelve hexadecimal digits, like the ID by which Docker names a container. */
 export const dockerHostName = (guest: string): string => createHash('sha256').update(guest).digest('hex').slice(0, 12)
@@ -45,15 +42,6 @@ function claimantsIn (vms: readonly Declared[]): Claimants {
 }
 
 /**
- * Whether a node may report its guest at an address. A guest of `vm define` keeps its addresses until it restarts, even
- * if the log has others by now. But only the log puts a guest into the network of an application, such as `shop.back`.
- */
-function isCredible (address: string, vm: Declared, networks: readonly Network[]): boolean {
-  if (vm.networks.some(card => card.address === address)) return true
-  return vm.replica === undefined && !networks.some(network => network.name.includes('.') && contains(network, address))
-}
-
-/**
  * The log decides which guests should run, where, and with which names, so no node can claim other names. The nodes
  * report whether the guests do run. Guests outlive the agent, so those of a silent node are still answered, unless
  * another guest has the name.
@@ -66,15 +54,17 @@ export function nameRecords (
     [node, new Map<string, NamedGuest>(guests.map(guest => [guest.id, guest]))]))
   const all = [...vms.values()].map(readVm).filter(vm => typeof vm !== 'string').map(declared)
   const claimants = claimantsIn(all)
+  const subnets = networks.map(network => ({ name: network.name, subnet: subnetText(network) }))
   const guests = all.flatMap(vm => {
     if (!hasNode(vm)) return []
     const report = reported.get(vm.parent)
     const guest = report?.get(vm.id)
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
-    const addresses = guest?.addresses.filter(address => isCredible(address, vm, networks)) ??
+    const addresses = guest?.addresses.filter(address => isCredibleAddress(address, vm, subnets)) ??
       vm.networks.map(({ address }) => address).filter(one => one !== '')
     const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
-    const namesAt = (address: string): string[] => [...namesOf(vm), ...replicaNames(vm, address, claimants)]
+    const namesAt = (address: string): string[] =>
+      [...guestNames(vm.name, vm.aliases), ...replicaNames(vm, address, claimants)]
     return addresses.flatMap(address => namesAt(address).map((name): NameRecord => ({
       type: 'guest', name, address, isConfirmed,
       ...vm.replica && { application: vm.replica.application, claimants: claimants.get(name) }
