@@ -104,8 +104,10 @@ t.test('a route or shadow that an admin writes as a resource needs no permit eit
   const changeAsOperator = async (fields: object): Promise<unknown> => await operator
     ?.call('resource-change', { params: { name: 'route/raw' }, body: { definition: { ...changed, ...fields } } })
   await t.rejects(changeAsOperator({ to: [LOCAL] }), /loopback/)
-  await changeAsOperator({ host: 'kept.test' })
-  t.ok(await answers('kept.test', 200), 'the choice stays when an operator leaves the list out')
+  await t.rejects(changeAsOperator({ host: 'other.test' }), /only an admin may change host/)
+  await changeAsOperator({ timeoutSeconds: 5 })
+  t.match(await hivemind('route show raw -o json'), /adminTargets/)
+  t.ok(await answers('changed.test', 200), 'the choice stays when an operator leaves the list out')
 
   const { client } = cluster.living
   const shadow = { route: 'raw', to: [LOCAL], until: new Date(Date.now() + 3_600_000).toISOString() }
@@ -132,6 +134,8 @@ t.test('no command of an operator leads to loopback, or into the application', a
   await t.rejects(askAsOperator('register', { name: 'x', port: 9_000, address: '127.0.0.1' }, 'host'), /needs an admin/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL] }), /loopback/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL], adminTargets: [LOCAL] }), /admin/)
+  await hivemind(`route add private.test --to ${BY_NAME} --https off --allow 127.0.0.1`)
+  await t.rejects(askAsOperator('route-change', { route: 'private.test', allow: [] }), /only an admin may change allow/)
   await askAsOperator('route-change', { route: 'admin.test', timeoutSeconds: 5 })
   t.match(
     await hivemind('route show admin.test -o json'),

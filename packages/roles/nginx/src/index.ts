@@ -65,7 +65,10 @@ export const role = defineRole({
   performs: [ADMISSION.capability, TARGET_RULE],
   watches: {
     members: true,
-    resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name, SHADOW.name, GUEST_KINDS.network],
+    resources: [
+      ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name, SHADOW.name, GUEST_KINDS.network,
+      GUEST_KINDS.guest
+    ],
     feeds: [SERVICES, ROUTES.name, SHADOW_TALLIES.name]
   },
   publishes: {
@@ -85,7 +88,7 @@ export const role = defineRole({
   systemPackages,
   ports: rolePorts,
   select: selectView,
-  checkResource,
+  checkResource: (row, view, config, write) => checkResource(row, view, config, write, proxy.guard),
   processes: {
     [PROGRAM]: {
       lifetime: 'role',

@@ -3,6 +3,7 @@ import { isStream, ROUTE, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
 import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
+import type { TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
 import { type Route, readRoute } from './routes/route.ts'
 import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
@@ -16,7 +17,8 @@ const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']
  * Only the targets that an admin's write adds become `adminTargets`, because an operator may have written the others.
  */
 export function checkResource (
-  row: ResourceRow, { targetRule }: Pick<View, 'targetRule'>, config: Config, { isAdmin, before = {} }: ResourceWrite
+  row: ResourceRow, { targetRule }: Pick<View, 'targetRule'>, config: Config, { isAdmin, before = {} }: ResourceWrite,
+  guard: Pick<TargetGuard, 'changeProblem'>
 ): ResourceVerdict {
   if (row.kind !== ROUTE.name && row.kind !== SHADOW.name) return null
   const kept = Object.entries(before).filter(([field]) => KEPT_FIELDS.includes(field))
@@ -27,6 +29,8 @@ export function checkResource (
   const problem = 'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) : null
   if (problem !== null) return problem
   const present = typeof earlier === 'string' ? undefined : earlier
+  const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule)
+  if (refusal !== null) return refusal
   const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))
   if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition }
   return { definition: withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text)) }
@@ -34,5 +38,5 @@ export function checkResource (
 
 function readShadowTargets (row: ResourceRow): Targets | string {
   const shadow = readShadow(row)
-  return typeof shadow === 'string' ? shadow : { ...targetsOf(shadow), adminTargets: shadow.definition.adminTargets }
+  return typeof shadow === 'string' ? shadow : { ...shadow.definition, ...targetsOf(shadow) }
 }

@@ -72,6 +72,16 @@ function revised (before: Definition, fields: Definition, { caller, view }: Rout
   return withChosenTargets(definition, route, mayChoose ? named : [])
 }
 
+/** The same for a route that exists. @throws if the change needs an admin */
+function changedBy (before: Definition, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
+  const definition = revised(before, fields, context)
+  const [after, present] = [definition, withoutTurnedOff(before)]
+    .map(one => readRoute({ id: '', name: '', definition: one })).map(one => typeof one === 'string' ? undefined : one)
+  const problem = after && !context.caller.isAdmin ? guard.changeProblem(after, present, context.view.targetRule) : null
+  if (problem !== null) throw new Error(problem)
+  return definition
+}
+
 /** @throws when no node could use the route, the caller may not have its targets, or nginx refuses it on this node */
 async function checkRoute (
   row: Pick<ResourceRow, 'id' | 'name' | 'definition'>, proxy: WebProxy, context: RouteContext
@@ -163,11 +173,11 @@ function writes (proxy: WebProxy): RouteAsks {
     }), async ({ route: text, to, ...rest }, context) => {
       const row = await findRow(text, context)
       const fields = { ...fieldsFrom(rest), ...to === undefined ? {} : { to } }
-      await checkRoute({ ...row, definition: revised(row.definition, fields, context) }, proxy, context)
+      await checkRoute({ ...row, definition: changedBy(row.definition, fields, proxy, context) }, proxy, context)
       let removed: readonly string[] = []
       const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
         removed = removedBy(fields, definition)
-        return { definition: revised(definition, fields, context) }
+        return { definition: changedBy(definition, fields, proxy, context) }
       })
       return { ...describe(changed, proxy, context), removed }
     }, { needs: 'operator', dryRun: true, audit: ({ route }) => route }),

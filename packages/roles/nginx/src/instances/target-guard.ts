@@ -8,7 +8,9 @@ import type { Endpoint } from '@hivemind/system'
 import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 import type { Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
-import { closedProblem, type NamedServer, permitFor, serversOf, type TargetRule } from '../routes/target-rule.ts'
+import {
+  closedProblem, guardedChanges, type NamedServer, permitFor, serversOf, type TargetRule, type Targets
+} from '../routes/target-rule.ts'
 import type { ProxyContext, View } from '../view.ts'
 
 export interface GuardSources {
@@ -35,6 +37,21 @@ export class TargetGuard {
   refusal (endpoint: Endpoint, rule: TargetRule): string | null {
     const problem = closedProblem(endpoint, rule)
     return problem === null || this.#migration.tolerates(endpoint, rule, this.#sources.sent()) ? null : problem
+  }
+
+  /**
+   * Why an operator must not change a route or shadow; null if the change is allowed. An admin has chosen a closed
+   * target together with what protects it, such as the password and the path.
+   */
+  changeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
+    const [why] = serversOf(after).filter(({ isExempt }) => isExempt).flatMap(({ host: name, port }) => {
+      const hosts = this.#sources.addressesOf(name)
+      return hosts.length === 0
+        ? `${name} may be a closed address, and this node has not resolved it`
+        : hosts.flatMap(host => closedProblem({ host, port }, rule) ?? [])
+    })
+    const fields = why === undefined ? [] : guardedChanges(after, before)
+    return fields.length === 0 ? null : `only an admin may change ${fields.join(', ')}, since the target ${why}`
   }
 
   /** Take the next step towards enforcing the rule, if this node does not enforce it yet. */

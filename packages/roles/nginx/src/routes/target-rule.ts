@@ -6,6 +6,7 @@
  * which operators cannot write, and all other targets count as an operator's.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { type AdminNetwork, closedRangeOf, permissionAdvice } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
@@ -61,6 +62,21 @@ export function writeProblem (after: Targets, before: Targets | undefined, rule:
     if (problem !== null) return refusalText(problem, server)
   }
   return null
+}
+
+/** The fields of routes and shadows that decide neither who reaches a target, nor with which requests. */
+const TUNING_FIELDS: ReadonlySet<string> = new Set([
+  'sticky', 'slots', 'timeoutSeconds', 'streaming', 'bodyMiB', 'maintenance', 'rate', 'rateBy', 'burst', 'spread',
+  'slowPaths', 'limitsLiftedUntil', 'limitsLiftedFor', 'capacity', 'purges', 'hsts', 'percent', 'ignoreFields'
+])
+
+/** The changed fields that need an admin if a target is closed. A new field needs one until it is listed above. */
+export function guardedChanges (after: Targets, before: Targets | undefined): readonly string[] {
+  const fieldsOf = (one: object = {}): ReadonlyMap<string, unknown> => new Map(Object.entries(one))
+  const [next, present] = [fieldsOf(after), fieldsOf(before)]
+  return [...new Set([...next.keys(), ...present.keys()])]
+    .filter(name => name !== 'targets' && !TUNING_FIELDS.has(name)) // `targets` only repeats `to`.
+    .filter(name => !isDeepStrictEqual(next.get(name), present.get(name)))
 }
 
 type Definition = ResourceRow['definition']

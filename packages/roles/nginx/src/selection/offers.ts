@@ -6,11 +6,12 @@
  * name, and a route never leads back to a balancer. DNS returns both; on a node that has both, it returns the
  * application.
  */
-import { closedRangeOf } from '@hivemind/contracts'
+import { closedRangeOf, GUEST_KINDS, guestLabel, loggedGuest } from '@hivemind/contracts'
 import {
   addressesOf, availabilityOf, ipFamily, type PublishedService, publishedServices, type RoleState,
   SERVICES, serviceAddresses
 } from '@hivemind/role'
+import { canonicalAddress } from '@hivemind/system/sockets'
 import { untaggedBalancerTest } from '../compat.ts'
 import type { Config } from '../config.ts'
 import { closedProblem, type TargetRule } from '../routes/target-rule.ts'
@@ -38,17 +39,18 @@ export interface Offer {
 
 /** The offers of all nodes, sorted by the name of the node. */
 export function selectOffers (
-  { members, feeds, self }: RoleState, config: OwnOffer, rule: TargetRule
+  { members, feeds, resources, self }: RoleState, config: OwnOffer, rule: TargetRule
 ): readonly Offer[] {
   const rows = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
   const isUntaggedBalancer = untaggedBalancerTest({ members, feeds }, config)
+  const isForged = forgedReplicaTest(resources)
   return members.toSorted((one, other) => one.name < other.name ? -1 : 1).flatMap(member => {
     const isBalancer = (service: PublishedService): boolean =>
       service.tags.includes(BALANCER_TAG) || isUntaggedBalancer(service, member)
     // This node can reach itself, whatever others observe.
     const node = { addresses: addressesOf(member), reachable: member.reachable || member.id === self.id }
     return publishedServices(rows.get(member.id) ?? { facts: {} }).services
-      .filter(service => !isBalancer(service))
+      .filter(service => !isBalancer(service) && (member.id === self.id || !isForged(service, member.id)))
       .flatMap((service): readonly Offer[] => {
         const addresses = serviceAddresses(node, service)
         const host = addresses.find(one => ipFamily(one) === 4) ?? addresses[0]
@@ -61,6 +63,27 @@ export function selectOffers (
         return [{ ...offer, name, tags, host, port, state, refusal }]
       })
   })
+}
+
+/**
+ * Routes admit the replicas of an application by their IDs, which every node can read. So an instance with the ID or an
+ * address of a replica counts only if the log has that replica on the publishing node, with that address and service.
+ */
+function forgedReplicaTest (resources: RoleState['resources']): (service: PublishedService, node: string) => boolean {
+  const replicas = resources.filter(({ kind }) => kind === GUEST_KINDS.guest).flatMap(({ id, parent, definition }) => {
+    const guest = loggedGuest.safeParse(definition).data
+    return guest?.replica === undefined ? [] : { ...guest, id, parent }
+  })
+  const byId = new Map(replicas.map(one => [guestLabel(one.id), one]))
+  const addresses = new Set(replicas.flatMap(({ networks }) => networks.map(card => card.address)))
+  return ({ instance, address, name, port }, node) => {
+    if (instance === undefined) return false
+    const replica = byId.get(instance)
+    if (replica === undefined) return address !== null && addresses.has(canonicalAddress(address))
+    const { parent, networks, services } = replica
+    return parent !== node || !networks.some(card => card.address === address) ||
+      !services.some(one => one.name === name && one.port === port)
+  }
 }
 
 /**

@@ -43,6 +43,23 @@ t.test('an instance at the loopback of another node is reported at once, and lef
   t.same(counts([TARGET_RULE]), { served: 0, reported: 1 })
 })
 
+t.test('a replica is offered only by its node, and only as the log defines it', async t => {
+  const definition = { replica: {}, networks: [{ address: '10.208.0.5' }], services: [{ name: 'api', port: 80 }] }
+  const replica = { ...route('1', definition), kind: 'vm', parent: 'b' }
+  const rows = [route('r', { host: 'x.test', to: ['service:api'] }), replica]
+  const isServed = (origin: string, instance: string, change: object = {}): boolean => {
+    const fact = { port: 80, address: '10.208.0.5', protocol: 'tcp', tags: [], health: 'passing', ...change }
+    const feeds = [{ topic: 'services', origin, boot: 1, seq: 1, at: 1, facts: { [`service/api/${instance}`]: fact } }]
+    return selectView(stateWith(rows, { feeds }), settings).services['service:api']?.length === 1
+  }
+  t.ok(isServed('b', 'r1'))
+  t.notOk(isServed('c', 'r1'), 'another node')
+  t.notOk(isServed('b', 'r1', { address: '10.0.0.2' }), 'another address')
+  t.notOk(isServed('b', 'r1', { port: 81 }), 'another port')
+  t.notOk(isServed('c', 'own'), 'its address under another name')
+  t.ok(isServed('c', 'own', { address: '10.0.0.3' }), 'an instance that is no replica')
+})
+
 t.test('a machine that is being drained gets no new requests', async t => {
   const fleet = (kind: string, name: string, definition: object): ResourceRow => ({ ...route(name, definition), kind })
   const { services, draining, scaled } = selectView(stateWith([
