@@ -25,10 +25,11 @@ type Input = Readonly<Record<string, unknown>>
 
 /** How many lines of each manual and of its examples do something; the others only name a command. */
 const LINES = {
-  '0.1.1': { core: 491, roles: 140 }, '0.1.2': { core: 579, roles: 229 }, '0.1.3': { core: 713, roles: 293 }
+  '0.1.1': { core: 491, roles: 140 }, '0.1.2': { core: 579, roles: 229 }, '0.1.3': { core: 713, roles: 293 },
+  '0.1.4': { core: 788, roles: 303 }
 } as const
 /** At least so many lines give the settings of a role. */
-const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2 } as const
+const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2 } as const
 
 const newRoles = rolesIn(await Promise.all(SHIPPED_ROLES.map(async ({ module }) => await import(module))))
 /** The release that is being compared. */
@@ -210,7 +211,7 @@ function spellings (name: string, { kind, short, choices, value }: OptionRow, te
   return names.flatMap(one => values.filter(text => !isCorrected(name, text)).map(text => [one, text]))
 }
 
-for (const version of ['0.1.1', '0.1.2', '0.1.3'] as const) {
+for (const version of ['0.1.1', '0.1.2', '0.1.3', '0.1.4'] as const) {
   const { root } = oldRelease(RELEASES[version]) ?? {}
   t.test(`release ${version}`, { skip: root === undefined && 'the history does not contain the commit' }, async t => {
     old = await loadCommandLine(version, root ?? '')

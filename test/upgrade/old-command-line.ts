@@ -39,6 +39,13 @@ const SINCE_THIRD = [
 const FRAMEWORK = [
   'cli/src/commands/index', 'cli/test/running', 'cli/src/framework/command-lookup', 'cli/src/framework/options'
 ]
+const IN_LAYERS = {
+  program: [
+    'sdk/command/src/index', 'node/cli/src/program/client-commands', 'node/cli/test/running',
+    'node/cli/src/program/lookup', 'node/cli/src/role-commands/commands'
+  ],
+  roles: [...SINCE_THIRD, ...indexesOf('backup')].map(path => `roles/${path}`)
+}
 
 /** Where each release has the `Exports` of its program, and its roles. */
 const SOURCES = {
@@ -53,13 +60,8 @@ const SOURCES = {
   '0.1.2': {
     program: [...FRAMEWORK, 'cli/src/framework/roles/commands'], roles: SINCE_THIRD.map(path => `role-${path}`)
   },
-  '0.1.3': {
-    program: [
-      'sdk/command/src/index', 'node/cli/src/program/client-commands', 'node/cli/test/running',
-      'node/cli/src/program/lookup', 'node/cli/src/role-commands/commands'
-    ],
-    roles: [...SINCE_THIRD, ...indexesOf('backup')].map(path => `roles/${path}`)
-  }
+  '0.1.3': IN_LAYERS,
+  '0.1.4': IN_LAYERS
 } as const
 
 export const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =>

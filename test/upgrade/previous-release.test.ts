@@ -1,121 +1,87 @@
 /**
- * Goal: a cluster of release 0.1.3 (data format 4) is upgraded node by node; its clients notice nothing, and all its
- * data stays, also in a standby and in backups. Method: real agents of that release run the shipped roles, one of a
- * team, and an application with a protected volume. Clients of all of them go on during the upgrade.
+ * Goal: a cluster of release 0.1.4 (data format 5) is upgraded node by node; its clients notice nothing, and all its
+ * data stays. Method: as for 0.1.3, with a second application that has a stored variable, replicas on a shared disk,
+ * and a snapshot from before a migration.
  *
  * Roles: all.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { get } from '../support/clients.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
+import { until } from '../support/fleet.ts'
 import type { Release } from './installations.ts'
 import { requireRelease } from './require-release.ts'
 
-const old = requireRelease('0.1.3')
-const upgrade = await import('./upgrade-steps.ts')
-const { cluster, hivemind, json, step } = upgrade
-const FILE = cluster.path('notes/compose.yaml')
-const VARIABLES = { NOTES_KEY: 'a key' }
+const old = requireRelease('0.1.4')
+const { addClient, cluster, json, step } = await import('./upgrade-steps.ts')
+const { addDataSteps, addUpgradeSteps, start, type } = await import('./protected-application.ts')
 
-/** The service serves the files of its volume. */
-const composeOf = (version: string, volume: string): string => `name: notes
+const BOX = 'image: box, mem_limit: 32M, stop_signal: SIGKILL'
+const WITH_VOLUME = `${BOX}, storage_opt: { size: 64M }, volumes: ["pages:/pages"]`
+
+/** `front` has no size, so its page is on a shared disk. The page has the variable, and differs after each start. */
+const composeOf = (schema: number): string => `name: wiki
 services:
-  web:
-    image: box
-    command: [/bin/busybox, sh, -c, ": >> /data/index.html; exec /bin/busybox httpd -f -h /data"]
-    environment: { VERSION: ${version}, KEY: "\${NOTES_KEY}" }
-    mem_limit: 32M
-    stop_signal: SIGKILL
-    storage_opt: { size: 64M }
-    volumes: ["${volume}:/data"]
-    x-hivemind: { route: notes.test, port: 80 }
+  front: { ${BOX}, environment: { MOTTO: "\${MOTTO}" }, x-hivemind: { route: wiki.test, port: 80 },
+    command: [/bin/busybox, sh, -c,
+      "read id < /proc/sys/kernel/random/uuid; echo $$MOTTO $$id > /index.html; exec /bin/busybox httpd -f -h /"] }
+  migrate: { ${WITH_VOLUME}, command: [/bin/busybox, sh, -c, "echo schema ${schema} > /pages/index.html"] }
+  store: { ${WITH_VOLUME}, command: [/bin/busybox, httpd, -f, -h, /pages],
+    depends_on: { migrate: { condition: service_completed_successfully } },
+    x-hivemind: { route: store.test, port: 80 } }
 volumes:
-  ${volume}: { x-hivemind: { backup: daily, standby: 10s, size: 64M } }
+  pages: { x-hivemind: { backup: daily, size: 64M } }
 `
 
-async function apply (release: Release, version: string, volume = 'data', env: object = VARIABLES): Promise<unknown> {
-  writeFileSync(FILE, composeOf(version, volume))
-  return JSON.parse(await hivemind(release, 'a', ['apply', '-f', FILE, '--yes', '--wait', '5m', '-o', 'json'], env))
-    .item
+async function apply (release: Release, schema: number): Promise<unknown> {
+  writeFileSync(cluster.path('wiki/compose.yaml'), composeOf(schema))
+  return (await json(release, 'a', `apply -f ${cluster.path('wiki/compose.yaml')} --yes --wait 5m`)).item
 }
 
-const type = async (release: Release, line: string): Promise<string> => await hivemind(release, 'a', line.split(' '))
-
-async function write (release: Release, note: string): Promise<void> {
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
-  const command = ['/bin/busybox', 'sh', '-c', `echo ${note} > /data/index.html`]
-  expectOk(await run([...exec, '--', ...command], cluster.programs.hivemind(release)))
+async function storeMotto (release: Release, motto: string): Promise<void> {
+  writeFileSync(cluster.path('motto.env'), `MOTTO=${motto}\n`)
+  await type(release, `hive:app env set wiki --file ${cluster.path('motto.env')}`)
 }
 
-const request = async (): Promise<string> =>
-  await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'notes.test' } })
+const request = async (host: string): Promise<string> =>
+  await get({ host: cluster.ip('b'), port: 8080, headers: { host } })
 
-const nodeOfVolume = async (): Promise<unknown> =>
-  (await json<ReadonlyArray<{ readonly node: string }>>('new', 'a', 'volume list')).item[0]?.node
+let firstPage = ''
 
-t.test('a cluster of 0.1.3 serves its clients, and protects a volume', async t => {
-  await upgrade.startCluster(old)
-  for (const folder of ['notes', 'repository']) mkdirSync(cluster.path(folder))
-  writeFileSync(cluster.path('recovery.key'), String((await json('old', 'a', 'secret rotate')).item['recoveryKey']))
-  await type('old', `backup enable ${cluster.path('repository')} --recovery-key-file ${cluster.path('recovery.key')}`)
-  t.hasStrict(await apply('old', 'one'), { outcome: 'serving', release: 1 })
-  await write('old', 'saved')
-  await type('old', 'hive:app backup notes')
-  await write('old', 'copied')
-  await until('the standby', async () => /notes_data.* old/.test(await type('old', 'volume list')))
-  await upgrade.addClient('the application', request, /^200 copied\n$/)
-  await upgrade.startClients()
-  await upgrade.recordData(t, { 'hive:app list': ['app', 'serving'], 'volume list': ['name', 'node', 'containers'] })
+t.test('a cluster of 0.1.4 serves its clients, and has migrated a volume', async t => await start(t, old, async () => {
+  mkdirSync(cluster.path('wiki'))
+  await storeMotto('old', 'stored')
+  for (const schema of [1, 2]) t.hasStrict(await apply('old', schema), { outcome: 'serving', release: schema })
+  firstPage = await request('wiki.test')
+  t.match(firstPage, /^200 stored [\w-]+\n$/)
+  await addClient('the replica on a shared disk', async () => await request('wiki.test'), new RegExp(`^${firstPage}$`))
+}))
+
+addUpgradeSteps('0.1.4')
+
+step('the unchanged file keeps its replica on the shared disk', async t => {
+  t.hasStrict(await apply('new', 2), { changed: false, release: 2 })
+  t.equal(await request('wiki.test'), firstPage)
 })
 
-step('nodes of both releases work together', async t => {
-  await upgrade.upgradeTwoNodes(t, '0.1.3')
-  for (const release of ['old', 'new'] as const) t.hasStrict(await apply(release, 'one'), { changed: false }, release)
+step('the snapshot that 0.1.4 has taken before a release is restored', async t => {
+  t.equal(await request('store.test'), '200 schema 2\n')
+  await type('new', 'hive:app restore wiki --before-release 2 --yes --wait 5m')
+  t.equal(await request('store.test'), '200 schema 1\n')
 })
 
-step('the other nodes are upgraded, and all data is complete', upgrade.upgradeOtherNodes)
-step('secrets, people, names and users still work', upgrade.useSecretsAndUsers)
-step('roles that release 0.1.3 has enabled report their problems and metrics', upgrade.raiseProblem)
-
-step('the upgrade is finished, and the unchanged file of the application changes nothing', async t => {
-  await hivemind('new', 'b', ['upgrade', 'finish'])
-  await upgrade.clientsGoOn(t, 'upgrade finish')
-  t.hasStrict(await apply('new', 'one'), { changed: false, outcome: 'serving', release: 1 })
-  await upgrade.showsAll(t, 'new', 'a', 'all data stays')
-  await upgrade.clientsGoOn(t, 'apply')
-  upgrade.stopClients()
+step('the variable that 0.1.4 has stored reaches a new replica, and can be changed', async t => {
+  await type('new', 'hive:app restart wiki front')
+  const page = await request('wiki.test')
+  t.not(page, firstPage)
+  t.match(page, /^200 stored /)
+  await storeMotto('new', 'changed')
+  t.match(await request('wiki.test'), /^200 changed /)
 })
 
-step('the release that 0.1.3 has made loses neither its volume nor the value of a variable', async t => {
-  await t.rejects(apply('new', 'one', 'renamed'), /--empty renamed/)
-  await t.rejects(apply('new', 'one', 'data', {}), /NOTES_KEY/)
+step('the replicas on the shared disk are removed', async t => {
+  await type('new', 'hive:app remove wiki --yes')
+  await t.resolves(until('their end', async () => !/wiki\./.test(await type('new', 'vm list'))))
 })
 
-step('the standby that 0.1.3 has made takes over, with the newest data', async t => {
-  const before = await nodeOfVolume()
-  await write('new', 'promoted')
-  await type('new', 'volume promote notes_data --yes')
-  t.not(await nodeOfVolume(), before)
-  t.equal(await request(), '200 promoted\n')
-})
-
-step('the backup that 0.1.3 has made is restored, and its repository takes new ones', async t => {
-  await type('new', 'hive:app restore notes --yes --wait 5m')
-  t.equal(await request(), '200 saved\n')
-  t.match(await type('new', 'hive:app backup notes'), /backed up notes_data/)
-})
-
-step('the next release of the application finds the data in its volume', async t => {
-  t.hasStrict(await apply('old', 'two'), { changed: true, outcome: 'serving' })
-  t.equal(await request(), '200 saved\n')
-})
-
-step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)
-step('the old program changes the upgraded cluster', upgrade.changeWithOldProgram)
-
-step('the application is removed, and its volume stays', async t => {
-  await type('new', 'hive:app remove notes --yes')
-  await until('the end of its replica', async () => !/notes\.web/.test(await type('new', 'vm list')))
-  t.match(await type('new', 'volume list'), /notes_data/)
-})
+addDataSteps('0.1.4')
