@@ -17,8 +17,8 @@ import type { StateTracker } from '../state/state-tracker.ts'
 import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import {
-  type Action, type AnyAction, manifestAction, type Release, type ReleaseReason, type ResourceVerdict,
-  type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
+  type Action, type AnyAction, manifestAction, type Release, 
+  type ReleaseDetails, type ReleaseReason, type ResourceVerdict,type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
 } from './hooks.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
 import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
@@ -84,7 +84,7 @@ export interface RoleDefinition<
    * the role, or none.
    */
   readonly release?: (
-    reason: ReleaseReason, context: Context<z.output<Schema>, NoInfer<View>>
+    reason: ReleaseReason, context: Context<z.output<Schema>, NoInfer<View>>, details: ReleaseDetails
   ) => Promise<void> | void
   /**
    * Time limit of `release`, 5,000 by default and at most 20,000. Then its signal is aborted and the process killed.

@@ -73,20 +73,30 @@ export const releaseReason = z.enum(RELEASE_REASONS)
 const RELEASE_MS = 5_000
 const RELEASE_MS_MAX = 20_000
 
+export interface ReleaseDetails {
+  /** Whether the node has left the cluster or was removed from it. The reason is then `removed`. */
+  readonly isNodeRemoved: boolean
+}
+
 export interface Release {
   readonly timeoutMs: number
-  readonly run: (reason: ReleaseReason, context: Context<unknown>) => Promise<void>
+  readonly run: (reason: ReleaseReason, context: Context<unknown>, details?: ReleaseDetails) => Promise<void>
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST when the time limit is invalid */
 export function releaseOf<Config, View> (
-  run: ((reason: ReleaseReason, context: Context<Config, View>) => Promise<void> | void) | undefined,
+  run: ((reason: ReleaseReason, context: Context<Config, View>, details: ReleaseDetails) => unknown) | undefined,
   timeoutMs = RELEASE_MS
 ): { readonly release?: Release } {
   checkMs('releaseMs', timeoutMs, RELEASE_MS_MAX)
   if (run === undefined) return {}
   return {
-    release: { timeoutMs, run: async (reason, context) => { await run(reason, context as Context<Config, View>) } }
+    release: {
+      timeoutMs,
+      async run (reason, context, details = { isNodeRemoved: false }) {
+        await run(reason, context as Context<Config, View>, details)
+      }
+    }
   }
 }
 

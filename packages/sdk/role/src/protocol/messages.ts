@@ -140,7 +140,10 @@ export const fromAgent = z.discriminatedUnion('type', [
    * Stop all work, clean up for this reason, and answer `revoked`. `after`: the fence under which an earlier process of
    * the role has worked, which did not clean up.
    */
-  z.object({ type: z.literal('revoke'), reason: releaseReason.optional(), after: index.min(1).optional() }),
+  z.object({
+    type: z.literal('revoke'), reason: releaseReason.optional(), after: index.min(1).optional(),
+    isNodeRemoved: z.boolean().optional()
+  }),
   z.object({
     type: z.literal('answer'), id: index, place: position.nullable(), refusal: error.nullable()
   }),

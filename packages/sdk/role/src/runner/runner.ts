@@ -145,7 +145,7 @@ export class Runner {
    * @param reason - null to let nothing clean up
    * @param after - the fence under which an earlier process has worked, which did not clean up
    */
-  async revoke (reason: ReleaseReason | null = 'stopping', after?: number): Promise<void> {
+  async revoke (reason: ReleaseReason | null = 'stopping', after?: number, isNodeRemoved = false): Promise<void> {
     if (after !== undefined) this.#worked ??= {
       input: { index: 0, fence: after, degraded: false }, view: { value: viewIfAny(this.#tracker, this.#host.self) }
     }
@@ -154,18 +154,18 @@ export class Runner {
     this.#view = null
     await Promise.all([...this.#actions, this.#timetable.ended])
     while (this.#reconciling !== null) await this.#reconciling
-    if (reason !== null) await this.#release(reason)
+    if (reason !== null) await this.#release(reason, isNodeRemoved)
   }
 
   /** After `degraded` it may be called again, with a reason that is final. */
-  async #release (reason: ReleaseReason): Promise<void> {
+  async #release (reason: ReleaseReason, isNodeRemoved: boolean): Promise<void> {
     const worked = this.#worked
     const { release } = this.#role
     if (reason !== 'degraded') this.#worked = null
     if (worked === null || release === undefined) return
     const context = this.#context(worked.input, AbortSignal.timeout(release.timeoutMs), { view: worked.view })
     try {
-      await release.run(reason, context)
+      await release.run(reason, context, { isNodeRemoved })
     } catch (error) {
       context.log('error', `release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000))
     }
