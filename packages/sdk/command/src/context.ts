@@ -4,7 +4,7 @@ import type { Client, RouteName } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import { CallRecord } from './call-record.ts'
 import type { AnyCommand } from './command.ts'
-import { type Credentials, credentialsFor, destinationOf } from './discovery/credentials.ts'
+import { type Credentials, destinationOf, ownDestinationOf } from './discovery/credentials.ts'
 import { type AgentLocation, type Environment, findAgent } from './discovery/discovery.ts'
 import { errorOf } from './errors.ts'
 import { type GlobalValues, outputFormat } from './options.ts'
@@ -73,7 +73,7 @@ export function contextOf (io: CommandIo, globals: GlobalValues, program: Progra
   const open = async (location: AgentLocation, reach: Reach): Promise<Client> => {
     const { addr, ...credentials } = reach === 'cluster'
       ? await destinationOf(location, env, globals.timeout, io.stop)
-      : { addr: location.addr, ...credentialsFor(location, env) }
+      : await ownDestinationOf(location, env)
     const connected = await dial(addr, globals.timeout, credentials)
     closing.push(() => connected.close())
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { EXPIRY_WARNING_MS, readAccessToken, SETUP_TOKEN_PREFIX } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type AgentLocation, type Context, credentialsFor, destinationOf, dial, type Environment, errorOf, findAgent, isLocal,
-  readContexts, readPrivate, throwIfInterrupted, writePrivate
+  type AgentLocation, type Context, destinationOf, dial, type Environment, errorOf, findAgent, isLocal,
+  ownDestinationOf, readContexts, readPrivate, throwIfInterrupted, writePrivate
 } from '@hivemind/command'
 import { agrees, canAsk } from '@hivemind/command/input'
 import { type KnownCluster, type Reporter, Ssh } from '@hivemind/installer'
@@ -93,7 +93,7 @@ export async function askCluster (
   { io: { env }, globals: { timeout } }: Context, agent: AgentLocation, ownsContext: boolean
 ): Promise<Omit<KnownCluster, 'destinations'> & { readonly tokenEndsSoon: boolean }> {
   const { addr, ...credentials } =
-    ownsContext ? { addr: agent.addr, ...credentialsFor(agent, env) } : await destinationOf(agent, env, timeout)
+    ownsContext ? await ownDestinationOf(agent, env) : await destinationOf(agent, env, timeout)
   const client = await dial(addr, timeout, credentials)
   try {
     const token = ownsContext ? (await client.call('access-show')).item.token : null

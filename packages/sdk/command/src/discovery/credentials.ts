@@ -4,6 +4,7 @@
  */
 import { type Contexts, changeContexts } from './contexts.ts'
 import type { AgentLocation, Environment } from './discovery.ts'
+import { knownVoters } from './known-voters.ts'
 import { readPrivate, writePrivate } from './private-file.ts'
 
 type Tokens = Readonly<Record<string, string>>
@@ -17,7 +18,7 @@ export interface Credentials {
   readonly certificate?: string
 }
 
-export function credentialsFor ({ addr, context }: AgentLocation, env: Environment): Credentials {
+function credentialsFor ({ addr, context }: AgentLocation, env: Environment): Credentials {
   const token = env['HIVEMIND_TOKEN'] ?? context?.token ?? readPrivate<Tokens>(env, FILE, {})[addr]
   const certificate = context?.certificate
   return { ...token === undefined ? {} : { token }, ...certificate === undefined ? {} : { certificate } }
@@ -39,6 +40,18 @@ export async function destinationOf (
   const { chooseGateway } = await import('./failover.ts')
   const { token = '' } = credentials
   return { ...await chooseGateway(context, { env, token, deadlineMs, signal }), ...token && { token } }
+}
+
+/**
+ * The same for a command that is about the agent at this very address.
+ *
+ * @throws {HivemindError} HIVE_API_UNTRUSTED if the context has learned that its node was shut out or removed
+ */
+export async function ownDestinationOf (location: AgentLocation, env: Environment): Promise<Destination> {
+  const { addr, context } = location
+  if (context !== undefined && knownVoters(env, context).own?.isExcluded === true)
+    throw (await import('./failover.ts')).excludedError(context)
+  return { addr, ...credentialsFor(location, env) }
 }
 
 /** Keep a token for an agent, or forget it with null. @returns whether there was one before */

@@ -6,7 +6,7 @@
  * certificates are learned only from a voter that was verified in that way.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Client, connect, type VoterPort } from '@hivemind/api'
+import { type Client, connect, errorOf, type VoterPort } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { lacksVoterPorts } from '../compat.ts'
 import type { Gateway, NamedContext } from './contexts.ts'
@@ -39,24 +39,32 @@ export async function chooseGateway (context: NamedContext, search: Search): Pro
   const known = knownVoters(env, context)
   const gateways = gatewaysOf(context, known)
   const isDue = token !== '' && Math.abs(Date.now() - (known.learnedAt ?? 0)) >= LEARN_EVERY_MS
-  if (gateways.length === 1 && !isDue) return gatewayOf(context)
+  const [first] = gateways
+  if (first === undefined) throw excludedError(context)
+  if (gateways.length === 1 && !isDue) return first
   const candidates = gateways.map(gateway => ({ gateway, client: connect({ ...gateway, token, deadlineMs }) }))
   try {
     const { gateway, client, isWorking } = await bestAnswer(candidates, signal)
-    if (isWorking && (isDue || gateway.addr !== gateways[0]?.addr))
-      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(client, known.voters) })
+    if (isWorking && (isDue || gateway.addr !== first.addr))
+      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(client, context, known) })
     return gateway
   } finally {
     for (const { client } of candidates) client.close()
   }
 }
 
+export const excludedError = ({ name, addr }: NamedContext): HivemindError => new HivemindError(errorOf(
+  'HIVE_API_UNTRUSTED', `the node at ${addr} was shut out or removed, so it does not get the token of ${name}`,
+  { hint: `Run this on that node, or take a link from a trusted voter: hivemind context add ${name} LINK --replace` }
+))
+
 const gatewayOf = ({ addr, certificate }: Gateway): Gateway => ({ addr, ...certificate && { certificate } })
 
 /** The one that has answered last comes first, so only one command waits for a dead voter. */
-function gatewaysOf (context: NamedContext, { voters, lastAddr }: KnownVoters): readonly Gateway[] {
+function gatewaysOf (context: NamedContext, { voters, lastAddr, own }: KnownVoters): readonly Gateway[] {
   const { addr, certificate } = context
-  return [context, ...voters.filter(one => one.addr !== addr || one.certificate !== certificate)].map(gatewayOf)
+  const others = voters.filter(one => one.addr !== addr || one.certificate !== certificate)
+  return (own?.isExcluded === true ? others : [context, ...others]).map(gatewayOf)
     .sort((one, other) => Number(other.addr === lastAddr) - Number(one.addr === lastAddr))
 }
 
@@ -88,14 +96,27 @@ async function probe (candidate: Candidate, signal: AbortSignal | undefined): Pr
   }
 }
 
-async function learnVoters (client: Client, known: readonly KnownVoter[]): Promise<Partial<KnownVoters>> {
+async function learnVoters (client: Client, context: Gateway, known: KnownVoters): Promise<Partial<KnownVoters>> {
   try {
     const { items } = await client.call('https-list', {}, { deadlineMs: LEARN_MS })
-    return { voters: updatedVoters(known, items), learnedAt: Date.now() }
+    const voters = updatedVoters(known.voters, items)
+    const { id } = [...voters, ...known.voters].find(one => leadsTo(context, one)) ?? known.own ?? {}
+    if (id === undefined) return { voters, learnedAt: Date.now() }
+    const isExcluded = !voters.some(one => one.id === id) && !await isAdmitted(client, id)
+    return { voters, learnedAt: Date.now(), own: { id, isExcluded } }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     return lacksVoterPorts(error) ? { learnedAt: Date.now() } : {}
   }
+}
+
+const leadsTo = ({ addr, certificate }: Gateway, voter: KnownVoter): boolean =>
+  certificate === undefined ? [voter.addr, voter.url].includes(addr) : certificate === voter.certificate
+
+/** A node that has only stopped voting, or closed its port, is still trusted. */
+async function isAdmitted (client: Client, id: string): Promise<boolean> {
+  const { items } = await client.call('member-list', {}, { deadlineMs: LEARN_MS })
+  return items.some(member => member.id === id && member.shutOut !== true)
 }
 
 /** A voter that is down stays as it was known, and one that reports the same URL keeps its address. Pure. */

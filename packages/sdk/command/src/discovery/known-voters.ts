@@ -18,6 +18,8 @@ export interface KnownVoters {
   readonly learnedAt?: number
   /** The address that has answered last. */
   readonly lastAddr?: string
+  /** The node at the context's own address, and whether the cluster has shut it out or removed it. */
+  readonly own?: { readonly id: string, readonly isExcluded: boolean }
 }
 
 type Entries = Readonly<Record<string, KnownVoters & { readonly origin: string }>>

@@ -31,7 +31,8 @@ export type Https = z.output<typeof https>
 const voterPort = z.object({
   id: z.string(),
   name: z.string(),
-  state: z.enum(['open', 'closed', 'unknown']).meta({ description: 'Unknown if the voter does not tell.' }),
+  state: z.enum(['open', 'closed', 'unknown'])
+    .meta({ description: 'Unknown if the voter does not tell, and closed if it is shut out.' }),
   url: z.string().meta({ description: 'Empty unless the port is open.' }),
   certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' }),
   ownCertificate: z.string().optional().meta({

@@ -1,7 +1,7 @@
 /** The handlers for the HTTPS port of an agent. */
 import { errorOf, type Https, type VoterPort } from '@hivemind/api'
 import { HivemindError, type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
-import { isUnreachable } from '@hivemind/control'
+import { isShutOut, isUnreachable } from '@hivemind/control'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { certifiedHost } from '../../listeners/https-certificate.ts'
 import { PORT_CALL } from '../../listeners/https-port.ts'
@@ -14,6 +14,7 @@ const VOTER_MS = 1_000
 type Listener = Pick<Service, 'node' | 'https'>
 type Port = Omit<VoterPort, 'id' | 'name'>
 const UNKNOWN: Port = { state: 'unknown', url: '', certificate: '' }
+const CLOSED: Port = { ...UNKNOWN, state: 'closed' }
 
 export const handlers: HandlersOf<'https'> = {
   'https-show' (call) {
@@ -44,6 +45,7 @@ export const handlers: HandlersOf<'https'> = {
 async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
   const { node, peers } = call
   if (id === node.view().self) return ownPort(call)
+  if (isShutOut(node.control(), id)) return CLOSED // Clients would go on sending their tokens to an unknown one.
   if (peers === undefined || isUnreachable(node.control(), id)) return UNKNOWN
   try {
     for await (const answer of peers.calls.call(id, PORT_CALL, null, AbortSignal.timeout(VOTER_MS))) {
@@ -60,7 +62,7 @@ async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
 /** Clients pin one of these certificates, because the names that an authority has signed may lead to other machines. */
 export function ownPort (listener: Listener): Port {
   const { on, problem, listen, certificate } = httpsOf(listener)
-  if (!on || problem !== '') return { ...UNKNOWN, state: 'closed' }
+  if (!on || problem !== '') return CLOSED
   const { ownCertificate } = listener.https
   return { state: 'open', url: urlOf(listener, listen), certificate, ...ownCertificate !== null && { ownCertificate } }
 }

@@ -1,0 +1,72 @@
+/**
+ * Goal: a context does not offer its token to a voter that the cluster no longer trusts. Method: three real voters,
+ * of which one is replaced by a server that counts connections.
+ */
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import { contextNamed, keepVoters } from '@hivemind/command'
+import t from 'tap'
+import { expectOk, Fleet, run } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const env = { HOME: join(fleet.directory, 'laptop') }
+const laptop = async (line: string) => await run(line.split(' '), undefined, { env })
+const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
+const ports = { a: await freePort(), c: await freePort() }
+
+async function learn (context: string): Promise<void> {
+  keepVoters(env, contextNamed(env, context), { learnedAt: 0 })
+  expectOk(await laptop(`node list --context ${context}`))
+}
+
+/** How often a command that prefers the stopped voter `c` connects to its port. */
+async function connectionsOf (line: string, context: string): Promise<number> {
+  let connections = 0
+  await using server = createServer(socket => {
+    connections++
+    socket.destroy()
+  })
+  await once(server.listen(ports.c, '127.0.0.1'), 'listening')
+  keepVoters(env, contextNamed(env, context), { lastAddr: `https://127.0.0.1:${ports.c}` })
+  await laptop(`${line} --context ${context}`)
+  return connections
+}
+
+t.test('a voter that is only down is still tried', async t => {
+  await fleet.voters(3)
+  for (const [name, port] of Object.entries(ports)) await on(name, `agent https on --listen 127.0.0.1:${port}`)
+  for (const [context, node] of [['other', 'a'], ['own', 'c'], ['late', 'c']] as const) {
+    const { link } = JSON.parse(await on(node, `person add ${context} --admin -o json`)).item
+    expectOk(await laptop(`context add ${context} ${link}`))
+  }
+  await fleet.kill('c')
+  await fleet.leader()
+  await learn('own')
+  t.not(await connectionsOf('node list', 'own'), 0)
+})
+
+t.test('a voter that is shut out is not tried, even at the address of the context', async t => {
+  await on('a', 'epoch bump --require-approval --yes')
+  for (const context of ['other', 'own']) {
+    await learn(context)
+    t.equal(await connectionsOf('node list', context), 0, context)
+  }
+  t.equal(await connectionsOf('agent https', 'own'), 0)
+  t.match((await laptop('agent https --context own')).stderr, /HIVE_API_UNTRUSTED/)
+})
+
+t.test('an approval brings the voter back', async t => {
+  await on('a', 'join-request approve c')
+  await learn('own')
+  t.not(await connectionsOf('agent https', 'own'), 0)
+})
+
+t.test('a voter that was removed is not tried', async t => {
+  await on('a', 'cp remove c --yes')
+  await on('a', 'node remove c --yes')
+  await learn('late')
+  t.equal(await connectionsOf('node list', 'late'), 0)
+})
