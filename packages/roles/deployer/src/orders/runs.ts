@@ -7,6 +7,7 @@ import { notFound } from '@hivemind/role'
 import { expectRunSupport } from '../compat.ts'
 import { type OneOff, RUN, type Run, runName } from '../kinds.ts'
 import { runRefusals } from '../releases/scope/admission.ts'
+import { SharedNetworks } from '../releases/shared-networks.ts'
 import { isJobRun, nextRunNumber } from '../rollout/runs/history.ts'
 import { runStatus } from '../rollout/runs/status.ts'
 import { findApplication, findService, type ServiceVersion, servicesOf } from '../state/applications.ts'
@@ -77,7 +78,10 @@ export async function orderRun (request: RunRequest, context: OrderContext, now:
     state: 'waiting', note: '', ...!isJob && { oneOff: oneOffOf(request, version, services) },
     ...key && { attachHash: sha256(key) }
   }
-  const refusals = [...crowdRefusals(run, runs.filter(isOpenRun)), ...runRefusals(scope, run, version, snapshot)]
+  const refusals = [
+    ...crowdRefusals(run, runs.filter(isOpenRun)), ...runRefusals(scope, run, version, snapshot),
+    ...isJob && detach ? [] : new SharedNetworks(app, snapshot, scope).entryRefusals()
+  ]
   await write(app, refusals, context, async () => await resources.create(RUN.name, runName(run), { definition: run }))
   return { ...runStatus(run), readOnly: run.oneOff?.readOnly ?? [], ...key && { key } }
 }

@@ -38,6 +38,9 @@ function membershipsOf (app: string, services: readonly NamedSpec[]): Membership
 const includes = (memberships: readonly Membership[], { name, resource }: Membership): boolean =>
   memberships.some(one => one.name === name && one.resource === resource)
 
+const outsiderRefusal = ({ name }: Pick<Membership, 'name'>): string =>
+  `an application outside those of this token is in the network ${name}`
+
 /** What an order for one application has to know about the networks of the others. */
 export class SharedNetworks {
   readonly #app: string
@@ -103,6 +106,11 @@ export class SharedNetworks {
     ])]
   }
 
+  /** Why the caller may not run a program of its own choice in the application as it is. */
+  entryRefusals (): string[] {
+    return this.#own.filter(one => this.#peersOf(one).some(peer => !this.#covers(peer))).map(outsiderRefusal)
+  }
+
   #lookupRefusals (name: string): string[] {
     const owners = this.#offersOf(name).map(({ app }) => app)
     if (owners.length === 1) return []
@@ -116,7 +124,7 @@ export class SharedNetworks {
   #accessRefusals (
     { name }: Membership, peer: string, services: readonly NamedSpec[], running: ReadonlySet<string>
   ): string[] {
-    if (!this.#covers(peer)) return [`an application outside those of this token is in the network ${name}`]
+    if (!this.#covers(peer)) return [outsiderRefusal({ name })]
     const needAdmin = (some: readonly NamedSpec[]): boolean => adminReasons(undefined, running, some).length > 0
     const isClosed = needAdmin(services)
     const isAlike = isClosed

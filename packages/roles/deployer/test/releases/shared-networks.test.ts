@@ -11,7 +11,7 @@ const visitor = (fields = {}, external = {}) =>
   ({ web: { networks: [{ name: 'other', external: { name: 'backend', ...external } }], runtime: {}, ...fields } })
 
 function token (...apps: string[]) {
-  const scope = { apps, hosts: [], grants: [], memoryMiB: 4_096, diskMiB: 8_192 }
+  const scope = { apps, hosts: [], grants: ['run'], memoryMiB: 4_096, diskMiB: 8_192 }
   return { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as const
 }
 
@@ -85,4 +85,12 @@ t.test('an admin-only application shares a network only with other admin-only on
 t.test('external networks and global services wait for the end of an upgrade', async t => {
   for (const services of [{ web: { networks: visitor().web.networks } }, { web: { runtime: { global: true } } }])
     await t.rejects(new Deployer().apply(services), /upgrade finish/)
+})
+
+t.test('a token runs a command only if it has all applications of the shared network', async t => {
+  const deployer = await withOwner()
+  await deployer.deploy(visitor(), token('shop', 'data'))
+  const run = { service: 'web', command: ['sh'] }
+  await t.rejects(deployer.order('run', run, token('shop')), /outside those of this token is in the network backend/)
+  await t.resolves(deployer.order('run', run, token('shop', 'data')))
 })

@@ -5,7 +5,7 @@ import t from 'tap'
 import { requireEntry } from '../../src/hypervisor/commands/entry.ts'
 import { trackView } from '../../src/hypervisor/view.ts'
 
-const scope = { apps: ['shop'], hosts: [], grants: ['exec'], memoryMiB: 1, diskMiB: 1 }
+const scope = { apps: ['shop', 'blog'], hosts: [], grants: ['exec'], memoryMiB: 1, diskMiB: 1 }
 
 const row = (kind: string, name: string, definition: object, tags = {}) =>
   ({ id: name, kind, name, definition, tags, parent: '' }) as ResourceRow
@@ -17,10 +17,14 @@ const network = (app: string, tags = {}) => row('network', 'lan', {}, { [APPLICA
 
 const [WEB, LAN, MARK] = [replica('web'), network('shop'), { [ADMIN_ONLY_TAG]: 'true' }]
 const [FOREIGN, CLOSED] = [/only for the applications shop/, /only an admin may do this in shop/]
+const SHARED = /an application outside those of this token shares a network with shop/
 
 const CASES: ReadonlyArray<readonly [title: string, resources: ResourceRow[], refusal?: RegExp]> = [
   ['its own replica', [WEB, LAN]],
-  ['its replica in a shared network', [WEB, network('blog')]],
+  ['its replica in a network of its other application', [WEB, network('blog')]],
+  ['its replica in the network of somebody else', [WEB, network('bank')], SHARED],
+  ['its replica in a network that a stranger has joined', [WEB, replica('db', { application: 'bank' }), LAN], SHARED],
+  ['a replica beside one in a foreign network', [replica('web', {}, []), replica('db'), network('bank')], SHARED],
   ['the replica of another application', [replica('web', { application: 'bank' }), LAN], FOREIGN],
   ['a guest that only has the tag', [row('vm', 'web', {}, { [APPLICATION_TAG]: 'shop' }), LAN], FOREIGN],
   ['a guest that does not exist', [LAN], FOREIGN],

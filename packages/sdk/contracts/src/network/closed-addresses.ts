@@ -4,11 +4,9 @@
  * that connects checks the address to which a name has resolved. Pure.
  */
 
+import { ADMIN_ONLY_TAG } from '../guests/admin-only.ts'
 import { APPLICATION_TAG, GUEST_KINDS } from '../guests/replica.ts'
 import { type AddressRange, containsRange, parseRange, throughNat64 } from './address-range.ts'
-
-/** Marks the networks of an application that only an admin may change, and those of its clones. */
-export const ADMIN_ONLY_TAG = 'hivemind-admin-only'
 
 export interface AdminNetwork { readonly subnet: string, readonly application: string }
 
